@@ -79,7 +79,7 @@ def test_health_has_single_checks(plane):
         r"((?:\[\+\]\w+ ok\n)+)((?:\[\+\]poststarthook/\S+ ok\n)+)(.*)", text, re.DOTALL).groups()
     assert (status, first) == (200, "[+]ping ok\n[+]log ok\n[+]etcd ok\n")
     assert "[+]poststarthook/rbac/bootstrap-roles ok\n" in hooks
-    assert last == "[+]autoregister-completion ok\nlivez check passed\n"
+    assert last == "[+]autoregister-completion ok\n[+]poststarthook/apiservice-openapi-controller ok\nlivez check passed\n"
     status, text = plane.curl("/readyz?verbose&exclude=etcd")
     assert status == 200
     assert "[+]etcd excluded: ok\n" in text and "[+]shutdown ok\n" in text
