@@ -30,11 +30,7 @@ struct SchedulingWriter: Sendable {
         do throws(APIError) {
             _ = try await client.create(binding.tree, at: address, WriteOptions())
         } catch {
-            logger.info(
-                "a binding failed",
-                metadata: [
-                    "pod": "\(pod)", "node": "\(placement.node)", "error": "\(error.message)",
-                ])
+            await report(error, of: placement, step: .bind)
             return false
         }
         events.record(

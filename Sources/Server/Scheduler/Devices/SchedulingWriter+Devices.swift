@@ -24,11 +24,7 @@ extension SchedulingWriter {
             for claim in placement.claims { try await allocateAgain(claim, to: placement, &result) }
         } catch {
             result.isWritten = false
-            logger.info(
-                "devices were not allocated",
-                metadata: [
-                    "pod": "\(placement.pod)", "node": "\(placement.node)", "error": "\(error.message)",
-                ])
+            await report(error, of: placement, step: .devices)
         }
         if result.isWritten, result.awaitsDrivers {
             events.record(

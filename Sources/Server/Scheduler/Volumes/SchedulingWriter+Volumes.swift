@@ -16,11 +16,7 @@ extension SchedulingWriter {
             for step in steps { try await perform(step) }
             return true
         } catch {
-            logger.info(
-                "volumes for a pod were not asked for",
-                metadata: [
-                    "pod": "\(placement.pod)", "node": "\(placement.node)", "error": "\(error.message)",
-                ])
+            await report(error, of: placement, step: .volumes)
             return false
         }
     }

@@ -17,6 +17,15 @@ public struct Rejection: Equatable, Sendable {
     public var plugins: Set<String> = []
 }
 
+extension Rejection {
+    /// For a pod that has a node, but could not be bound to it.
+    public init(of placement: Placement, failure: String) {
+        self.init(
+            pod: placement.pod, uid: placement.uid, message: failure, isError: true,
+            schedulerName: placement.schedulerName)
+    }
+}
+
 /// The texts for a pod that fits on no node, in Kubernetes' format.
 enum RejectionText {
     static let noNodes = "no nodes available to schedule pods"
