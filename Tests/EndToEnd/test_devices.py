@@ -64,6 +64,42 @@ def test_pods_run_where_their_gpus_are(kubectl, namespace, gpus):
     eventually(lambda: devices() == [])
 
 
+def test_a_quota_counts_a_gpu_under_both_its_names(kubectl, namespace, gpus):
+    named, implicit = "example.com/gpu", "deviceclass.resource.kubernetes.io/gpu"
+
+    def used():
+        found = kubectl.json("-n", namespace, "get", "quota", "gpus")["status"].get("used", {})
+        return found.get(f"requests.{named}"), found.get(f"requests.{implicit}")
+
+    def create_pod(name, resource):
+        container = {"name": "a", "image": "registry.example/a", "resources": {"limits": {resource: "1"}}}
+        pod = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": {"containers": [container]}}
+        kubectl("-n", namespace, "create", "-f", "-", stdin=json.dumps(pod))
+
+    def status(name):
+        return kubectl.json("-n", namespace, "get", "pod", name)["status"]
+
+    kubectl("-n", namespace, "apply", "-f", str(EXAMPLE))
+    kubectl("-n", namespace, "delete", "deployment,pod", "--all")
+    eventually(lambda: not kubectl.json("-n", namespace, "get", "resourceclaims")["items"])
+    kubectl("-n", namespace, "create", "quota", "gpus", f"--hard=requests.{named}=2,requests.{implicit}=5")
+    eventually(lambda: used() == ("0", "0"))
+    for name, resource in (("a", named), ("b", implicit)):
+        create_pod(name, resource)
+        eventually(lambda: status(name)["phase"] == "Running")
+    eventually(lambda: used() == ("2", "2"))
+
+    # The other name does not lead past the limit.
+    create_pod("c", implicit)
+    eventually(lambda: "exceeded quota: gpus" in kubectl("-n", namespace, "describe", "pod", "c"))
+    [condition] = eventually(lambda: status("c")["conditions"])
+    assert (condition["status"], condition["reason"]) == ("False", "SchedulerError")
+    assert condition["message"].startswith('running PreBind plugin "DynamicResources": ')
+
+    kubectl("-n", namespace, "delete", "pods", "--all")
+    eventually(lambda: used() == ("0", "0"))
+
+
 def test_a_simulation_allocates_devices(kubectl, namespace, gpus):
     kubectl("-n", namespace, "apply", "-f", str(EXAMPLE))
     kubectl("-n", namespace, "delete", "deployment,pod", "--all")

@@ -16,24 +16,31 @@ import Wire
         for name in used.keys { #expect(QuotaUsage.covers(name, for: object.type), "\(name)") }
     }
 
-    @Test("counts claimed devices as the resource of their class, unless they are in place of a pod's resources")
+    @Test("counts claimed devices as the resource of their class, less what their pod has asked for")
     func resources() throws {
         let claim = try Self.object([
             "apiVersion: resource.k8s.io/v1", "kind: ResourceClaim",
             "spec: {devices: {requests: [{name: a, exactly: {deviceClassName: gpu, allocationMode: ExactCount,",
             "  count: 2}}]}}",
         ])
-        func used(isForPod: Bool) -> [String] {
-            let resources = DeviceResources(
-                ofClass: { $0 == "gpu" ? "example.com/gpu" : nil }, isForPod: { _ in isForPod })
+        func used(requests: String?) throws -> [String] {
+            let pod = try requests.flatMap {
+                CoreV1.Pod(
+                    try Self.object([
+                        "apiVersion: v1", "kind: Pod", "spec: {containers: [{resources: {requests: {\($0)}}}]}",
+                    ]))
+            }
+            let resources = DeviceResources(ofClass: { $0 == "gpu" ? "example.com/gpu" : nil }, podOf: { _ in pod })
             return Self.lines(QuotaUsage.of(claim, now: Self.now, resources: resources))
         }
         let asDevices = ["count/resourceclaims.resource.k8s.io 1", "gpu.deviceclass.resource.k8s.io/devices 2"]
-        #expect(used(isForPod: true) == asDevices)
+        let (implicit, named) = ("deviceclass.resource.kubernetes.io/gpu", "example.com/gpu")
+        #expect(try used(requests: nil) == asDevices + ["requests.\(implicit) 2", "requests.\(named) 2"])
+        #expect(try used(requests: "\(named): 2") == asDevices + ["requests.\(implicit) 2"])
+        #expect(try used(requests: "\(implicit): 2") == asDevices + ["requests.\(named) 2"])
         #expect(
-            used(isForPod: false) == asDevices + [
-                "requests.deviceclass.resource.kubernetes.io/gpu 2", "requests.example.com/gpu 2",
-            ])
+            try used(requests: "\(implicit): 1, \(named): 1")
+                == asDevices + ["requests.\(implicit) 1", "requests.\(named) 1"])
     }
 
     /// The spec and what is used, and a new object.

@@ -42,7 +42,7 @@ extension Registry {
         else { return [] }
         let now = environment.now()
         let isLimited = admission.has(ResourceQuotaPlugin.self) && operation.subresource?.name != "status"
-        let resources = deviceResources(operation)
+        let resources = deviceResources(of: object, operation)
         let before = old.map { QuotaUsage.of($0, now: now, resources: resources) }
         let after = new.map { QuotaUsage.of($0, now: now, resources: resources) }
         return quotas.sorted { $0.metadata.name.precedes($1.metadata.name) }.compactMap { quota in
@@ -61,22 +61,23 @@ extension Registry {
         }
     }
 
-    /// The resources that devices stand for. The scheduler's claims do not count beside the resources of their pods.
-    private func deviceResources(_ operation: Operation) -> DeviceResources {
-        DeviceResources(
+    /// The resources that a claim's devices stand for; nil if they are left to the quota's controller. An object that
+    /// cannot be read counts as absent, like a quota.
+    private func deviceResources(of object: Message, _ operation: Operation) -> DeviceResources? {
+        guard let claim = ResourceV1.ResourceClaim(object) else { return nil }
+        // What the claim counted beside its pod is not known when the pod has gone.
+        guard claim.podOfResources == nil || operation.verb == .create else { return nil }
+        return DeviceResources(
             ofClass: { [self] name in
-                do throws(APIError) {
-                    let found: ResourceV1.DeviceClass? = try find(namespace: nil, name: name)
-                    return found?.spec.extendedResourceName
-                } catch {
-                    return nil  // As for a quota that cannot be read.
-                }
+                let found: ResourceV1.DeviceClass? = try? find(namespace: nil, name: name)
+                return found?.spec.extendedResourceName
             },
-            isForPod: { [self] claim in
-                // The pod may have gone before its claim.
-                claim.podOfResources != nil
-                    && (operation.verb != .create
-                        || DeviceClaimAccess(registry: self, operation: operation).mayAllocate)
+            podOf: { [self] claim in
+                guard let owner = claim.podOfResources,
+                    DeviceClaimAccess(registry: self, operation: operation).mayAllocate,
+                    let pod: CoreV1.Pod = try? find(namespace: operation.namespace, name: owner.name)
+                else { return nil }
+                return pod.metadata.uid == owner.uid ? pod : nil
             })
     }
 

@@ -8,7 +8,8 @@ import Wire
 ///
 /// The API server keeps the numbers up to date with each write. This controller sets them for a new or changed quota,
 /// and repairs them where that is not enough: after writes through members of earlier versions, for pods that their
-/// node does not end in time, and after a change of the status by others.
+/// node does not end in time, for deleted claims that stood for a pod's resources, and after a change of the status by
+/// others.
 public struct ResourceQuotaController: Controller {
     public static let name = "resourcequota-controller"
     /// All quotas are counted again after this time.
@@ -46,6 +47,11 @@ public struct ResourceQuotaController: Controller {
                 pod.timeInQuotas(at: time.now).map({ $0 < .zero }) == true
             else { return [] }
             return quotas.keys(in: pod.metadata.namespace)
+        }
+        loop.watches(context.informers.informer(ResourceV1.ResourceClaim.messageType)) { change in
+            let wasForPod =
+                change.new == nil && change.old.flatMap(ResourceV1.ResourceClaim.init)?.podOfResources != nil
+            return wasForPod ? quotas.keys(in: change.key.namespace) : []
         }
         podLoop.watches(pods) { change in
             let isEnding = change.new?.objectMeta.deletionTimestamp != nil
@@ -118,7 +124,7 @@ public struct ResourceQuotaController: Controller {
         return used
     }
 
-    /// The resources that devices stand for. Claims that were made for the resources of pods do not count again.
+    /// The resources that devices stand for. What a pod asked for does not count again in its claim.
     private func deviceResources(_ namespace: String) async throws(APIError) -> DeviceResources {
         var resources: [String: String] = [:]
         for deviceClass in try await context.client.list(ResourceV1.DeviceClass.self) {
@@ -126,12 +132,13 @@ public struct ResourceQuotaController: Controller {
         }
         return DeviceResources(
             ofClass: { [resources] in resources[$0] },
-            isForPod: { [pods] claim in
+            podOf: { [pods] claim in
                 guard let owner = claim.podOfResources,
-                    let pod = pods.view(CoreV1.Pod.self, ObjectKey(namespace: namespace, name: owner.name))
-                else { return false }
-                return pod.metadata.uid == owner.uid
-                    && pod.status.extendedResourceClaimStatus?.resourceClaimName == claim.metadata.name
+                    let pod = pods.view(CoreV1.Pod.self, ObjectKey(namespace: namespace, name: owner.name)),
+                    pod.metadata.uid == owner.uid,
+                    pod.status.extendedResourceClaimStatus?.resourceClaimName == claim.metadata.name
+                else { return nil }
+                return pod
             })
     }
 

@@ -104,13 +104,13 @@ enum ClaimUsage {
 public struct DeviceResources {
     /// Returns the extended resource of a device class; nil if it has none.
     public var ofClass: (String) -> String?
-    /// Whether a claim was made for resources of a pod, which count already.
-    public var isForPod: (ResourceV1.ResourceClaim) -> Bool
+    /// Returns the pod for whose resources a claim was made, as these count already; nil for other claims.
+    public var podOf: (ResourceV1.ResourceClaim) -> CoreV1.Pod?
 
     public init(
-        ofClass: @escaping (String) -> String?, isForPod: @escaping (ResourceV1.ResourceClaim) -> Bool
+        ofClass: @escaping (String) -> String?, podOf: @escaping (ResourceV1.ResourceClaim) -> CoreV1.Pod?
     ) {
-        (self.ofClass, self.isForPod) = (ofClass, isForPod)
+        (self.ofClass, self.podOf) = (ofClass, podOf)
     }
 }
 
@@ -146,12 +146,25 @@ enum DeviceUsage {
             }
             for (name, count) in most { used[name + suffix, default: .zero] += Quantity(count) }
         }
-        guard let resources, !resources.isForPod(claim) else { return used }
-        for (name, count) in used {
+        guard let resources else { return used }
+        return used.merging(asResources(used, of: claim, resources), uniquingKeysWith: +)
+    }
+
+    /// A device counts under both names that pods can use for it, whichever its pod has used.
+    private static func asResources(
+        _ devices: [String: Quantity], of claim: ResourceV1.ResourceClaim, _ resources: DeviceResources
+    ) -> [String: Quantity] {
+        var used: [String: Quantity] = [:]
+        for (name, count) in devices {
             let deviceClass = String(name.dropLast(suffix.count))
             guard let resource = resources.ofClass(deviceClass) else { continue }
             used["requests.\(resource)", default: .zero] += count
             used["requests.deviceclass.resource.kubernetes.io/\(deviceClass)"] = count
+        }
+        guard let pod = resources.podOf(claim) else { return used }
+        for (name, counted) in PodAmounts(pod).requests {
+            guard let count = used["requests.\(name)"] else { continue }
+            used["requests.\(name)"] = count.compare(counted) > 0 ? count - counted : nil
         }
         return used
     }
