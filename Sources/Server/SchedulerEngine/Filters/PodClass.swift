@@ -32,15 +32,6 @@ struct PodClassKey: Hashable {
         images = pod.images
         schedulerName = pod.schedulerName
     }
-
-    /// Skips properties that rarely differ between pods whose other properties are equal.
-    func hash(into hasher: inout Hasher) {
-        hasher.combine(demand)
-        hasher.combine(requests)
-        hasher.combine(namespace)
-        hasher.combine(labels)
-        hasher.combine(owner)
-    }
 }
 
 /// Pods with the same ``PodClassKey``. Nodes are filtered and scored once for all of them.

@@ -16,14 +16,17 @@ final class Topology {
     private(set) var hasOneNodeEach = true
     /// Changes whenever a node has moved between domains.
     private(set) var version: UInt64 = 0
+    /// By the value of the label.
+    private var domains: [String: Int32] = [:]
     private var position: UInt64?
 
     fileprivate init(_ key: String) { self.key = key }
 
     fileprivate func synchronize(with table: borrowing NodeTable) {
         guard position != table.descriptionChanges.position else { return }
-        position = table.descriptionChanges.position
-        var domains: [String: Int32] = [:]
+        defer { position = table.descriptionChanges.position }
+        guard mayHaveMoves(table) else { return }
+        domains = [:]
         var areMoved = domainOfNode.count != table.stride
         if areMoved { domainOfNode = Column(count: table.stride) }
         nodesInDomain = [0]
@@ -51,6 +54,19 @@ final class Topology {
         for node in 0..<table.stride { domainsFromZero[node] = domainOfNode[node] - 1 }
     }
 
+    /// False if all nodes that have changed are still in their domains.
+    private func mayHaveMoves(_ table: borrowing NodeTable) -> Bool {
+        guard let position, domainOfNode.count == table.stride,
+            let changes = table.descriptionChanges.positions(since: position)
+        else { return true }
+        for change in changes {
+            let node = table.descriptionChanges[change]
+            guard let value = table.nodes[node]?.description.labels[key], domains[value] == domainOfNode[node]
+            else { return true }
+        }
+        return false
+    }
+
     /// The domain of a node; 0 if it lacks the label.
     func domain(of node: Int) -> Int { Int(domainOfNode[node]) }
 }
@@ -64,7 +80,7 @@ struct Topologies {
 
     /// Returns a topology for the current nodes.
     ///
-    /// - Complexity: O(*n*) in nodes if the description of any has changed.
+    /// - Complexity: O(*n*) in nodes if one has come, gone or moved, or has changed without being in a domain.
     mutating func current(_ key: String, _ table: borrowing NodeTable) -> Topology {
         let topology = byKey[key] ?? make(key)
         topology.synchronize(with: table)
