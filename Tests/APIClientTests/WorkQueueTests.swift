@@ -25,6 +25,15 @@ struct WorkQueueTests {
         #expect(queue.next(now: .zero) == "a")
     }
 
+    @Test("needs few timers for very many delayed keys")
+    mutating func timers() throws {
+        for number in 1...10_000 { queue.add("\(number)", due: .milliseconds(number), now: .zero) }
+        let due = try #require(queue.nextDue)
+        #expect(due == .milliseconds(21))
+        for number in 1...21 { #expect(queue.next(now: due) == "\(number)") }
+        #expect(queue.nextDue == .milliseconds(42))
+    }
+
     @Test("doubles the pause after each failure, from 5 ms to 1000 s")
     mutating func backoff() {
         var now = Duration.zero

@@ -116,8 +116,9 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
         if wanted.contains(key) { ready.append((key, clock)) }
     }
 
-    /// The due time of the first delayed key.
-    public var nextDue: Duration? { delayed.min?.due }
+    /// When to look for delayed keys next: at the due time of the first one. With thousands of them it is 20 ms later,
+    /// so that one timer serves many.
+    public var nextDue: Duration? { delayed.min.map { $0.due + .milliseconds(dues.count > 1000 ? 20 : 0) } }
 
     private mutating func promoteDue(now: Duration) {
         while let first = delayed.min, first.due <= now {

@@ -60,14 +60,12 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         _ pods: [PodDigest], _ failure: APIError?
     ) -> AppsV1.ReplicaSetStatus {
         let active = pods.filter(\.isActive)
-        let labels = owner.template.metadata.labels
+        let (labels, minReadySeconds) = (owner.template.metadata.labels, owner.minReadySeconds)
         var status = owner.replicaStatus
         status.replicas = active.count
         status.fullyLabeledReplicas = active.count { $0.labels.contains(all: labels) }
         status.readyReplicas = active.count(where: \.isReady)
-        status.availableReplicas = active.count {
-            $0.isAvailable(minReadySeconds: owner.minReadySeconds, now: now)
-        }
+        status.availableReplicas = active.count { $0.isAvailable(minReadySeconds: minReadySeconds, now: now) }
         status.terminatingReplicas = pods.count(where: \.isTerminating)
         status.observedGeneration = owner.tree.objectMeta.generation
         status.conditions.removeAll { $0.type == "ReplicaFailure" && failure == nil }
@@ -91,7 +89,8 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
 
     /// The time until the next ready pod counts as available.
     private func timeUntilMoreAvailable(_ pods: [PodDigest]) -> Duration? {
-        pods.filter(\.isActive)
+        guard owner.minReadySeconds > 0 else { return nil }
+        return pods.filter(\.isActive)
             .compactMap { pod in
                 pod.timeUntilAvailable(minReadySeconds: owner.minReadySeconds, now: now)
             }
