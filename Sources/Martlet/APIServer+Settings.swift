@@ -48,6 +48,7 @@ extension APIServer {
         admission.webhookClient = HTTPWebhookClient()
         let registry = try Registry(
             store: store, environment: .system(time), serviceRange: settings.services ?? .standard,
+            nodePorts: settings.nodePorts,
             authorizer: Authorizer(settings.authorization.chain),
             tokens: TokenRequests(issuer: issuers[0], audiences: audiences, lifetime: settings.tokenLifetime) {
                 claims in

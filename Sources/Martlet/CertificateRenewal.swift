@@ -7,6 +7,7 @@ import Wire
 struct CertificateRenewal: Sendable {
     let identity: ClusterIdentity
     let files: CertificateFiles
+    let policy: TLSPolicy
     let time: SystemTime
     let logger: Logger
 
@@ -24,7 +25,7 @@ struct CertificateRenewal: Sendable {
             certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM,
             // A file may lack a line break at its end.
             clientCAsPEM: identity.authorityPEM + [UInt8(ascii: "\n")] + contents.clientCAsPEM,
-            proxyCAsPEM: contents.proxyCAsPEM)
+            proxyCAsPEM: contents.proxyCAsPEM, policy: policy)
     }
 
     /// Checks the files every minute, and immediately for each element of `requests`, until cancelled.

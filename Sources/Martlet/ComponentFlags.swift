@@ -20,6 +20,7 @@ struct ComponentFlags: ParsableArguments {
     var requestheaderClientCaFile: String?
     @Option(help: "IP address of the health checks.")
     var bindAddress = "0.0.0.0"
+    @OptionGroup var tls: TLSFlags
     @Option(help: "Whether to act only while no other program holds this one's lease.")
     var leaderElect = true
     @Option(name: .shortAndLong, help: "Log verbosity, 0 to 9.")
@@ -78,7 +79,8 @@ struct Component: Sendable {
         let certificate = try authority.issueServer(
             commonName: name, names: ["localhost", "127.0.0.1"], key: key.publicKey, nowSeconds: time.now.seconds,
             validSeconds: Self.yearSeconds)
-        return TLSConfiguration(certificateChainPEM: try certificate.pem(), privateKeyPEM: try key.pem())
+        return TLSConfiguration(
+            certificateChainPEM: try certificate.pem(), privateKeyPEM: try key.pem(), policy: try flags.tls.policy())
     }
 
     private struct Health: RequestHandler {

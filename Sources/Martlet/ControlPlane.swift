@@ -67,7 +67,8 @@ struct ControlPlane {
         if let existing = settings.etcd {
             etcd = try await .open(
                 existing, in: settings.dataDirectory + "/etcd", options: options,
-                encryption: settings.encryption?.encryption, eventTTL: settings.eventTTL, time)
+                encryption: settings.encryption?.encryption, eventTTL: settings.eventTTL,
+                nodePorts: settings.nodePorts, time)
         }
         let store = try etcd?.store ?? Store.open(directory: settings.dataDirectory + "/log", options: options)
         if let clusterNetwork { clusterNetwork.connect(store) } else { leading.yield(true) }
@@ -96,7 +97,7 @@ struct ControlPlane {
         }
         settings.controllers.certificateAuthority = identity.authority
         let renewal = CertificateRenewal(
-            identity: identity, files: settings.certificates, time: time,
+            identity: identity, files: settings.certificates, policy: settings.tlsPolicy, time: time,
             logger: Logger(label: "certificates"))
         let tls = try renewal.configuration()
         let http = try HTTPServer(

@@ -1,10 +1,10 @@
-import Registry
 import APIClient
 import Etcd
 import EtcdStorage
 import Kubernetes
 import Logging
 import PKI
+import Registry
 import Store
 import Transport
 import Wire
@@ -27,7 +27,7 @@ struct EtcdBackend: Sendable {
     /// - Parameter options: Of the copy. It may be made anew at any time, and so need not be synced.
     static func open(
         _ settings: Settings, in directory: String, options: StoreOptions, encryption: EncryptionAtRest?,
-        eventTTL: Duration?, _ time: SystemTime
+        eventTTL: Duration?, nodePorts: NodePortRange, _ time: SystemTime
     ) async throws -> EtcdBackend {
         let logger = Logger(label: "etcd")
         let client = EtcdClient(settings.configuration, loops: HTTPClientLoops(threadCount: 1))
@@ -38,7 +38,7 @@ struct EtcdBackend: Sendable {
                 $0.creationTimestamp = time.now
             }
         }
-        (following.eventTTL, following.merge) = (eventTTL, options.merge)
+        (following.eventTTL, following.nodePorts, following.merge) = (eventTTL, nodePorts.ports, options.merge)
         following.report = { logger.notice("\($0)") }
         let follower = EtcdFollower(
             client, EtcdObjects(prefix: settings.prefix, encryption: encryption), following)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Glibc
 import Logging
+import Registry
 import Synchronization
 import Validation
 
@@ -117,6 +118,7 @@ struct ServerFlags: ParsableArguments {
     var tlsCertFile: String?
     @Option(help: "PEM file with the private key of --tls-cert-file.")
     var tlsPrivateKeyFile: String?
+    @OptionGroup var tls: TLSFlags
     @OptionGroup var endpoint: EndpointFlags
     @Option(help: "PEM file with the client certificate for kubelets. Default: one issued by the cluster's CA.")
     var kubeletClientCertificate: String?
@@ -152,6 +154,8 @@ struct ServerFlags: ParsableArguments {
             "Range of cluster IPs, or one of each family: 10.0.0.0/16,fd00::/112. Default: 10.0.0.0/16. After the first"
                 + " start, only a second family can be added."))
     var serviceClusterIpRange: String?
+    @Option(help: "Range of node ports. Services keep ports that they got from an earlier range.")
+    var serviceNodePortRange = NodePortRange.standard.description
     @OptionGroup(title: "Audit log")
     var audit: AuditFlags
     @OptionGroup(title: "Audit webhook")

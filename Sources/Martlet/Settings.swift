@@ -13,6 +13,7 @@ import Registry
 import Scheduler
 import SimulatedNodes
 import Store
+import Transport
 import Validation
 import Wire
 
@@ -72,6 +73,8 @@ struct Settings {
     var tokenLifetime: TokenLifetime
     /// Nil if the flag is absent. A cluster that has a range keeps it in any case.
     var services: ServiceRange?
+    var nodePorts: NodePortRange
+    var tlsPolicy: TLSPolicy
     var authorization: AuthorizationSettings
     var allowsAnonymous: Bool
     /// The only paths of anonymous requests; empty for any.
@@ -138,6 +141,10 @@ struct Settings {
                     "takes a range such as 10.0.0.0/16, or one of each family: 10.0.0.0/16,fd00::/112")
             }
         }
+        guard let ports = NodePortRange(serve.serviceNodePortRange) else {
+            throw SettingError("--service-node-port-range", "takes a range of ports such as 30000-32767")
+        }
+        (nodePorts, tlsPolicy) = (ports, try serve.tls.policy())
         nodeTemplate = try serve.nodes.template(
             count: simulatedNodes, services: services, silenceMax: controllers.nodeMonitorGrace)
         let issuers = serve.serviceAccountIssuer.flatMap { $0.split(separator: ",").map(String.init) }

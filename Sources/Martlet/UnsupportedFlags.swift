@@ -13,10 +13,8 @@ enum UnsupportedFlags {
         "enable-logs-handler": "false",
         "profiling": "false",
         "service-account-lookup": "true",
-        "service-node-port-range": "30000-32767",
         "storage-backend": "etcd3",
         "storage-media-type": "application/vnd.kubernetes.protobuf",
-        "tls-min-version": "VersionTLS12",
         "watch-cache": "true",
     ]
 

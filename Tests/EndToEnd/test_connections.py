@@ -2,7 +2,10 @@
 import json
 import resource
 import socket
+import ssl
 import subprocess
+
+import pytest
 
 from conftest import eventually
 from members import COLLECTION, ask, connect
@@ -66,3 +69,30 @@ def test_a_certificate_of_another_authority_is_refused_unless_a_token_comes_with
     assert plane.curl("/api/v1/namespaces", *flags)[0] == 200
     status, body = plane.curl("/api/v1/namespaces", *flags, token="")
     assert status == 401 and json.loads(body)["message"] == "Unauthorized"
+
+
+AES, CHACHA = "ECDHE-ECDSA-AES128-GCM-SHA256", "ECDHE-ECDSA-CHACHA20-POLY1305"
+
+
+@pytest.mark.parametrize("flag, agreed", [
+    ("--tls-min-version=VersionTLS12", [AES, CHACHA]),
+    ("--tls-min-version=VersionTLS13", []),
+    ("--tls-cipher-suites=TLS_AES_128_GCM_SHA256,TLS_RSA_WITH_3DES_EDE_CBC_SHA,TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305",
+     [CHACHA]),
+    ("--tls-cipher-suites=TLS_AES_128_GCM_SHA256", [])])
+def test_versions_and_cipher_suites_of_tls_can_be_limited(tmp_path, flag, agreed):
+    def agrees(suite):
+        context = ssl._create_unverified_context()
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+        context.set_ciphers(suite)
+        with socket.create_connection(("127.0.0.1", int(plane.url.rsplit(":", 1)[1]))) as connection:
+            try:
+                context.wrap_socket(connection).close()
+            except (ssl.SSLError, ConnectionError):
+                return False
+        return True
+
+    plane = ControlPlane(tmp_path, flag).start()
+    assert [suite for suite in (AES, CHACHA) if agrees(suite)] == agreed
+    assert plane.curl("/readyz", "--tlsv1.3")[0] == 200
+    assert plane.stop() == 0

@@ -121,6 +121,31 @@ def test_several_servers_share_a_cluster(tmp_path, etcd):
     eventually(lambda: {endpoint["addresses"][0] for endpoint in two.get(slices)["endpoints"]} == {"192.0.2.2"})
 
 
+def test_the_range_of_node_ports_can_change(tmp_path, etcd):
+    def create(plane, name, port=0, expected=201):
+        return post(plane, "/api/v1/namespaces/default/services", {
+            "metadata": {"name": name}, "spec": {"type": "NodePort", "ports": [{"port": 80, "nodePort": port}]}}, expected)
+
+    def stored_range():
+        return base64.b64decode(etcd.get("/registry/ranges/servicenodeports")[0]["value"])
+
+    etcd = etcd()
+    plane = serve(tmp_path / "a", etcd, "--service-node-port-range=80-81")
+    assert {create(plane, name)["spec"]["ports"][0]["nodePort"] for name in "ab"} == {80, 81}
+    assert "range is full" in create(plane, "c", expected=500)["message"]
+    assert create(plane, "c", 30000, 422)["message"].endswith("The range of valid ports is 80-81")
+    assert b"80-81" in stored_range()
+    assert plane.stop() == 0
+    plane = serve(tmp_path / "a", etcd, "--service-node-port-range=81-82")
+    assert create(plane, "c")["spec"]["ports"][0]["nodePort"] == 82
+    assert b"81-82" in stored_range()
+    # The service with a port outside of the range keeps it, and can be changed.
+    for name in "ab":
+        status, body = plane.curl(f"/api/v1/namespaces/default/services/{name}", "-X", "PATCH", "-H",
+                                  "Content-Type: application/merge-patch+json", "-d", '{"metadata":{"labels":{"a":"b"}}}')
+        assert status == 200, body
+
+
 class Writer(threading.Thread):
     """Creates objects until it is stopped, and knows which ones were acknowledged."""
 

@@ -43,6 +43,21 @@ struct SettingsTests {
         #expect(try UnsupportedFlags.removed(from: command) == command)
     }
 
+    @Test(
+        "reads a range of node ports as Kubernetes does",
+        arguments: [
+            ("80-90", "80-90"), ("80+10", "80-90"), ("80", "80-80"), ("0-65535", "1-65535"), ("90-80", nil),
+            ("65535+1", nil), ("1-2-3", nil), ("80-", nil), ("0", nil), ("x", nil),
+        ] as [(String, String?)])
+    func nodePorts(_ text: String, _ expected: String?) {
+        switch settings("--service-node-port-range=\(text)") {
+        case .success(let taken): #expect(taken.nodePorts.description == expected)
+        case .failure(let error):
+            #expect(expected == nil)
+            #expect("\(error)" == "--service-node-port-range takes a range of ports such as 30000-32767")
+        }
+    }
+
     @Test("has Kubernetes' bounds on requests in flight, and takes others")
     func limits() throws {
         let usual = try settings("--disable=cloud,scheduler").get()
@@ -163,9 +178,10 @@ struct SettingsTests {
             ),
             ("--audit-webhook-batch-throttle-qps=9", "--audit-webhook-batch-throttle-qps is not built yet"),
             ("--profiling", "--profiling has one value here: write --profiling=false, or leave it out"),
+            ("--tls-min-version=VersionTLS11", "--tls-min-version takes VersionTLS12 or VersionTLS13"),
             (
-                "--tls-min-version=VersionTLS13",
-                "--tls-min-version has one value here: write --tls-min-version=VersionTLS12, or leave it out"
+                "--tls-cipher-suites=AES128-SHA",
+                "--tls-cipher-suites takes names such as TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, not \"AES128-SHA\""
             ),
             ("--tracing-config-file=a", "--tracing-config-file is not built yet"),
             ("--audit-log-mode=never", "--audit-log-mode takes batch, blocking or blocking-strict"),

@@ -70,7 +70,7 @@ public final class Registry: Sendable {
     /// - Throws: If the addresses of the existing services cannot be read.
     public init(
         store: Store, cluster: String = "default", environment: Environment,
-        serviceRange: ServiceRange, authorizer: Authorizer, tokens: TokenRequests,
+        serviceRange: ServiceRange, nodePorts: NodePortRange = .standard, authorizer: Authorizer, tokens: TokenRequests,
         admission: AdmissionSettings = AdmissionSettings()
     ) throws {
         storage = .store(store)
@@ -82,7 +82,7 @@ public final class Registry: Sendable {
         layout = KeyLayout(cluster: cluster)
         // Others that use the same etcd have no numbers, and begin elsewhere by chance.
         let start = store.memberStatus?.me ?? (store.isClustered ? .random(in: 0 ... .max) : 0)
-        addresses = ServiceAddresses(serviceRange, startingAt: start)
+        addresses = ServiceAddresses(serviceRange, nodePorts, startingAt: start)
         hub = try WatchHub(store: store, layout: layout, resources: resources)
         nodes = NodePodIndex(storage, layout)
         self.authorizer = authorizer.withNodeRelations(nodes)
@@ -209,7 +209,7 @@ public final class Registry: Sendable {
             requester: ValidationContext.Requester(
                 name: operation.caller.name, uid: operation.caller.uid,
                 groups: operation.caller.groups, extra: operation.caller.extra),
-            nodePorts: ServiceRange.nodePorts, isTimeZone: environment.isTimeZone,
+            nodePorts: addresses.nodePorts.ports, isTimeZone: environment.isTimeZone,
             signatureProblem: CertificateRequest.signatureProblem)
         let resources = resources.current
         (context.optionalAPIs, context.disabledFields) = (resources.optionalAPIs, resources.disabledFields)

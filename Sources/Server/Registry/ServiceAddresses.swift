@@ -24,6 +24,7 @@ package final class ServiceAddresses: Sendable {
     private let inForce: Mutex<Ranges>
     /// The families of addresses that services can have. The first one is the default.
     var families: [String] { inForce.withLock { $0.first.families } }
+    let nodePorts: NodePortRange
     private let state: Mutex<State>
 
     fileprivate struct State {
@@ -64,12 +65,13 @@ package final class ServiceAddresses: Sendable {
 
     /// - Parameter start: Where the search for free values begins. Members with different starts rarely allocate the
     ///   same value.
-    init(_ range: ServiceRange, startingAt start: UInt64) {
+    init(_ range: ServiceRange, _ nodePorts: NodePortRange, startingAt start: UInt64) {
+        self.nodePorts = nodePorts
         inForce = Mutex(Ranges(first: range))
         state = Mutex(
             State(
                 nextAddress: start,
-                nextPort: Int(start % UInt64(ServiceRange.nodePorts.count))))
+                nextPort: Int(start % UInt64(nodePorts.ports.count))))
     }
 
     /// Allocates the addresses of new services from another range.
@@ -241,10 +243,8 @@ package final class ServiceAddresses: Sendable {
 
     /// Returns why a port cannot be had; nil if it is reserved now.
     private func reserve(port: Int) -> String? {
-        let all = ServiceRange.nodePorts
-        guard all.contains(port) else {
-            return "provided port is not in the valid range. The range of valid ports is "
-                + "\(all.lowerBound)-\(all.upperBound)"
+        guard nodePorts.ports.contains(port) else {
+            return "provided port is not in the valid range. The range of valid ports is \(nodePorts)"
         }
         return state.withLock { $0.reserve(port: port) } ? nil : "provided port is already allocated"
     }
@@ -256,7 +256,7 @@ package final class ServiceAddresses: Sendable {
 
     private func freePort() throws(APIError) -> Int {
         let free = state.withLock { state -> Int? in
-            for band in ServiceRange.nodePortBands {
+            for band in nodePorts.bands {
                 for _ in band {
                     let port = band.lowerBound + state.nextPort % band.count
                     state.nextPort += 1

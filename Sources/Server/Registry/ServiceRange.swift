@@ -1,10 +1,9 @@
 import Wire
 
-/// The addresses and node ports for services: a block of addresses, and one of the other family if the cluster has both.
+/// The addresses for services: a block, and one of the other family if the cluster has both.
 public struct ServiceRange: Sendable, CustomStringConvertible {
     /// One or two. The first has the address of the API server's own service.
     let blocks: [ServiceBlock]
-    public static let nodePorts = 30000...32767
 
     /// The default range of a new cluster.
     public static let standard: ServiceRange = {
@@ -43,12 +42,8 @@ public struct ServiceRange: Sendable, CustomStringConvertible {
         blocks.count > other.blocks.count && blocks[0].description == other.blocks[0].description
     }
 
-    /// The node ports in the order in which they are given to services that name none.
-    ///
-    /// - Source: calculateRangeOffset in pkg/registry/core/service/portallocator/allocator.go.
-    static let nodePortBands = bands(of: nodePorts, keeping: min(max(16, nodePorts.count / 32), 128))
-
-    fileprivate static func bands<Number: FixedWidthInteger>(
+    /// Divides a range: the lowest values come last.
+    static func bands<Number: FixedWidthInteger>(
         of all: ClosedRange<Number>, keeping kept: Number
     ) -> [ClosedRange<Number>] {
         kept == 0 ? [all] : [all.lowerBound + kept...all.upperBound, all.lowerBound...all.lowerBound + kept - 1]

@@ -15,6 +15,8 @@ public final class EtcdFollower: UpstreamStore {
         public var cluster = "default"
         /// How long events are kept; nil for ever.
         public var eventTTL: Duration? = .seconds(3600)
+        /// The range that this server gives to services.
+        public var nodePorts = 30000...32767
         /// As in `StoreOptions`.
         public var merge: @Sendable (_ value: [UInt8], _ change: [UInt8]) -> Merge.Result = { _, _ in .unchanged }
         /// Returns the metadata of a new object.
@@ -66,7 +68,7 @@ public final class EtcdFollower: UpstreamStore {
 
     public init(_ client: EtcdClient, _ objects: EtcdObjects, _ settings: Settings) {
         (self.client, self.objects, self.settings) = (client, objects, settings)
-        layout = EtcdWrite.Layout(cluster: settings.cluster)
+        layout = EtcdWrite.Layout(cluster: settings.cluster, nodePorts: settings.nodePorts)
         leases = EventLeases(client, lifetime: settings.eventTTL)
     }
 

@@ -34,8 +34,11 @@ struct EtcdWrite {
         let services: [UInt8]
         let addresses: [UInt8]
         let ports: [UInt8]
+        /// The ports that this server gives to services.
+        let nodePorts: ClosedRange<Int>
 
-        init(cluster: String) {
+        init(cluster: String, nodePorts: ClosedRange<Int>) {
+            self.nodePorts = nodePorts
             claims = Array("/claims/\(cluster)/".utf8)
             events = Array("/registry/\(cluster)/core/events/".utf8)
             services = Array("/registry/\(cluster)/core/services/".utf8)
@@ -149,7 +152,9 @@ struct EtcdWrite {
         if !new.isEmpty || !old.isEmpty {
             let found = try copy.get(layout.ports)
             // kube-apiserver makes a new one, too, if it cannot be read.
-            guard var taken = NodePorts(found?.value) ?? NodePorts(nil) else { throw .unsupported }
+            var taken = found.flatMap { NodePorts(stored: $0.value) } ?? NodePorts(layout.nodePorts)
+            // Only if it must be, as a kube-apiserver with the old range allocates nothing until it has changed it back.
+            if !new.allSatisfy(taken.range.contains) { taken = taken.moved(to: layout.nodePorts) }
             isRefused = isRefused || new.contains { taken.contains($0) && !old.contains($0) }
             for port in old { taken.set(port, isTaken: false) }
             for port in new { taken.set(port, isTaken: true) }

@@ -6,33 +6,41 @@ import Wire
 /// - Source: AllocationBitmap in pkg/registry/core/service/allocator/bitmap.go, which stores the bytes of a number.
 struct NodePorts: Equatable {
     private var object: CoreV1.RangeAllocation
-    private let first: Int
-    private let count: Int
+    let range: ClosedRange<Int>
 
     static let key = Array("ranges/servicenodeports".utf8)
-    private static let standardRange = "30000-32767"
 
-    /// - Parameter value: As it is in etcd; nil before the first port.
-    init?(_ value: [UInt8]?) {
-        if let value {
-            guard let envelope = try? Envelope(value),
-                let tree = try? ObjectCodec.message(Array(value[envelope.raw]), as: CoreV1.RangeAllocation.messageType)
-            else { return nil }
-            object = CoreV1.RangeAllocation(unchecked: tree)
-        } else {
-            object = CoreV1.RangeAllocation { $0.range = Self.standardRange }
-        }
-        let ends = object.range.split(separator: "-").compactMap { Int($0) }
+    /// No port is taken.
+    init(_ range: ClosedRange<Int>) {
+        self.range = range
+        object = CoreV1.RangeAllocation { $0.range = "\(range.lowerBound)-\(range.upperBound)" }
+    }
+
+    /// Nil if it cannot be read.
+    init?(stored value: [UInt8]) {
+        guard let envelope = try? Envelope(value),
+            let tree = try? ObjectCodec.message(Array(value[envelope.raw]), as: CoreV1.RangeAllocation.messageType)
+        else { return nil }
+        object = CoreV1.RangeAllocation(unchecked: tree)
+        let ends = object.range.split(separator: "-").compactMap { UInt16($0) }
         guard ends.count == 2, ends[0] <= ends[1] else { return nil }
-        (first, count) = (ends[0], ends[1] - ends[0] + 1)
+        range = Int(ends[0])...Int(ends[1])
+    }
+
+    /// The same ports for another range, as far as they are in it.
+    func moved(to other: ClosedRange<Int>) -> NodePorts {
+        var moved = NodePorts(other)
+        for port in other where contains(port) { moved.set(port, isTaken: true) }
+        return moved
     }
 
     /// As it is in etcd.
     var value: [UInt8] { ObjectCodec.encodeForEtcd(object.tree) }
 
     func contains(_ port: Int) -> Bool {
-        guard let (byte, bit) = place(of: port), byte < object.data.count else { return false }
-        return object.data[object.data.count - 1 - byte] & bit != 0
+        let data = object.data
+        guard let (byte, bit) = place(of: port), byte < data.count else { return false }
+        return data[data.count - 1 - byte] & bit != 0
     }
 
     /// Ports outside of the range are ignored.
@@ -46,7 +54,7 @@ struct NodePorts: Equatable {
     }
 
     private func place(of port: Int) -> (byte: Int, bit: UInt8)? {
-        let index = port - first
-        return (0..<count).contains(index) ? (index / 8, 1 << UInt8(index % 8)) : nil
+        let index = port - range.lowerBound
+        return range.contains(port) ? (index / 8, 1 << UInt8(index % 8)) : nil
     }
 }

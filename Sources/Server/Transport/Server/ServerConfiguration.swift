@@ -35,11 +35,13 @@ public struct TLSConfiguration: Sendable, Equatable {
     public var clientCAsPEM: [UInt8]
     /// Certificates of the CAs of front proxies. They need client CAs beside them.
     public var proxyCAsPEM: [UInt8]
+    public var policy: TLSPolicy
 
     public init(
         certificateChainPEM: [UInt8], privateKeyPEM: [UInt8],
-        clientCAsPEM: [UInt8] = [], proxyCAsPEM: [UInt8] = []
+        clientCAsPEM: [UInt8] = [], proxyCAsPEM: [UInt8] = [], policy: TLSPolicy = TLSPolicy()
     ) {
+        self.policy = policy
         self.proxyCAsPEM = proxyCAsPEM
         self.certificateChainPEM = certificateChainPEM
         self.privateKeyPEM = privateKeyPEM

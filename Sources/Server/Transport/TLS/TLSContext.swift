@@ -28,6 +28,7 @@ internal import COpenSSL
     static func server(_ configuration: TLSConfiguration) throws(TLSError) -> TLSContext {
         let context = try listener(configuration)
         unsafe martlet_ssl_ctx_serve_http(context.raw)
+        try configuration.policy.apply(to: context)
         return context
     }
 
