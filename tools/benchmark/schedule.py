@@ -14,6 +14,10 @@ from server import Server
 NODES = "/api/v1/nodes"
 POLL_SECONDS = 0.05
 ZONES = 10
+PODS = "/api/v1/namespaces/default/pods"
+DEVICES = "/apis/resource.k8s.io/v1"
+#: The load "claims" has its own size.
+GPU_NODES, GPU_PODS = 1_000, 2_000
 SELECTOR = {"matchLabels": {"app": "load"}}
 
 
@@ -51,6 +55,8 @@ def main():
         os.mkdir(work)
         with Server(asked.martlet, work, False, ["--disable", "controllers"]) as server:
             figures[name] = run(server, work, asked.nodes, count, spec)
+    os.mkdir(work := os.path.join(asked.work, "claims"))
+    figures["claims"] = run_claims(asked.martlet, work)
     if asked.json:
         print(json.dumps(figures))
         return
@@ -62,23 +68,50 @@ def main():
 def run(server, work, nodes, count, spec):
     prepare(server, api_only=True)
     create_nodes(server, nodes)
-    namespace = "/api/v1/namespaces/default/pods"
-    body = measure.write(work, "pod.json", {
+    body = measure.write(work, "pod.json", pod(spec))
+    before, began = server.cpu_s, time.monotonic()
+    measure.load(server, PODS, count, ["Content-Type: application/json"], body)
+    return when_all_are_bound(server, count, before, began)
+
+
+def run_claims(martlet, work):
+    """Pods with a claim each wait when the server starts, whose start counts too."""
+    with Server(martlet, work, True) as server:
+        prepare(server, api_only=True)
+        create_nodes(server, GPU_NODES)
+        server.expect("POST", DEVICES + "/deviceclasses", {
+            "metadata": {"name": "gpu"}, "spec": {"selectors": [{"cel": {"expression": 'device.driver == "gpu.example"'}}]}})
+        for node in (f"node-{number}" for number in range(GPU_NODES)):
+            server.expect("POST", DEVICES + "/resourceslices", {"metadata": {"name": node}, "spec": {
+                "driver": "gpu.example", "nodeName": node, "devices": [{"name": f"gpu-{one}"} for one in range(8)],
+                "pool": {"name": node, "generation": 1, "resourceSliceCount": 1}}})
+        for claim in (f"claim-{number}" for number in range(GPU_PODS)):
+            server.expect("POST", DEVICES + "/namespaces/default/resourceclaims", {
+                "metadata": {"name": claim},
+                "spec": {"devices": {"requests": [{"name": "gpu", "exactly": {"deviceClassName": "gpu"}}]}}})
+            server.expect("POST", PODS, pod({"resourceClaims": [{"name": "gpu", "resourceClaimName": claim}]}))
+    began = time.monotonic()
+    with Server(martlet, work, False, ["--disable", "controllers"]) as server:
+        return when_all_are_bound(server, GPU_PODS, 0, began)
+
+
+def pod(spec):
+    return {
         "apiVersion": "v1", "kind": "Pod",
         "metadata": {"generateName": "load-", "labels": {"app": "load"}},
         "spec": {
             # The taint of a node whose kubelet has not reported yet.
             "tolerations": [{"operator": "Exists"}],
             "containers": [{"name": "main", "image": "registry.example/worker:1",
-                            "resources": {"requests": {"cpu": "100m", "memory": "500Mi"}}}], **spec}})
-    before, began = server.cpu_s, time.monotonic()
-    measure.load(server, namespace, count, ["Content-Type: application/json"], body)
-    waiting = namespace + "?limit=1&fieldSelector=spec.nodeName%3D"
-    while server.expect("GET", waiting)["items"]:
+                            "resources": {"requests": {"cpu": "100m", "memory": "500Mi"}}}], **spec}}
+
+
+def when_all_are_bound(server, count, cpu_before, began):
+    while server.expect("GET", PODS + "?limit=1&fieldSelector=spec.nodeName%3D")["items"]:
         time.sleep(POLL_SECONDS)
     seconds = time.monotonic() - began
     return {"pods": count, "pods_per_s": round(count / seconds),
-            "cpu_ms": round((server.cpu_s - before) * 1000 / count, 2), "memory_mb": round(server.memory_mb)}
+            "cpu_ms": round((server.cpu_s - cpu_before) * 1000 / count, 2), "memory_mb": round(server.memory_mb)}
 
 
 def create_nodes(server, count):

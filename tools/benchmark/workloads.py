@@ -1,4 +1,4 @@
-"""How fast workloads run on simulated nodes: many Jobs of one pod each, a large Deployment, and
+"""How fast workloads run on simulated nodes: many Jobs of one pod each, a large Deployment, pods with GPUs, and
 what the controllers cost when nothing happens. tools/bench calls this."""
 import argparse
 import json
@@ -10,6 +10,8 @@ from server import TOKEN, Server
 
 JOBS = "/apis/batch/v1/namespaces/default/jobs"
 DEPLOYMENT = "/apis/apps/v1/namespaces/default/deployments"
+DEVICES = "/apis/resource.k8s.io/v1"
+CLAIMS = [{"name": "gpu", "resourceClaimTemplateName": "gpu"}]
 POLL_SECONDS = 0.1
 IDLE_SECONDS = 20
 CONTAINERS = [{"name": "main", "image": "registry.example/worker:1"}]
@@ -26,6 +28,7 @@ def main():
     asked.add_argument("--nodes", type=int, default=100)
     asked.add_argument("--jobs", type=int, default=5_000)
     asked.add_argument("--pods", type=int, default=5_000)
+    asked.add_argument("--claims", type=int, default=0)
     asked.add_argument("--json", action="store_true")
     asked = asked.parse_args()
     options = ["--simulated-nodes", str(asked.nodes)]
@@ -37,7 +40,11 @@ def main():
         if asked.jobs:
             figures |= measure(server, "job", asked.jobs, lambda: run_jobs(server, asked))
         if asked.pods:
-            figures |= measure(server, "pod", asked.pods, lambda: run_deployment(server, asked))
+            figures |= measure(server, "pod", asked.pods, lambda: run_deployment(server, "large", asked.pods))
+        if asked.claims:
+            add_gpus(server, asked.nodes)
+            figures |= measure(server, "claim", asked.claims,
+                               lambda: run_deployment(server, "gpus", asked.claims, resourceClaims=CLAIMS))
     figures = {name: round(figure, 2) for name, figure in figures.items()}
     if asked.json:
         print(json.dumps(figures))
@@ -79,15 +86,28 @@ def run_jobs(server, asked):
     wait(lambda: not server.expect("GET", left)["items"])
 
 
-def run_deployment(server, asked):
+def run_deployment(server, name, pods, **spec):
     """Creates a Deployment, and returns when all its pods are available."""
-    labels = {"app": "large"}
+    labels = {"app": name}
     server.expect("POST", DEPLOYMENT, {
-        "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "large"},
-        "spec": {"replicas": asked.pods, "selector": {"matchLabels": labels},
-                 "template": {"metadata": {"labels": labels}, "spec": {"containers": CONTAINERS}}}})
-    wait(lambda: server.expect("GET", DEPLOYMENT + "/large")["status"].get("availableReplicas")
-         == asked.pods)
+        "apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name},
+        "spec": {"replicas": pods, "selector": {"matchLabels": labels},
+                 "template": {"metadata": {"labels": labels}, "spec": {"containers": CONTAINERS, **spec}}}})
+    wait(lambda: server.expect("GET", f"{DEPLOYMENT}/{name}")["status"].get("availableReplicas") == pods)
+
+
+def add_gpus(server, nodes):
+    """Gives each node eight GPUs, and makes a template of claims for one."""
+    for node in server.expect("GET", "/api/v1/nodes")["items"]:
+        server.expect("PATCH", f"/api/v1/nodes/{node['metadata']['name']}",
+                      {"metadata": {"labels": {"simulated.martlet.dev/gpus": "8"}}}, "application/merge-patch+json")
+    server.expect("POST", DEVICES + "/deviceclasses", {
+        "metadata": {"name": "gpu"},
+        "spec": {"selectors": [{"cel": {"expression": 'device.driver == "gpu.simulated.martlet.dev"'}}]}})
+    server.expect("POST", DEVICES + "/namespaces/default/resourceclaimtemplates", {
+        "metadata": {"name": "gpu"},
+        "spec": {"spec": {"devices": {"requests": [{"name": "gpu", "exactly": {"deviceClassName": "gpu"}}]}}}})
+    wait(lambda: len(server.expect("GET", DEVICES + "/resourceslices")["items"]) == nodes)
 
 
 def ready_nodes(server):
