@@ -76,18 +76,19 @@ def moving(page):
 
 
 def changing(server, page, replicas):
-    """The page's memory before and after all pods were replaced by others, twice."""
-    figures = {"page_memory_mb": memory_mb(page)}
-    names = [one["metadata"]["name"] for one in server.expect("GET", scale.DEPLOYMENTS)["items"]]
+    """The page's memory before and after the pods of five Deployments were replaced by others, twice."""
+    def pod_count():
+        return server.expect("GET", "/api/v1/pods?limit=1")["metadata"].get("remainingItemCount", 0) + 1
+
+    figures, expected = {"page_memory_mb": memory_mb(page)}, pod_count()
     for round_ in (1, 2):
-        for count in (0, replicas):
-            for name in names:
-                server.expect("PATCH", f"{scale.DEPLOYMENTS}/{name}", {"spec": {"replicas": count}},
+        for count, step in ((0, -replicas), (replicas, replicas)):
+            for number in range(5):
+                server.expect("PATCH", f"{scale.DEPLOYMENTS}/load-{number}", {"spec": {"replicas": count}},
                               "application/merge-patch+json")
-            page.wait(f"[...document.querySelectorAll('.legend small')].reduce((sum, one) => "
-                      f"sum + Number(one.innerText.replaceAll(',', '')), 0) === {count * min(10, len(names))}", 1200)
-            scale.wait(lambda: all(one["status"].get("availableReplicas", 0) == count
-                                   for one in server.expect("GET", scale.DEPLOYMENTS)["items"]))
+                expected += step
+            scale.wait(lambda: pod_count() == expected)
+        time.sleep(3)  # The last pods start, and the page learns of them.
         figures[f"page_memory_mb_after_{round_}"] = memory_mb(page)
     return figures
 

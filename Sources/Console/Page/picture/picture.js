@@ -7,6 +7,8 @@ import { fitting, neighbour, placed } from "./grid.js";
 
 const zoomStep = 1.25;
 const boxLimits = [8, 420];
+/** With more nodes, painting takes so long that a pod counts as hovered only after the pointer has rested on it. */
+const [promptNodesMax, restMilliseconds] = [500, 120];
 
 export class Picture {
   /** @param actions {onNode(node), onPod(pod, node), tip(pod, node): elements, onHover(pod)} */
@@ -48,6 +50,7 @@ export class Picture {
   }
 
   close() {
+    clearTimeout(this.resting);
     this.observer.disconnect();
     this.endColors();
   }
@@ -167,10 +170,9 @@ export class Picture {
     if (event.pointerType === "touch") return;
     const { node, pod } = this.at(event);
     this.element.style.cursor = node ? "pointer" : "";
-    if (this.hovered !== pod) {
-      this.hovered = pod;
-      this.actions.onHover?.(pod);
-    }
+    clearTimeout(this.resting);
+    if (this.grid?.boxes.length > promptNodesMax) this.resting = setTimeout(() => this.#setHovered(pod), restMilliseconds);
+    else this.#setHovered(pod);
     this.tip.hidden = !node;
     if (!node) return;
     this.tip.replaceChildren(...this.actions.tip(pod, node));
@@ -184,9 +186,14 @@ export class Picture {
 
   #unhover() {
     this.tip.hidden = true;
-    if (!this.hovered) return;
-    this.hovered = undefined;
-    this.actions.onHover?.(undefined);
+    clearTimeout(this.resting);
+    this.#setHovered(undefined);
+  }
+
+  #setHovered(pod) {
+    if (this.hovered === pod) return;
+    this.hovered = pod;
+    this.actions.onHover?.(pod);
   }
 
   #click(event) {
