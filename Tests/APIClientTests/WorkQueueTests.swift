@@ -25,6 +25,14 @@ struct WorkQueueTests {
         #expect(queue.next(now: .zero) == "a")
     }
 
+    @Test("needs no timer for keys that are due while all workers are busy")
+    mutating func dueWhileBusy() {
+        queue.add("a", due: .seconds(1), now: .zero)
+        queue.add("b", due: .seconds(9), now: .zero)
+        queue.advance(to: .seconds(2))
+        #expect(queue.nextDue == .seconds(9) && queue.depth == 1)
+    }
+
     @Test("needs few timers for very many delayed keys")
     mutating func timers() throws {
         for number in 1...10_000 { queue.add("\(number)", due: .milliseconds(number), now: .zero) }

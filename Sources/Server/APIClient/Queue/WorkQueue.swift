@@ -65,8 +65,12 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
         return statistics
     }
 
-    /// Advances the time for ``statistics``. Nothing else depends on it.
-    public mutating func advance(to now: Duration) { clock = max(clock, now) }
+    /// Advances the time. Delayed keys that are due become waiting ones, also if no worker is free, so that ``nextDue``
+    /// is never in the past.
+    public mutating func advance(to now: Duration) {
+        clock = max(clock, now)
+        promoteDue(now: now)
+    }
 
     public mutating func add(_ key: Key) {
         guard !wanted.contains(key) else { return }
@@ -93,7 +97,9 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
 
     /// Resets the backoff of `key` after a success.
-    public mutating func forget(_ key: Key) { failures[key] = nil }
+    public mutating func forget(_ key: Key) {
+        if !failures.isEmpty { failures[key] = nil }
+    }
 
     /// Number of failures of `key` since ``forget(_:)``.
     public func failureCount(_ key: Key) -> Int { failures[key, default: 0] }
@@ -101,7 +107,6 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     /// Returns the next key to process, or nil. The caller must call ``finish(_:)`` afterwards.
     public mutating func next(now: Duration) -> Key? {
         advance(to: now)
-        promoteDue(now: now)
         guard let (key, since) = ready.popFirst() else { return nil }
         wanted.remove(key)
         atWork[key] = clock
