@@ -63,6 +63,15 @@ struct SimulatedNodesTests {
         try await running(1) { #expect(await eventually { api.hasStalled }) }
     }
 
+    @Test("report their status as much less often as their leases are longer")
+    func statusPeriod() {
+        var shape = NodeTemplate()
+        for (lease, period) in [(4, 300), (40, 300), (240, 1800)] {
+            shape.leaseSeconds = lease
+            #expect(shape.statusPeriod == .seconds(period))
+        }
+    }
+
     @Test("are ready again after a silence")
     func silence() async throws {
         try await running(1) {

@@ -8,9 +8,6 @@ import Wire
 /// It registers the node once, as a kubelet does. A deleted node stays deleted until the simulated node restarts, or
 /// until a client creates the object.
 struct Heartbeat: Sendable {
-    /// Interval between status reports of a node, if nothing changes.
-    static let statusPeriod = Duration.seconds(300)
-
     private let place: NodeLocation
     /// The part of a period after which the node begins it, so that not all nodes write at the same time.
     private let share: Double
@@ -28,14 +25,16 @@ struct Heartbeat: Sendable {
     ) async throws(APIError) {
         // After a long silence, the cluster may no longer take the node for ready.
         let wasSilent = renewedAt.map { now - $0 > shape.leasePeriod * 1.5 } ?? true
-        if node == nil || wasSilent || isReportDue(now) { try await report(client, shape, now) }
+        if node == nil || wasSilent || isReportDue(shape, now) { try await report(client, shape, now) }
         try await renew(client, shape, now)
         renewedAt = now
     }
 
     // MARK: Status
 
-    private func isReportDue(_ now: Timestamp) -> Bool { reportedAt.map { now - $0 >= Self.statusPeriod } ?? false }
+    private func isReportDue(_ shape: NodeTemplate, _ now: Timestamp) -> Bool {
+        reportedAt.map { now - $0 >= shape.statusPeriod } ?? false
+    }
 
     /// Reports the status, unless the node has it already and no report is due.
     private mutating func report(
@@ -44,8 +43,8 @@ struct Heartbeat: Sendable {
         do throws(APIError) {
             var current = try await client.get(CoreV1.Node.self, name: place.name)
             isRegistered = true
-            if !isReportDue(now), place.has(current.status, shape) {
-                if reportedAt == nil { reportedAt = now - Self.statusPeriod * (1 - share) }
+            if !isReportDue(shape, now), place.has(current.status, shape) {
+                if reportedAt == nil { reportedAt = now - shape.statusPeriod * (1 - share) }
             } else {
                 current.status = place.status(shape, before: current.status, now: now)
                 current = try await client.updateStatus(current)

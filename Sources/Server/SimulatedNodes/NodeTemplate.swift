@@ -35,6 +35,10 @@ public struct NodeTemplate: Sendable {
 
     /// Interval between renewals of a node's lease.
     var leasePeriod: Duration { .seconds(leaseSeconds) / 4 }
+
+    /// Interval between status reports of a node, if nothing changes: a kubelet's five minutes, and as much longer as
+    /// the lease is.
+    var statusPeriod: Duration { max(.seconds(300), leasePeriod * 30) }
 }
 
 /// The number and the addresses of a simulated node.

@@ -82,10 +82,8 @@ public final class SimulatedNodes: Sendable {
             if ownsInformer { group.addTask { [pods] in await pods.run() } }
             group.addTask { [events] in await events.run() }
             group.addTask { [devices] in await devices.run() }
-            // If the machine is too slow for all heartbeats, requests and controllers still have their turn.
-            group.addTask(priority: .utility) { [self] in
-                await heartbeats.run(count: Self.workers) { await self.beat($0) }
-            }
+            // At the priority of all other work: nodes that wait for it are lost, which makes more of that work.
+            group.addTask { [self] in await heartbeats.run(count: Self.workers) { await self.beat($0) } }
             await podWork.run(count: Self.workers) { await self.work(on: $0) }
             group.cancelAll()
         }
