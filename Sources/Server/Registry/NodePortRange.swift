@@ -1,6 +1,8 @@
+import Kubernetes
+
 /// The ports that services can have on all nodes.
 public struct NodePortRange: Sendable, Equatable, CustomStringConvertible {
-    public private(set) var ports = 30000...32767
+    public private(set) var ports = CoreV1.ServicePort.standardNodePorts
 
     public static let standard = NodePortRange()
 

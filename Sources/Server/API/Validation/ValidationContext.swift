@@ -40,7 +40,7 @@ public struct ValidationContext: Sendable {
 
     public init(
         now: Timestamp, uid: String = "", requester: Requester = Requester(),
-        nodePorts: ClosedRange<Int> = 30000...32767,
+        nodePorts: ClosedRange<Int> = CoreV1.ServicePort.standardNodePorts,
         isTimeZone: @escaping @Sendable (String) -> Bool = { $0 == "UTC" },
         signatureProblem: @escaping @Sendable ([UInt8]) -> String? = { _ in nil }
     ) {

@@ -16,7 +16,7 @@ public final class EtcdFollower: UpstreamStore {
         /// How long events are kept; nil for ever.
         public var eventTTL: Duration? = .seconds(3600)
         /// The range that this server gives to services.
-        public var nodePorts = 30000...32767
+        public var nodePorts = CoreV1.ServicePort.standardNodePorts
         /// As in `StoreOptions`.
         public var merge: @Sendable (_ value: [UInt8], _ change: [UInt8]) -> Merge.Result = { _, _ in .unchanged }
         /// Returns the metadata of a new object.
