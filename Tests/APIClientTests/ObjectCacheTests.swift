@@ -21,6 +21,21 @@ struct ObjectCacheTests {
         Set(cache.objects(Self.app, label).map(\.knownTree.objectMeta.name))
     }
 
+    @Test("follows changes of what an index reads, also in objects that were not checked again")
+    func inputs() throws {
+        let index = ObjectIndex("app", reading: .labels, values: Self.app.values)
+        var cache = ObjectCache()
+        cache.add(index)
+        for (revision, label) in [(UInt64(1), "web"), (2, "web"), (3, "db")] {
+            let bytes = pod("a", at: revision, label: label).packed.protobuf
+            let object = StoredObject(
+                CoreV1.Pod.messageType, protobuf: bytes, at: ResourceVersion(revision), isCanonical: true)
+            #expect(try cache.put(object)?.new == pod("a", at: revision, label: label).tree())
+            #expect(names(cache, label) == ["a"])
+        }
+        #expect(names(cache, "web").isEmpty)
+    }
+
     @Test("shows no revision of a list before the list is complete")
     func listRevision() throws {
         var cache = ObjectCache()

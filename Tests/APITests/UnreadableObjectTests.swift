@@ -50,6 +50,25 @@ struct UnreadableObjectTests {
         #expect(try await names(world) == ["good"])
     }
 
+    @Test("is not one that another program wrote in another way, which is checked at each read")
+    func otherEncoding() async throws {
+        let world = try await World()
+        try await world.configMap("own")
+        let registry = world.server.registry
+        func isCanonical(_ name: String) throws -> Bool? {
+            let type = CoreV1.ConfigMap.messageType
+            return try registry.find(type, try #require(type.resource), namespace: "a", name: name)?.isCanonical
+        }
+        #expect(try isCanonical("own") == true)
+        let map = CoreV1.ConfigMap { ($0.metadata.name, $0.metadata.namespace) = ("other", "a") }
+        let unknownField: [UInt8] = [15 << 3, 1]
+        _ = try await world.store.put(
+            world.key("configmaps", "other", in: "a"), ObjectCodec.bytes(map.tree) + unknownField)
+        #expect(try isCanonical("other") == false)
+        for form in Self.forms { #expect(try await world.ask(.get(maps).with("accept", form)).text.contains("other")) }
+        try await world.must(.delete("\(maps)/other"))
+    }
+
     @Test("hides no other that was written with it, and is named beside another one")
     func oneTransaction() async throws {
         let world = try await World()
@@ -132,7 +151,7 @@ struct UnreadableObjectTests {
 
     @Test("that cannot be decrypted is reported only if no later version takes its place")
     func suspects() {
-        var objects = UnreadableObjects(start: Revision(1))
+        var objects = UnreadableObjects(Readability(start: Revision(1), types: []))
         let old = UnreadableObjects.Suspect(revision: Revision(2))
         let new = UnreadableObjects.Suspect(revision: Revision(3))
         let areFirst = [objects.add(suspect: old, at: [1]), objects.add(suspect: new, at: [1])]

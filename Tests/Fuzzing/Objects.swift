@@ -15,7 +15,10 @@ func feedObject(_ input: [UInt8], _ mediaType: MediaType) {
     }
     let rewritten = ObjectCodec.encode(again.object, mediaType, apiVersion: again.apiVersion)
     promise(rewritten == written, "written and read again it is another object")
-    guard let json = transcoded(ObjectCodec.bytes(read.object), read.object.type) else { return }
+    let (bytes, isCanonical) = ObjectCodec.storedBytes(read.object)
+    let checked = bytes.withRawSpan { try? ObjectCodec.check($0, as: read.object.type) }
+    promise(!isCanonical || checked == true, "bytes are called canonical that are not")
+    guard let json = transcoded(bytes, read.object.type) else { return }
     promise(json == ObjectCodec.encode(read.object, .json), "stored bytes become another JSON")
 }
 

@@ -9,6 +9,9 @@ func feedPatch(_ input: [UInt8]) {
         guard let patch = try? ObjectPatch(kind, body, issues: &issues) else { continue }
         guard let patched = try? patch.apply(to: target) else { continue }
         promise(patched.object.type == target.type, "a patch makes another kind")
+        let (bytes, isCanonical) = ObjectCodec.storedBytes(patched.object)
+        let checked = bytes.withRawSpan { try? ObjectCodec.check($0, as: target.type) }
+        promise(!isCanonical || checked == true, "bytes are called canonical that are not")
     }
 }
 

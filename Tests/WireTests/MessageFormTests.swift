@@ -1,3 +1,4 @@
+import Kubernetes
 import SeededRandomness
 import Testing
 import Wire
@@ -21,7 +22,54 @@ struct MessageFormTests {
             try #require(ObjectCodec.encode(kept, .json) == ObjectCodec.encode(listed, .json), place)
             try #require(kept.contents.elementsEqual(listed.contents, by: ==), place)
             for field in type.fields { try #require(kept[field.number] == listed[field.number], place) }
+            try #require(Array(kept.fieldNumbers) == listed.contents.map(\.number), place)
+            let (otherKept, otherListed) = try forms(ObjectCodec.bytes(random.object(type)), type)
+            for number in type.fields.map(\.number) {
+                let isSame = listed[number] == otherListed[number]
+                for (one, other) in [(kept, otherKept), (kept, otherListed), (listed, otherKept)] {
+                    try #require(one.hasSame(number, as: other) == isSame, place)
+                }
+            }
         }
+    }
+
+    @Test("and stays in its bytes when a field is set to its value")
+    func unchanged() throws {
+        let pod = CoreV1.Pod {
+            ($0.metadata.name, $0.metadata.labels) = ("\u{e9}", ["a": "1", "b": "2"])
+            $0.metadata.creationTimestamp = Timestamp(seconds: 5, nanoseconds: 7)
+        }
+        var kept = CoreV1.Pod(unchecked: try forms(ObjectCodec.bytes(pod.tree), pod.tree.type).kept)
+        #expect(kept == pod && kept.metadata.label("b") == "2" && kept.metadata.label("c") == nil)
+        (kept.metadata.labels, kept.spec.nodeName) = (pod.metadata.labels, "")
+        #expect(kept.tree.isEncoded)
+        kept.metadata.name = "e\u{301}"
+        #expect(kept.metadata.name.utf8.count == 3, "the same letter in other bytes is a change")
+    }
+
+    @Test("when stored bytes are taken without a check", arguments: UInt64(0)..<4)
+    func canonical(seed: UInt64) throws {
+        for (index, type) in Self.types.enumerated() where type.hasObjectMeta {
+            var random = RandomObject(seed: seed << 32 | UInt64(index))
+            let (bytes, isCanonical) = ObjectCodec.storedBytes(random.object(type))
+            let place: Comment = "seed \(seed), \(type.name)"
+            try #require(isCanonical || type.group == "apiextensions.k8s.io", place)
+            try #require(try bytes.withRawSpan { try ObjectCodec.check($0, as: type) }, place)
+            var expected = try ObjectCodec.storedObject(bytes, as: type, resourceVersion: 70)
+            try #require(Message(canonical: bytes, as: type, resourceVersion: 70) == expected, place)
+            expected.managedFields = nil
+            try #require(
+                Message(canonical: bytes, as: type, resourceVersion: 70, .withoutManagedFields) == expected, place)
+            let metadata = Message(canonical: bytes, as: type, resourceVersion: 70, .metadata)
+            try #require(Array(metadata.fieldNumbers) == [1] && metadata[1] == expected[1], place)
+        }
+    }
+
+    @Test("but values that a decoder would change or refuse are not called canonical")
+    func irregular() {
+        let late = CoreV1.Pod { $0.metadata.deletionTimestamp = Timestamp(seconds: .max / 2) }
+        let large = CoreV1.Pod { $0.spec.priority = 1 << 40 }
+        for pod in [late, large] { #expect(!ObjectCodec.storedBytes(pod.tree).isCanonical) }
     }
 
     @Test("when the same is changed in both", arguments: UInt64(0)..<4)

@@ -179,7 +179,8 @@ extension ResourceVersion {
 
 extension StoredObject {
     fileprivate init(_ object: EncodedObject) {
-        self.init(object.type, protobuf: object.bytes, at: ResourceVersion(object.revision))
+        self.init(
+            object.type, protobuf: object.bytes, at: ResourceVersion(object.revision), isCanonical: object.isCanonical)
     }
 }
 

@@ -11,6 +11,8 @@ public struct EncodedObject: Sendable {
     public let bytes: [UInt8]
     /// ``Revision/none`` for the result of a dry run.
     public package(set) var revision: Revision
+    /// Whether the bytes are known to be exactly what this program writes, so that nobody has to check them again.
+    public internal(set) var isCanonical = false
 
     public init(type: MessageType, bytes: [UInt8], revision: Revision) {
         self.type = type
@@ -23,7 +25,8 @@ public struct EncodedObject: Sendable {
         var stored = tree
         // New objects have none, and need no copy.
         if !stored.metadata.resourceVersion.isEmpty { stored.metadata.resourceVersion = "" }
-        self.init(type: tree.type, bytes: ObjectCodec.bytes(stored), revision: revision)
+        (bytes, isCanonical) = ObjectCodec.storedBytes(stored)
+        (type, self.revision) = (tree.type, revision)
     }
 
     /// Whether the object has a deletion timestamp.
@@ -33,13 +36,12 @@ public struct EncodedObject: Sendable {
 
     /// Decodes the object and sets its resourceVersion.
     ///
-    /// - Parameter isDecodable: Whether it is from a list, which has no other objects.
     /// - Throws: An internal error for invalid bytes, which the store's checksums exclude.
-    public func tree(isDecodable: Bool = false) throws(APIError) -> Message {
+    public func tree() throws(APIError) -> Message {
         do {
             guard revision != .none else { return try ObjectCodec.message(bytes, as: type) }
-            return try ObjectCodec.storedObject(
-                bytes, as: type, resourceVersion: revision.number, isDecodable: isDecodable)
+            if isCanonical { return Message(canonical: bytes, as: type, resourceVersion: revision.number) }
+            return try ObjectCodec.storedObject(bytes, as: type, resourceVersion: revision.number)
         } catch {
             // The array outlives the span, which ends with this statement.
             let encrypted = unsafe EncryptedValue(bytes.span.bytes)

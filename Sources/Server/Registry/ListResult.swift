@@ -137,12 +137,18 @@ public struct ListResult: Sendable {
         /// Returns the objects of the next page, which may be empty; nil at the end.
         public mutating func nextObjects() throws(APIError) -> [EncodedObject]? {
             var objects: [EncodedObject] = []
-            let type = list.type
-            let isThere = try next { bytes, revision in
-                objects.append(EncodedObject(type: type, bytes: bytes.array, revision: revision))
-            }
+            let isThere = try next { [list] bytes, revision in objects.append(list.object(bytes, revision)) }
             return isThere ? objects : nil
         }
+    }
+
+    /// Copies an object of a page.
+    package func object(_ bytes: RawSpan, _ revision: Revision) -> EncodedObject {
+        var object = EncodedObject(type: type, bytes: bytes.array, revision: revision)
+        if case .store = storage, conversion == nil {
+            object.isCanonical = readability.isCanonical(bytes, as: type, revision, readAt: self.revision)
+        }
+        return object
     }
 
     /// Calls `body` with every object of the list.

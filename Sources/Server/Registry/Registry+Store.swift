@@ -112,7 +112,10 @@ extension Registry {
         guard object.bytes.count <= InputLimits.objectBytesMax else { throw .tooLarge }
         try checkQuota(key, object.bytes)
         let companions = companions(of: new, replacing: current?.tree, allocation, operation)
-        switch try await storage.put(key, object.bytes, expecting: revision, with: companions) {
+        let result = try await hub.writing(object, at: key) { () async throws(StoreError) in
+            try await storage.put(key, object.bytes, expecting: revision, with: companions)
+        }
+        switch result {
         case .written(let revision): object.revision = revision
         case .isTaken: return .isTaken
         case .exceedsQuota(let why): return .exceedsQuota(why)

@@ -24,8 +24,8 @@ extension Registry {
     }
 
     private func isReadable(_ object: EncodedObject) -> Bool {
-        unsafe hub.readability.isReadable(
-            object.bytes.span.bytes, as: object.type, object.revision)
+        if object.isCanonical { return true }
+        return unsafe hub.readability.isReadable(object.bytes.span.bytes, as: object.type, object.revision)
     }
 
     /// Removes an object that cannot be decoded, if the client requests it. Finalizers and preconditions are ignored,

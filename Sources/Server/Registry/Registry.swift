@@ -179,9 +179,17 @@ public final class Registry: Sendable {
         _ type: MessageType, _ resource: Resource, namespace: String?, name: String
     ) throws(APIError) -> EncodedObject? {
         let key = layout.key(type, resource, namespace: namespace, name: name)
+        let known = hub.readability
         do throws(StoreError) {
             guard let entry = try storage.get(key) else { return nil }
-            return EncodedObject(type: type, bytes: entry.value, revision: entry.revision)
+            var object = EncodedObject(type: type, bytes: entry.value, revision: entry.revision)
+            // A batch reads at the revision of its beginning, and its own writes.
+            if case .store = storage {
+                object.isCanonical = object.bytes.withRawSpan {
+                    known.isCanonical($0, as: type, entry.revision, readAt: nil)
+                }
+            }
+            return object
         } catch {
             throw APIError(store: error)
         }

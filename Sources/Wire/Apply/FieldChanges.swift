@@ -28,12 +28,9 @@ public struct FieldChanges: Equatable, Sendable {
 
     /// Compares the fields of two states of one message.
     private mutating func compare(_ old: Message, _ new: Message) {
-        var (before, after) = (old.contents.makeIterator(), new.contents.makeIterator())
-        var (one, two) = (before.next(), after.next())
-        while true {
-            let number = min(one?.number ?? .max, two?.number ?? .max)
-            guard number < .max, let field = new.type.field(number) else { return }
-            let (was, now) = (one?.number == number ? one?.value : nil, two?.number == number ? two?.value : nil)
+        for number in old.fieldNumbers.union(new.fieldNumbers) where !old.hasSame(number, as: new) {
+            guard let field = new.type.field(number) else { continue }
+            let (was, now) = (old[number], new[number])
             if field.isInline, let type = field.type {
                 compare(was?.asMessage ?? Message(type), now?.asMessage ?? Message(type))
             } else if field.kind == .content, let structure = new.type.structure {
@@ -41,16 +38,15 @@ public struct FieldChanges: Equatable, Sendable {
             } else {
                 compare(was ?? field.valueIfAbsent, now ?? field.valueIfAbsent, field.mergeSchema, field.step)
             }
-            if was != nil { one = before.next() }
-            if now != nil { two = after.next() }
         }
     }
 
     /// Adds the fields of a message that is new or was removed, including those that JSON always has.
     private mutating func compare(_ message: Message, isNew: Bool) {
         let message = message.listed
-        for field in message.type.fieldsByNumber {
-            let value = message[field.number]
+        for number in message.fieldNumbers.union(message.type.alwaysWritten) {
+            guard let field = message.type.field(number) else { continue }
+            let value = message[number]
             if field.isInline, let type = field.type {
                 compare(value?.asMessage ?? Message(type), isNew: isNew)
             } else if let value = value ?? field.valueIfAbsent {

@@ -117,7 +117,9 @@ extension Message {
 
     /// Whether it differs from `other` only in the times of its managed fields.
     public func equalsExceptTimes(_ other: Message) -> Bool {
-        guard case .list(let mine)? = managedFields, case .list(let others)? = other.managedFields,
+        let (numbers, metadata) = (fieldNumbers.union(other.fieldNumbers), ObjectMetaNumbers.metadata)
+        guard numbers.allSatisfy({ $0 == metadata || hasSame($0, as: other) }),
+            case .list(let mine)? = managedFields, case .list(let others)? = other.managedFields,
             mine.count == others.count, zip(mine, others).allSatisfy({ $0.withoutTime == $1.withoutTime })
         else { return false }
         var copy = self

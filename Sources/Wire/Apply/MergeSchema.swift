@@ -158,6 +158,10 @@ extension Value {
     /// The identity of an item in a list or set.
     func step(_ keys: [String], _ element: MergeSchema.Element) -> PathElement {
         guard !keys.isEmpty else { return PathElement(value: self) }
+        // Most items have one key, a name.
+        if keys.count == 1, case .string(let text)? = member(keys[0]), text.withBytes({ $0.allSatisfy(standsInJSON) }) {
+            return PathElement(key: keys[0], plain: text)
+        }
         return PathElement(
             keys: keys.compactMap { name in
                 (member(name) ?? element.keyDefault(name)).map { (name: name, value: $0) }

@@ -18,8 +18,9 @@ struct NewFields: ~Copyable {
     private mutating func write(_ message: Message, isNew: Bool, _ excluded: FieldSet = FieldSet()) {
         if isNew {
             let message = message.listed
-            for field in message.type.fieldsByNumber {
-                let value = message[field.number]
+            for number in message.fieldNumbers.union(message.type.alwaysWritten) {
+                guard let field = message.type.field(number) else { continue }
+                let value = message[number]
                 if field.isInline, let type = field.type {
                     write(value?.asMessage ?? Message(type), isNew: true)
                 } else if let value = value ?? field.valueIfAbsent {

@@ -28,6 +28,17 @@ struct PathElement: Hashable, Comparable, Sendable {
         text = writer.withBytes { bytes in bytes.withCursor { $0.repairedString(0..<$0.end) } }
     }
 
+    /// An item with one key, whose text needs no escapes.
+    init(key name: String, plain value: String) {
+        var text = "k:{\""
+        text.reserveCapacity(name.utf8.count + value.utf8.count + 9)
+        text += name
+        text += "\":\""
+        text += value
+        text += "\"}"
+        self.text = text
+    }
+
     /// Reads a step that this program wrote.
     init(canonical text: String) { self.text = text }
 

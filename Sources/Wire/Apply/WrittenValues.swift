@@ -75,17 +75,13 @@ enum WrittenValues {
         case .null, .bool, .int, .double, .string: return value
         case .bytes, .timestamp, .message, .list, .map: break
         }
-        var writer = ByteWriter()
-        if isItem {
-            JSONWriter.writeElement(value, field, into: &writer)
-        } else {
-            JSONWriter.write(value, field, into: &writer)
-        }
-        do {
-            return try writer.array().withRawSpan { (span) throws(JSONError) in try Value(written: span) }
-        } catch {
-            return value  // Damaged JSON in a raw field, which differs from whatever is written.
-        }
+        return Value(writing: { writer in
+            if isItem {
+                JSONWriter.writeElement(value, field, into: &writer)
+            } else {
+                JSONWriter.write(value, field, into: &writer)
+            }
+        })
     }
 }
 

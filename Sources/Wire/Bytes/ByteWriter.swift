@@ -10,6 +10,8 @@
     var addsKinds = true
     /// Whether protobuf has fields that are empty, if Go's structures always have them.
     var addsEmptyFields = false
+    /// Whether protobuf has a value that a decoder would change or refuse, such as a number that is too large.
+    var hasIrregularValue = false
 
     public init(capacity: Int = 1024) {
         self.capacity = max(64, capacity)
@@ -66,8 +68,27 @@
     mutating func append(_ bytes: UnsafeBufferPointer<UInt8>) {
         guard let start = bytes.baseAddress else { return }
         reserve(bytes.count)
-        unsafe (base + count).update(from: start, count: bytes.count)
+        unsafe Self.copy(bytes.count, from: start, to: base + count)
         count += bytes.count
+    }
+
+    /// Most names and values are short, and a call of the C library would cost more than their copy.
+    @inline(__always)
+    private static func copy(_ count: Int, from source: UnsafeRawPointer, to target: UnsafeMutableRawPointer) {
+        /// Copies the first and the last bytes, which may overlap.
+        @inline(__always)
+        func copyEnds<Word: BitwiseCopyable>(_ word: Word.Type) {
+            let last = count - MemoryLayout<Word>.size
+            unsafe target.storeBytes(of: source.loadUnaligned(as: word), as: word)
+            unsafe target.storeBytes(
+                of: source.loadUnaligned(fromByteOffset: last, as: word), toByteOffset: last, as: word)
+        }
+        switch count {
+        case 8...16: copyEnds(UInt64.self)
+        case 4..<8: copyEnds(UInt32.self)
+        case 17...32: copyEnds((UInt64, UInt64).self)
+        default: unsafe target.copyMemory(from: source, byteCount: count)
+        }
     }
 
     @inline(__always)

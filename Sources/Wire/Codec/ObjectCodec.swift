@@ -110,11 +110,13 @@ extension ObjectCodec {
     }
 
     /// Throws what ``message(_:as:)`` would, but makes no message of valid bytes.
-    public static func check(_ bytes: RawSpan, as type: MessageType) throws(ProtobufError) {
-        guard bytes.withCursor({ CanonicalForm.has($0, type) }) else {
-            _ = try ProtobufDecoder.decode(bytes, as: type)
-            return
-        }
+    ///
+    /// - Returns: Whether they are canonical: exactly what this program writes for a built-in kind.
+    @discardableResult
+    public static func check(_ bytes: RawSpan, as type: MessageType) throws(ProtobufError) -> Bool {
+        if bytes.withCursor({ CanonicalForm.has($0, type) }) { return bytes.byteCount <= InputLimits.objectBytesMax }
+        _ = try ProtobufDecoder.decode(bytes, as: type)
+        return false
     }
 
     /// Like ``message(_:as:)``, but skips the fields that hold messages of a type. Saves time for callers that read
@@ -129,25 +131,20 @@ extension ObjectCodec {
 
     /// Reads an object from its stored bytes and sets its resourceVersion, which they need not have.
     ///
-    /// - Parameters:
-    ///   - omitsManagedFields: Whether `metadata.managedFields` is left out, which can be a third of the object.
-    ///   - isDecodable: Whether the bytes have passed ``check(_:as:)``, so that their texts need no second check.
     /// - Complexity: O(*n*), which copies and checks the bytes. Fields are decoded when they are read.
     public static func storedObject(
-        _ bytes: [UInt8], as type: MessageType, resourceVersion: Int64, omitsManagedFields: Bool = false,
-        isDecodable: Bool = false
+        _ bytes: [UInt8], as type: MessageType, resourceVersion: Int64
     ) throws(ProtobufError) -> Message {
-        let kept = omitsManagedFields ? try withoutManagedFields(bytes) : bytes
-        var writer = ByteWriter(capacity: kept.count + 32)
+        var writer = ByteWriter(capacity: bytes.count + 32)
         do throws(ProtobufError) {
-            try kept.withRawSpan { (span) throws(ProtobufError) in
+            try bytes.withRawSpan { (span) throws(ProtobufError) in
                 try writer.appendObject(span, resourceVersion: resourceVersion)
             }
-            var object = try ProtobufDecoder.decode(writer.array(), as: type, isDecodable: isDecodable)
+            var object = try ProtobufDecoder.decode(writer.array(), as: type)
             if object.resourceVersion != "\(resourceVersion)" { object.setResourceVersion(resourceVersion) }
             return object
         } catch {
-            _ = try message(kept, as: type)  // throws with the offset in the stored bytes
+            _ = try message(bytes, as: type)  // throws with the offset in the stored bytes
             throw error
         }
     }
@@ -161,6 +158,15 @@ extension ObjectCodec {
         var writer = ByteWriter()
         write(message, into: &writer)
         return writer.array()
+    }
+
+    /// Returns an object's bytes, and whether ``check(_:as:)`` would find them canonical; false if that is uncertain.
+    public static func storedBytes(_ object: Message) -> (bytes: [UInt8], isCanonical: Bool) {
+        var writer = ByteWriter()
+        write(object, into: &writer)
+        // Only the schemas in that group can be nested too deeply.
+        let isBounded = !object.type.isCustom && object.type.group != "apiextensions.k8s.io"
+        return (writer.array(), isBounded && !writer.hasIrregularValue && writer.count <= InputLimits.objectBytesMax)
     }
 }
 

@@ -65,6 +65,18 @@ struct JSONReader {
             kind: reader.kind)
     }
 
+    /// Reads one value of a field, or one element of its list or map; nil if there is an error or an issue.
+    static func element(_ json: [UInt8], of field: Field) -> Value? {
+        json.withCursor { cursor in
+            // The message around it only matters to the texts of errors.
+            var reader = JSONReader(syntax: JSONSyntax(cursor), around: CustomLayout.shared.metadata)
+            do throws(JSONError) {
+                let value = try reader.element(field)
+                return reader.issues.isEmpty ? value : nil
+            } catch { return nil }
+        }
+    }
+
     private init(syntax: JSONSyntax, around: MessageType) {
         self.syntax = syntax
         self.around = around

@@ -22,9 +22,7 @@ public struct PodAmounts: Sendable {
 
     /// The amounts that a spec asks for, whatever its pod has now.
     public init(wantedBy spec: CoreV1.PodSpec) {
-        var pod = CoreV1.Pod()
-        pod.spec = spec
-        self.init(pod)
+        (pod, statuses, isInfeasible) = (CoreV1.Pod { $0.spec = spec }, [:], false)
     }
 
     /// The requests of the whole pod, with its overhead.

@@ -28,7 +28,7 @@ extension JSONPatch {
             case .test(let path, let expected):
                 let missing = "test operation does not apply: is missing path: \(path)"
                 let errors = PathErrors(missing, "error in test for path: '\(path)'")
-                guard try (path.isEmpty ? document : value(at: path, errors)) == expected else {
+                guard try (path.isEmpty ? document.fullyOpened : value(at: path, errors)) == expected else {
                     throw .inapplicable("testing value \(path) failed: test failed")
                 }
             case .invalid(let problem): throw .inapplicable(problem)
@@ -136,10 +136,10 @@ extension JSONPatch {
         private func value(at path: String, _ errors: PathErrors) throws(PatchError) -> Value {
             guard let pointer = JSONPointer(path), let last = pointer.tokens.last else { throw errors.noHolder }
             switch pointer.holder(in: document) {
-            case .map(let map)?: return map[last] ?? .null
+            case .map(let map)?: return map[last]?.fullyOpened ?? .null
             case .list(let list)?:
                 guard let index = JSONPointer.index(last, count: list.count) else { throw errors.noIndex(last) }
-                return list[index]
+                return list[index].fullyOpened
             default: throw errors.noHolder
             }
         }

@@ -38,7 +38,7 @@ struct JSONPointer: Sendable {
     func holder(in root: Value) -> Value? {
         var value = root
         for token in tokens.dropLast() {
-            switch value {
+            switch value.opened {
             case .map(let map):
                 guard let next = map[token] else { return nil }
                 value = next
@@ -48,7 +48,7 @@ struct JSONPointer: Sendable {
             default: return nil
             }
         }
-        return value
+        return value.opened
     }
 
     /// Within 0..<count, or nil.
@@ -66,6 +66,7 @@ extension Value {
         at path: ArraySlice<String>, _ change: (inout Value, String) -> Bool
     ) -> Bool {
         guard let token = path.first else { return false }
+        self = opened
         guard path.count > 1 else { return change(&self, token) }
         switch self {
         case .map(var map):

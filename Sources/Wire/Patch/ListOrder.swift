@@ -11,7 +11,7 @@ enum ListOrder {
             else { continue }
             patch[entry.key] = nil
             let order = try list(entry.value)
-            let there = try result[name].map(list)
+            let there = try result[name].map { (value) throws(PatchError) in try list(value.opened).map(\.opened) }
             let change = try patch[name].map(list)
             let (inner, strategy) = try schema.lookup(name)
             let merge = ListMerge(schema: inner, mergeKey: strategy.mergeKey)

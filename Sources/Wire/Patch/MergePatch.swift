@@ -12,7 +12,7 @@ public struct MergePatch: Sendable {
     /// The depth is at most that of the patch, which the reader limits.
     private static func merge(_ patch: ValueMap, into target: Value) -> Value {
         var result = ValueMap()
-        if case .map(let map) = target { result = map }
+        if case .map(let map) = target.opened { result = map }
         for entry in patch.entries {
             switch entry.value {
             case .null: result[entry.key] = nil

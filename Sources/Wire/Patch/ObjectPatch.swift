@@ -71,38 +71,44 @@ extension ObjectPatch {
     /// Applies the patch to an object of a kind with a schema.
     ///
     /// - Parameter apiVersion: The object's apiVersion, if it differs from its type's.
-    /// - Complexity: O(bytes of the patch and of the fields that it names). An error or an issue costs another
-    ///   O(bytes of the object), as their texts are about all of it.
+    /// - Complexity: O(bytes of the patch, and fields of the messages that it reaches). An error or an issue costs
+    ///   another O(bytes of the object), as their texts are about its JSON.
     public func apply(
         to object: Message, apiVersion: String? = nil
     ) throws(PatchError) -> PatchedObject {
         let version = apiVersion ?? object.type.clientAPIVersion
-        if let scope = PatchScope(self, of: object.type), let part = scope.part(of: object) {
-            do throws(PatchError) {
-                let patched = try applyToAll(of: part, version)
-                if patched.issues.isEmpty {
-                    return PatchedObject(object: scope.replaced(in: object, by: patched.object), issues: []) {
-                        // It was applied to a part of the object, and so can be to all of it.
-                        do throws(PatchError) { return try applyToAll(of: object, version).shown } catch { return "" }
-                    }
-                }
-            } catch {
-                // The error of the whole object follows.
-            }
+        guard let patched = applyToFields(of: object, version) else { return try applyToJSON(of: object, version) }
+        return PatchedObject(object: patched, issues: []) {
+            do throws(PatchError) { return try applyToJSON(of: object, version).shown } catch { return "" }
         }
-        return try applyToAll(of: object, version)
     }
 
-    private func applyToAll(of object: Message, _ version: String) throws(PatchError) -> PatchedObject {
-        let original = try Self.freeForm(object, version)
+    /// Patches the object itself. Returns nil if there may be an error or an issue.
+    func applyToFields(of object: Message, _ version: String) -> Message? {
+        let type = object.type
+        guard type.form == .fields else { return nil }
+        var members = object.members
+        if type.isKind { (members["apiVersion"], members["kind"]) = (.string(version), .string(type.kind)) }
+        do throws(PatchError) {
+            guard case .map(let patched) = try apply(to: .map(members), type),
+                patched["apiVersion"] == members["apiVersion"], patched["kind"] == members["kind"]
+            else { return nil }
+            return MembersReader.message(patched, as: type)
+        } catch { return nil }
+    }
+
+    /// Patches the object's JSON, as Kubernetes does.
+    func applyToJSON(of object: Message, _ version: String) throws(PatchError) -> PatchedObject {
+        let patched = try apply(to: try Self.freeForm(object, version), object.type)
+        guard case .strategic(let patch) = self else { return try Self.read(patched, like: object.type, version) }
+        return try Self.decode(patched.json, as: object.type) { patch.document.goText }
+    }
+
+    private func apply(to original: Value, _ type: MessageType) throws(PatchError) -> Value {
         switch self {
-        case .json(let patch):
-            return try Self.read(try patch.apply(to: original), like: object.type, version)
-        case .merge(let patch):
-            return try Self.read(patch.apply(to: original), like: object.type, version)
-        case .strategic(let patch):
-            let patched = try patch.apply(to: original, object.type)
-            return try Self.decode(patched.json, as: object.type) { patch.document.goText }
+        case .json(let patch): try patch.apply(to: original)
+        case .merge(let patch): patch.apply(to: original)
+        case .strategic(let patch): try patch.apply(to: original, type)
         }
     }
 

@@ -111,7 +111,8 @@ extension StrategicMergePatch {
             result[key] = nil
             return
         }
-        switch (result[key], value) {
+        let isMergeable = value.asMap != nil || value.asList != nil
+        switch (isMergeable ? result[key]?.opened : nil, value) {
         case (.map(let there)?, .map(let patch)):
             let (inner, strategy) = try schema.lookup(key)
             result[key] = .map(strategy.replaces ? patch : try merge(patch, into: there, inner))
@@ -119,10 +120,10 @@ extension StrategicMergePatch {
             let (inner, strategy) = try schema.lookup(key)
             let merge = ListMerge(schema: inner, mergeKey: strategy.mergeKey)
             if deleted != nil {
-                result[key] = .list(try merge.delete(patch, from: there))
+                result[key] = .list(try merge.delete(patch, from: there.map(\.opened)))
             } else {
                 result[key] = .list(
-                    strategy.merges ? try merge.merge(patch, into: there) : patch)
+                    strategy.merges ? try merge.merge(patch, into: there.map(\.opened)) : patch)
             }
         default:
             if deleted == nil { result[key] = withoutDirectives(value) }

@@ -4,12 +4,10 @@
 /// Such bytes need no decoding. All others are decoded, which reports what is wrong with them.
 struct CanonicalForm {
     private let plan = TranscodePlan.shared
-    private let isDecodable: Bool
 
-    /// - Parameter isDecodable: Whether the bytes are known to have valid texts and JSON, which are then not read.
     /// - Complexity: O(*n*), without allocations.
-    static func has(_ bytes: ByteCursor, _ type: MessageType, isDecodable: Bool = false) -> Bool {
-        !type.isCustom && CanonicalForm(isDecodable: isDecodable).isMessage(bytes, type.index, depth: 0)
+    static func has(_ bytes: ByteCursor, _ type: MessageType) -> Bool {
+        !type.isCustom && CanonicalForm().isMessage(bytes, type.index, depth: 0)
     }
 
     private func isMessage(_ bytes: ByteCursor, _ type: Int, depth: Int) -> Bool {
@@ -43,7 +41,7 @@ struct CanonicalForm {
     private func key(of field: TranscodePlan.Field, _ bytes: ByteCursor, _ depth: Int) -> Range<Int>? {
         var cursor = bytes
         guard cursor.skip(byte: 1 << 3 | WireType.lengthDelimited), let key = cursor.shortPart(),
-            isDecodable || cursor.isUTF8(key),
+            cursor.isUTF8(key),
             cursor.skip(byte: 2 << 3 | UInt8(field.kind.wireType)),
             isElement(field, &cursor, isZeroAllowed: true, isNullAllowed: true, depth), cursor.isAtEnd
         else { return nil }
@@ -81,7 +79,7 @@ struct CanonicalForm {
                 }
             }
             switch field.kind {
-            case .string: return isDecodable || cursor.isUTF8(part)
+            case .string: return cursor.isUTF8(part)
             case .bytes: return true
             case .message: return isMessage(cursor.subrange(part), Int(field.message), depth: depth + 1)
             default: return isSpecial(field.kind, cursor.subrange(part), isZeroAllowed: isZeroAllowed)
@@ -98,7 +96,7 @@ struct CanonicalForm {
             return cursor.isQuantity(text)
         case .raw:
             guard let json = cursor.only(1), !json.isEmpty else { return false }
-            return isDecodable || JSONSyntax.isRaw(bytes.subrange(json))
+            return JSONSyntax.isRaw(bytes.subrange(json))
         case .items:
             while !cursor.isAtEnd {
                 guard cursor.skip(byte: 1 << 3 | WireType.lengthDelimited), let text = cursor.shortPart(),

@@ -35,12 +35,8 @@ struct ProtobufDecoder {
     }
 
     /// Reads a message that keeps `bytes`, if they are in ``CanonicalForm``.
-    static func decode(
-        _ bytes: [UInt8], as type: MessageType, isDecodable: Bool = false
-    ) throws(ProtobufError) -> Message {
-        if bytes.count <= InputLimits.storedBytesMax,
-            bytes.withCursor({ CanonicalForm.has($0, type, isDecodable: isDecodable) })
-        {
+    static func decode(_ bytes: [UInt8], as type: MessageType) throws(ProtobufError) -> Message {
+        if bytes.count <= InputLimits.storedBytesMax, bytes.withCursor({ CanonicalForm.has($0, type) }) {
             return Message(bytes, EncodedPart(type.index, 0..<bytes.count))
         }
         guard type.isCustom, bytes.count <= InputLimits.storedBytesMax else {

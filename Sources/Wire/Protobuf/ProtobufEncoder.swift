@@ -8,14 +8,15 @@ enum ProtobufEncoder {
         if case .encoded(let bytes, let part) = message.storage {
             return bytes.withCursor { writer.append($0, part.range) }
         }
+        let type = message.type
         for slot in message.slots {
-            guard let field = message.type.field(slot.number) else {
-                preconditionFailure("\(message.type.name) has no field \(slot.number)")
+            guard let field = type.field(slot.number) else {
+                preconditionFailure("\(type.name) has no field \(slot.number)")
             }
             encode(slot.value, field, into: &writer)
         }
-        if let parts = message.type.custom {
-            StoredForm(version: message.type.version, schema: parts.fingerprint).write(to: &writer)
+        if let parts = type.custom {
+            StoredForm(version: type.version, schema: parts.fingerprint).write(to: &writer)
         }
     }
 
@@ -41,6 +42,7 @@ enum ProtobufEncoder {
         case (.string, .string(let text)): writer.appendField(number, text)
         case (.bool, .bool(let bool)): writer.appendField(number, varint: bool ? 1 : 0)
         case (.int32, .int(let int)), (.int64, .int(let int)):
+            if field.kind == .int32, Int32(exactly: int) == nil { writer.hasIrregularValue = true }
             writer.appendField(number, varint: UInt64(bitPattern: int))
         case (.double, .double(let double)): encode(double, number, into: &writer)
         case (.double, .int(let int)): encode(Double(int), number, into: &writer)
@@ -48,6 +50,7 @@ enum ProtobufEncoder {
         case (.message, .message(let message)):
             let start = writer.beginField(number)
             encode(message, into: &writer)
+            if writer.count == start, !message.isEmpty { writer.hasIrregularValue = true }
             writer.endField(start)
         case (.content, .map):
             let start = writer.beginField(number)
@@ -80,11 +83,15 @@ enum ProtobufEncoder {
         case (.time, .timestamp(let time)), (.microTime, .timestamp(let time)):
             writer.appendField(1, varint: UInt64(bitPattern: time.seconds))
             let nanoseconds = field.kind == .time ? 0 : time.nanoseconds
+            if !Timestamp.secondsRange.contains(time.seconds) || nanoseconds % 1000 != 0 {
+                writer.hasIrregularValue = true
+            }
             writer.appendField(2, varint: UInt64(nanoseconds))
-        case (.time, .null), (.microTime, .null): break
+        case (.time, .null), (.microTime, .null): writer.hasIrregularValue = true
         case (.duration, .string(let text)):
             writer.appendField(1, varint: UInt64(bitPattern: nanoseconds(text)))
         case (.intOrString, .int(let int)):
+            if Int32(exactly: int) == nil { writer.hasIrregularValue = true }
             writer.appendField(1, varint: 0)
             writer.appendField(2, varint: UInt64(bitPattern: int))
             writer.appendField(3, "")

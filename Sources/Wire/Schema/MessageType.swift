@@ -161,6 +161,8 @@ public final class MessageType: @unchecked Sendable {
     public private(set) var fields: [Field] = []
     /// In the order of numbers, which is the order on the wire.
     public private(set) var fieldsByNumber: [Field] = []
+    /// The fields that JSON has even if they are absent, and inlined messages, which may have such fields.
+    private(set) var alwaysWritten = FieldNumbers()
     private let numbered: FixedReferences<Field>
     private var byName: [String: Field] = [:]
     private let names: FixedReferences<JSONNames>
@@ -199,6 +201,7 @@ public final class MessageType: @unchecked Sendable {
         (numbered, names) = (layout.numbered, layout.names)
         (fields, fieldsByNumber) = (layout.fields, layout.fields)
         byName = ["metadata": layout.fields[0]]
+        if layout.fields[0].isAlwaysWritten { alwaysWritten.insert(layout.fields[0].number) }
     }
 
     /// `v1`, `apps/v1`.
@@ -214,7 +217,11 @@ public final class MessageType: @unchecked Sendable {
     func link(_ fields: [Field]) {
         self.fields = fields
         fieldsByNumber = fields.sorted { $0.number < $1.number }
-        for field in fields { numbered.set(field, at: field.number) }
+        for field in fields {
+            precondition(field.number < UInt64.bitWidth, "\(name).\(field.name) has no place in FieldNumbers")
+            numbered.set(field, at: field.number)
+            if field.isInline || field.isAlwaysWritten { alwaysWritten.insert(field.number) }
+        }
         byName = Dictionary(uniqueKeysWithValues: fields.map { ($0.name, $0) })
     }
 
@@ -231,7 +238,16 @@ public final class MessageType: @unchecked Sendable {
     public func field(_ number: Int) -> Field? { numbered[number] }
 
     /// The field with a JSON name; fields of inlined messages are not among them.
-    public func field(_ name: String) -> Field? { byName[name] }
+    public func field(_ name: String) -> Field? {
+        var text = name
+        // Faster than the dictionary, but without the names of inlined messages.
+        if let names = names[0], let index = text.withCursor({ names.find($0, 0..<$0.end) }),
+            names.entries[index].via == 0
+        {
+            return numbered[names.entries[index].number]
+        }
+        return byName[name]
+    }
 }
 
 extension MessageType: Hashable {

@@ -1,6 +1,7 @@
 extension Syntax {
     /// The key of a label or annotation, a finalizer: `name` or `example.com/name`.
     public static func qualifiedName(_ text: String) -> [String] {
+        if text.withBytes(isQualifiedName) { return [] }
         guard let slash = text.utf8.firstIndex(of: UInt8(ascii: "/")) else {
             return namePart(text[...])
         }
@@ -19,25 +20,33 @@ extension Syntax {
         return prefixProblems.map { "prefix part \($0)" } + namePart(name)
     }
 
+    private static func isQualifiedName(_ bytes: TextBytes) -> Bool {
+        let slash = bytes.firstIndex(of: UInt8(ascii: "/"))
+        let name = slash.map { bytes[($0 + 1)...] } ?? bytes
+        return name.count <= 63 && isName(name) && slash.map { $0 <= 253 && isSubdomain(bytes[..<$0]) } ?? true
+    }
+
     private static func namePart(_ name: Substring) -> [String] {
         var problems: [String] = []
         if name.isEmpty { problems.append("name part must be non-empty") }
         if name.utf8.count > 63 { problems.append("name part must be no more than 63 bytes") }
-        if !isName(name.utf8) { problems.append("name part \(nameRule.problem)") }
+        if !String(name).withBytes(isName) { problems.append("name part \(nameRule.problem)") }
         return problems
     }
 
     /// The value of a label, up to 63 bytes.
     public static func labelValue(_ text: String) -> [String] {
-        let rule = Rule(
-            sentence: "a valid label must be an empty string or consist of alphanumeric "
-                + "characters, '-', '_' or '.', and must start and end with an alphanumeric "
-                + "character",
-            pattern: "(\(nameRule.pattern))?", examples: ["MyValue", "my_value", "12345"])
+        var rule: Rule {
+            Rule(
+                sentence: "a valid label must be an empty string or consist of alphanumeric "
+                    + "characters, '-', '_' or '.', and must start and end with an alphanumeric "
+                    + "character",
+                pattern: "(\(nameRule.pattern))?", examples: ["MyValue", "my_value", "12345"])
+        }
         return problems(text, bytesMax: 63, unit: "bytes", rule: rule) { $0.isEmpty || isName($0) }
     }
 
-    private static func isName(_ bytes: Substring.UTF8View) -> Bool {
+    private static func isName(_ bytes: TextBytes) -> Bool {
         follows(
             bytes, first: isAlphanumeric,
             inner: { isAlphanumeric($0) || isDashDotOrUnderscore($0) }, last: isAlphanumeric)

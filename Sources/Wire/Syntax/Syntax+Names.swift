@@ -36,10 +36,12 @@ extension Syntax {
 
     /// An identifier of C.
     public static func cIdentifier(_ text: String) -> [String] {
-        let rule = Rule(
-            sentence: "a valid C identifier must start with alphabetic character or '_', followed "
-                + "by a string of alphanumeric characters or '_'",
-            pattern: "[A-Za-z_][A-Za-z0-9_]*", examples: ["my_name", "MY_NAME", "MyName"])
+        var rule: Rule {
+            Rule(
+                sentence: "a valid C identifier must start with alphabetic character or '_', followed "
+                    + "by a string of alphanumeric characters or '_'",
+                pattern: "[A-Za-z_][A-Za-z0-9_]*", examples: ["my_name", "MY_NAME", "MyName"])
+        }
         let isInner: (UInt8) -> Bool = { isAlphanumeric($0) || $0 == underscore }
         return problems(text, rule: rule) {
             follows($0, first: { isLetter($0) || $0 == underscore }, inner: isInner, last: isInner)
@@ -60,9 +62,11 @@ extension Syntax {
 
     /// A key of a ConfigMap or Secret, up to 253 bytes.
     public static func configKey(_ text: String) -> [String] {
-        let rule = Rule(
-            sentence: "a valid config key must consist of alphanumeric characters, '-', '_' or '.'",
-            pattern: "[-._a-zA-Z0-9]+", examples: ["key.name", "KEY_NAME", "key-name"])
+        var rule: Rule {
+            Rule(
+                sentence: "a valid config key must consist of alphanumeric characters, '-', '_' or '.'",
+                pattern: "[-._a-zA-Z0-9]+", examples: ["key.name", "KEY_NAME", "key-name"])
+        }
         let problems = problems(text, bytesMax: 253, rule: rule) { bytes in
             !bytes.isEmpty && bytes.allSatisfy { isAlphanumeric($0) || isDashDotOrUnderscore($0) }
         }
@@ -76,9 +80,11 @@ extension Syntax {
 
     /// The name of an HTTP header.
     public static func headerName(_ text: String) -> [String] {
-        let rule = Rule(
-            sentence: "a valid HTTP header must consist of alphanumeric characters or '-'",
-            pattern: "[-A-Za-z0-9]+", examples: ["X-Header-Name"])
+        var rule: Rule {
+            Rule(
+                sentence: "a valid HTTP header must consist of alphanumeric characters or '-'",
+                pattern: "[-A-Za-z0-9]+", examples: ["X-Header-Name"])
+        }
         return problems(text, rule: rule) { bytes in
             !bytes.isEmpty && bytes.allSatisfy { isAlphanumeric($0) || $0 == dash }
         }
@@ -86,9 +92,11 @@ extension Syntax {
 
     /// `25%`.
     public static func percent(_ text: String) -> [String] {
-        let rule = Rule(
-            sentence: "a valid percent string must be a numeric string followed by an ending '%'",
-            pattern: "[0-9]+%", examples: ["1%", "93%"])
+        var rule: Rule {
+            Rule(
+                sentence: "a valid percent string must be a numeric string followed by an ending '%'",
+                pattern: "[0-9]+%", examples: ["1%", "93%"])
+        }
         return problems(text, rule: rule) {
             follows($0.dropLast(), first: isDigit, inner: isDigit, last: isDigit)
                 && $0.last == UInt8(ascii: "%")

@@ -37,19 +37,19 @@ extension Syntax {
     /// Kubernetes always counts bytes, but only newer checks mention them.
     static func problems(
         _ text: String, bytesMax: Int = .max, unit: String = "characters",
-        rule: @autoclosure () -> Rule, _ isSound: (Substring.UTF8View) -> Bool
+        rule: @autoclosure () -> Rule, _ isSound: (TextBytes) -> Bool
     ) -> [String] {
         var problems: [String] = []
         if text.utf8.count > bytesMax {
             problems.append("must be no more than \(bytesMax) \(unit)")
         }
-        if !isSound(text[...].utf8) { problems.append(rule().problem) }
+        if !text.withBytes(isSound) { problems.append(rule().problem) }
         return problems
     }
 
     /// Whether a text is not empty, starts with `first`, ends with `last` and has only `inner` in between.
     static func follows(
-        _ bytes: Substring.UTF8View, first: (UInt8) -> Bool, inner: (UInt8) -> Bool,
+        _ bytes: TextBytes, first: (UInt8) -> Bool, inner: (UInt8) -> Bool,
         last: (UInt8) -> Bool
     ) -> Bool {
         guard let start = bytes.first, let end = bytes.last else { return false }

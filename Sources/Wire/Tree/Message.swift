@@ -5,7 +5,8 @@
 ///
 /// What was read from protobuf stays there: the object and all messages in it are ranges of the same bytes, so that a
 /// copy costs one retain, and a field is decoded when it is read. The first change of a message turns its fields into
-/// a list, in which the messages inside of it are still ranges. Both forms read, compare and encode the same.
+/// a list, in which the messages inside of it are still ranges. Setting a field to its value is no change. Both forms
+/// read, compare and encode the same.
 public struct Message: Sendable {
     struct Slot: Hashable, Sendable {
         var value: Value
@@ -66,6 +67,17 @@ public struct Message: Sendable {
         }
     }
 
+    /// The numbers of the fields that are there. Decodes none.
+    public var fieldNumbers: FieldNumbers {
+        switch storage {
+        case .slots(let slots, _), .custom(let slots, _):
+            var numbers = FieldNumbers()
+            for index in slots.indices { numbers.insert(slots[index].number) }
+            return numbers
+        case .encoded(let bytes, let part): return part.fieldNumbers(of: bytes)
+        }
+    }
+
     /// The numbers of the fields that are there, ascending, each with its value.
     public var contents: some Sequence<(number: Int, value: Value)> {
         slots.lazy.map { ($0.number, $0.value) }
@@ -91,16 +103,20 @@ public struct Message: Sendable {
     public mutating func modify<Result>(
         _ number: Int, _ body: (inout Value?) throws -> Result
     ) rethrows -> Result {
-        var value: Value?
-        var slots = takeSlots()
-        if let index = slots.index(of: number) {
-            var taken = Value.null
-            swap(&taken, &slots[index].value)
-            value = taken
-        }
-        putBack(slots)
+        var value = take(number)
         defer { self[number] = value }
         return try body(&value)
+    }
+
+    /// Returns the value of a field without keeping a reference to it. The field must be set next.
+    mutating func take(_ number: Int) -> Value? {
+        if isEncoded { return self[number] }
+        var slots = takeSlots()
+        defer { putBack(slots) }
+        guard let index = slots.index(of: number) else { return nil }
+        var taken = Value.null
+        swap(&taken, &slots[index].value)
+        return taken
     }
 
     /// Removes the list of fields, so that it has one owner and can be changed in place. It is made if there is none yet.
@@ -153,9 +169,29 @@ extension Message: Hashable {
         case (.custom(let one, let type), .custom(let other, let otherType)): type === otherType && one == other
         case (.encoded(let one, let part), .encoded(let other, let otherPart)):
             part.type == otherPart.type && part.equals(one, other, at: otherPart)
+        case (.encoded(let bytes, let part), .slots(let slots, let type)),
+            (.slots(let slots, let type), .encoded(let bytes, let part)):
+            part.type == type.object.index && part.holds(slots, in: bytes)
         case (.custom, _), (_, .custom): false
-        default: a.type === b.type && a.isEmpty == b.isEmpty && ObjectCodec.bytes(a) == ObjectCodec.bytes(b)
         }
+    }
+
+    /// Whether a field is the same as in another message of the type. Compares what is encoded as bytes.
+    public func hasSame(_ number: Int, as other: Message) -> Bool {
+        switch (storage, other.storage) {
+        case (.encoded(let bytes, let part), .encoded(let others, let otherPart)):
+            let (range, otherRange) = (part.range(of: number, in: bytes), otherPart.range(of: number, in: others))
+            return bytes.withCursor { one in others.withCursor { one.equals(range, $0, otherRange) } }
+        case (.encoded(let bytes, let part), _): return part.holds(other[number], at: number, in: bytes)
+        case (_, .encoded(let bytes, let part)): return part.holds(self[number], at: number, in: bytes)
+        default: return self[number] == other[number]
+        }
+    }
+
+    /// The same for a field by its JSON name.
+    public func hasSame(_ name: String, as other: Message) -> Bool {
+        guard let field = type.field(name) else { preconditionFailure("\(type.name) has no field \(name)") }
+        return hasSame(field.number, as: other)
     }
 
     public func hash(into hasher: inout Hasher) {
@@ -179,10 +215,13 @@ extension Message {
     /// Sets a field of this type, without looking for its description. Nil removes it.
     mutating func set(_ field: Field, _ value: Value?) {
         let number = field.number
-        let kept = value.flatMap { field.presence == .optional || !$0.isZero ? $0 : nil }
-        if kept == nil, case .encoded(let bytes, let part) = storage, !part.has(number, in: bytes) { return }
+        var kept = value.flatMap { field.presence == .optional || !$0.isZero ? $0 : nil }
+        if case .timestamp(let time)? = kept {
+            kept = .timestamp(field.kind == .time ? time.wholeSeconds : time.wholeMicroseconds)
+        }
+        if case .encoded(let bytes, let part) = storage, part.holds(kept, at: number, in: bytes) { return }
         var slots = takeSlots()
-        if slots.capacity == 0, kept != nil { slots.reserveCapacity(Self.slotsAtFirst) }
+        if slots.capacity == 0, case .some = kept { slots.reserveCapacity(Self.slotsAtFirst) }
         let index = slots.position(of: number)
         switch (index < slots.count && slots[index].number == number, kept) {
         case (true, let value?): slots[index].value = value

@@ -108,6 +108,13 @@ extension Message {
         return self[number].flatMap([String: String].init) ?? [:]
     }
 
+    /// The text of a key in a map of strings, without a dictionary of all.
+    public func text(_ key: String, in number: Int) -> String? {
+        if case .encoded(let bytes, let part) = storage { return part.text(key, in: number, of: bytes) }
+        guard case .map(let map)? = self[number], case .string(let text)? = map[key] else { return nil }
+        return text
+    }
+
     @inlinable
     public func views<View: MessageView>(_ number: Int) -> [View] {
         var views: [View] = []
@@ -198,11 +205,8 @@ extension Message {
     /// Removes a message, so that it can be changed without a copy. ``putBack(_:_:)`` must follow.
     @usableFromInline
     mutating func takeMessage(_ number: Int, of type: MessageType) -> Message {
-        modify(number) { value in
-            guard case .message(let message)? = value, message.type === type else { return Message(type) }
-            value = .null
-            return message
-        }
+        guard case .message(let message)? = take(number), message.type === type else { return Message(type) }
+        return message
     }
 
     @usableFromInline

@@ -51,9 +51,13 @@ public struct ValueMap: Hashable, Sendable {
     /// - Returns: The indices in `added` of keys that existed before, ascending.
     @discardableResult
     mutating func add(_ added: [Entry]) -> [Int] {
-        let isAscending = zip(added, added.dropFirst()).allSatisfy { $0.key.precedes($1.key) }
+        let isAscending = added.indices.dropFirst().allSatisfy { added[$0 - 1].key.precedes(added[$0].key) }
         if isAscending, let first = added.first, entries.last?.key.precedes(first.key) ?? true {
-            entries += added
+            if entries.isEmpty { entries = added } else { entries += added }
+            return []
+        }
+        if entries.isEmpty, let sorted = Self.sorted(few: added) {
+            entries = sorted
             return []
         }
         let isThere = Set(entries.map(\.key))
@@ -66,6 +70,21 @@ public struct ValueMap: Hashable, Sendable {
         let all = entries + order.map { added[$0] }
         entries = ValueMap.merged(all, at: entries.count)
         return repeated
+    }
+
+    /// Sorts the members of a usual JSON object in place; nil if there are many, or two with the same key.
+    private static func sorted(few entries: [Entry]) -> [Entry]? {
+        guard entries.count <= 24 else { return nil }
+        var entries = entries
+        for end in entries.indices.dropFirst() {
+            var index = end
+            while index > 0, !entries[index - 1].key.precedes(entries[index].key) {
+                if entries[index - 1].key == entries[index].key { return nil }
+                entries.swapAt(index - 1, index)
+                index -= 1
+            }
+        }
+        return entries
     }
 
     /// Merges two sorted runs. The second begins at an index; its entries replace equal ones of the first.
@@ -111,6 +130,10 @@ public struct ValueMap: Hashable, Sendable {
         }
     }
 
+    func mapValues(_ change: (Value) -> Value) -> ValueMap {
+        ValueMap(sorted: entries.map { Entry(key: $0.key, value: change($0.value)) })
+    }
+
     /// Calls `body` to change each value in place. Removes an entry if `body` returns false.
     public mutating func updateEach(_ body: (_ key: String, inout Value) -> Bool) {
         var keptCount = 0
@@ -137,8 +160,7 @@ public struct ValueMap: Hashable, Sendable {
 
 extension String {
     /// Compares UTF-8 bytes, as Go does.
-    @inlinable
     public func precedes(_ other: String) -> Bool {
-        utf8.lexicographicallyPrecedes(other.utf8)
+        withBytes { one in other.withBytes { one.lexicographicallyPrecedes($0) } }
     }
 }

@@ -4,14 +4,12 @@ extension Timestamp {
     /// - Throws: ``TimestampError`` in the words of Go's package time.
     /// - Complexity: O(*n*); no allocation unless it throws.
     public init(parsing text: String) throws(TimestampError) {
-        var parser = TimestampParser(text: text, layout: "2006-01-02T15:04:05Z07:00")
-        self = try parser.parse(fractionDigits: nil)
+        self = try TimestampParser.parse(text, layout: "2006-01-02T15:04:05Z07:00", fractionDigits: nil)
     }
 
     /// Reads `2006-01-02T15:04:05.000000Z07:00`: exactly six digits of a fraction.
     public init(parsingMicro text: String) throws(TimestampError) {
-        var parser = TimestampParser(text: text, layout: "2006-01-02T15:04:05.000000Z07:00")
-        self = try parser.parse(fractionDigits: 6)
+        self = try TimestampParser.parse(text, layout: "2006-01-02T15:04:05.000000Z07:00", fractionDigits: 6)
     }
 }
 
@@ -26,12 +24,13 @@ public struct TimestampError: Error, Equatable, CustomStringConvertible {
 private struct TimestampParser {
     let text: String
     let layout: String
-    var rest: Substring.UTF8View
+    var rest: TextBytes
 
-    init(text: String, layout: String) {
-        self.text = text
-        self.layout = layout
-        rest = text[...].utf8
+    static func parse(_ text: String, layout: String, fractionDigits: Int?) throws(TimestampError) -> Timestamp {
+        try text.withBytes { bytes in
+            var parser = TimestampParser(text: text, layout: layout, rest: bytes)
+            return Result { () throws(TimestampError) in try parser.parse(fractionDigits: fractionDigits) }
+        }.get()
     }
 
     mutating func parse(fractionDigits: Int?) throws(TimestampError) -> Timestamp {
@@ -63,8 +62,8 @@ private struct TimestampParser {
         return year
     }
 
-    private mutating func skip(_ character: Character) throws(TimestampError) {
-        guard let byte = rest.first, byte == character.asciiValue else {
+    private mutating func skip(_ character: Unicode.Scalar) throws(TimestampError) {
+        guard let byte = rest.first, byte == UInt8(ascii: character) else {
             throw mismatch(String(character))
         }
         rest = rest.dropFirst()
@@ -120,7 +119,7 @@ private struct TimestampParser {
         return (sign == UInt8(ascii: "-") ? -1 : 1) * (hours * 3600 + minutes * 60)
     }
 
-    private func number(_ digits: Substring.UTF8View) -> Int? {
+    private func number(_ digits: TextBytes) -> Int? {
         var number = 0
         for digit in digits {
             guard isDigit(digit) else { return nil }

@@ -171,9 +171,9 @@ private struct ListParts: Sendable {
             case .metadata, .table: break
             }
         } catch { throw .damaged(list.type, error) }
-        let object = EncodedObject(type: list.type, bytes: bytes.array, revision: revision)
+        let object = list.object(bytes, revision)
         if case .table = format {
-            table?.write(try object.tree(isDecodable: true), into: &writer)
+            table?.write(try object.tree(), into: &writer)
         } else {
             ObjectCodec.encode(try PartialMetadata.of(object), .json, into: &writer)
         }

@@ -7,7 +7,7 @@ public import Wire
 /// A copy of a resource in memory, updated by list and watch, with handlers for changes. All users of the resource
 /// share one informer.
 ///
-/// Reads are synchronous and decode each returned object. They may return slightly outdated state. Callers that must
+/// Reads are synchronous. They may return slightly outdated state. Callers that must
 /// see their own writes call ``waitUntil(_:)`` first.
 public final class Informer: Sendable {
     public typealias Handler = @Sendable (ObjectChange) -> Void
@@ -75,7 +75,7 @@ public final class Informer: Sendable {
     public func addIndex(_ index: ObjectIndex) { state.withLock { $0.cache.add(index) } }
 
     /// Adds digests of a type, which ``digests(_:_:_:)`` needs.
-    public func addDigest(_ digest: any ObjectDigest.Type) { state.withLock { $0.cache.add(digest) } }
+    public func addDigest(_ digest: (some ObjectDigest).Type) { state.withLock { $0.cache.add(digest) } }
 
     private func apply(_ effect: ReflectorState.Effect) throws(APIError) {
         var changed: [ObjectKey]?

@@ -3,8 +3,8 @@ public import Wire
 
 /// The objects of a resource, from a list and the following watch, with indexes.
 ///
-/// Objects are stored and returned as bytes, so that callers decode them outside of locks; those that changed last are
-/// there in decoded form too. They have no managed fields. The size is not limited here: the cache holds all objects
+/// Objects are stored and returned as bytes, so that callers decode them outside of locks. Custom objects that changed
+/// last are there in decoded form too. They have no managed fields. The size is not limited here: the cache holds all objects
 /// of the resource.
 struct ObjectCache: Sendable {
     private typealias Slot = Int32
@@ -19,6 +19,7 @@ struct ObjectCache: Sendable {
         }
 
         mutating func move(_ slot: Slot, from old: Message, to new: Message) {
+            if index.isUnchanged(from: old, to: new) { return }
             let (before, after) = (index.values(old), index.values(new))
             guard before != after else { return }
             remove(before, slot)
@@ -39,7 +40,7 @@ struct ObjectCache: Sendable {
     private var free: [Slot] = []
     private var byKey: [ObjectKey: Slot] = [:]
     private var indexes: [IndexEntries] = []
-    private var digests: [DigestColumn] = []
+    private var digests: [any DigestColumn] = []
     private var recent = RecentObjects()
     /// Known objects that the current list has not returned yet.
     private var unlisted: Set<ObjectKey> = []
@@ -60,9 +61,9 @@ struct ObjectCache: Sendable {
     }
 
     /// Adds digests of a type, also of the existing objects.
-    mutating func add(_ digest: any ObjectDigest.Type) {
-        guard !digests.contains(where: { $0.type == digest }) else { return }
-        var column = DigestColumn(digest)
+    mutating func add<Digest: ObjectDigest>(_ digest: Digest.Type) {
+        guard !digests.contains(where: { $0 is Digests<Digest> }) else { return }
+        var column = Digests<Digest>()
         for slot in byKey.values {
             if let object = slots[Int(slot)] { column.set(slot, object.knownTree, object) }
         }
@@ -90,11 +91,11 @@ struct ObjectCache: Sendable {
     /// The digests of the objects with `value`, in no particular order.
     func digests<Digest: ObjectDigest>(_ type: Digest.Type, _ index: ObjectIndex, _ value: String) -> [Digest] {
         let column = column(type)
-        return slots(index, value).compactMap { column[$0] as? Digest }
+        return slots(index, value).compactMap { column[$0] }
     }
 
     func digest<Digest: ObjectDigest>(_ type: Digest.Type, _ key: ObjectKey) -> Digest? {
-        byKey[key].flatMap { column(type)[$0] as? Digest }
+        byKey[key].flatMap { column(type)[$0] }
     }
 
     private func slots(_ index: ObjectIndex, _ value: String) -> Set<Slot> { entries(of: index).slots[value] ?? [] }
@@ -106,11 +107,9 @@ struct ObjectCache: Sendable {
         return entries
     }
 
-    private func column(_ type: any ObjectDigest.Type) -> DigestColumn {
-        guard let column = digests.first(where: { $0.type == type }) else {
-            preconditionFailure("no digests of type \(type) here")
-        }
-        return column
+    private func column<Digest: ObjectDigest>(_ type: Digest.Type) -> Digests<Digest> {
+        for case let column as Digests<Digest> in digests { return column }
+        preconditionFailure("no digests of type \(type) here")
     }
 
     /// Adds or updates an object. Returns the change, if there is one.
@@ -159,7 +158,7 @@ extension ObjectCache {
     private mutating func upsert(_ object: StoredObject) throws(APIError) -> ObjectChange? {
         let (object, tree, byteCount) = try object.decoded()
         let key = ObjectKey(of: tree)
-        unlisted.remove(key)
+        if !unlisted.isEmpty { unlisted.remove(key) }
         guard let slot = byKey[key], let stored = slots[Int(slot)] else {
             let slot = free.popLast() ?? Slot(slots.count)
             if Int(slot) == slots.count { slots.append(nil) }

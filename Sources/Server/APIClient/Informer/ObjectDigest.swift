@@ -12,28 +12,27 @@ public protocol ObjectDigest: Sendable {
 
 extension ObjectDigest {
     public mutating func share(with other: Self) {}
-
-    fileprivate mutating func share(withAny other: any ObjectDigest) {
-        if let other = other as? Self { share(with: other) }
-    }
 }
 
 /// The digests of one type, by slot.
-struct DigestColumn: Sendable {
-    let type: any ObjectDigest.Type
-    private var values: [Int32: any ObjectDigest] = [:]
-    /// The digest that was set last. Objects that change after each other are often alike.
-    private var last: (any ObjectDigest)?
+protocol DigestColumn: Sendable {
+    mutating func set(_ slot: Int32, _ object: Message, _ stored: StoredObject)
+    mutating func remove(_ slot: Int32)
+}
 
-    init(_ type: any ObjectDigest.Type) { self.type = type }
+struct Digests<Digest: ObjectDigest>: DigestColumn {
+    private var values: [Digest?] = []
+    /// The digest that was set last. New objects that follow each other are often alike.
+    private var last: Digest?
 
     mutating func set(_ slot: Int32, _ object: Message, _ stored: StoredObject) {
-        var digest = type.init(object, stored.packed)
-        if let last { digest.share(withAny: last) }
-        (values[slot], last) = (digest, digest)
+        while values.count <= slot { values.append(nil) }
+        var digest = Digest(object, stored.packed)
+        if let alike = values[Int(slot)] ?? last { digest.share(with: alike) }
+        (values[Int(slot)], last) = (digest, digest)
     }
 
-    mutating func remove(_ slot: Int32) { values[slot] = nil }
+    mutating func remove(_ slot: Int32) { values[Int(slot)] = nil }
 
-    subscript(slot: Int32) -> (any ObjectDigest)? { values[slot] }
+    subscript(slot: Int32) -> Digest? { values[Int(slot)] }
 }

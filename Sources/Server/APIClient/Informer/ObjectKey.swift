@@ -49,37 +49,3 @@ public struct ObjectChange: Sendable {
 
     public var key: ObjectKey { ObjectKey(of: object) }
 }
-
-/// An index over objects. Each object is found by each of its index values.
-public struct ObjectIndex: Hashable, Sendable {
-    public let name: String
-    public let values: @Sendable (Message) -> [String]
-
-    public init(_ name: String, values: @escaping @Sendable (Message) -> [String]) {
-        self.name = name
-        self.values = values
-    }
-
-    public static func == (a: Self, b: Self) -> Bool { a.name == b.name }
-    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
-
-    public static let namespace = ObjectIndex("namespace") { [$0.objectMeta.namespace] }
-
-    /// Objects by the uid of their controller.
-    public static let controller = ObjectIndex("controller") { object in
-        object.objectMeta.ownerReferences.filter { $0.controller == true }.map(\.uid)
-    }
-
-    /// Objects of a namespace without a controller.
-    public static let uncontrolled = ObjectIndex("uncontrolled") { object in
-        let metadata = object.objectMeta
-        let isControlled = metadata.ownerReferences.contains { $0.controller == true }
-        return isControlled ? [] : [metadata.namespace]
-    }
-
-    /// Pods by the node they are bound to.
-    public static let node = ObjectIndex("node") { object in
-        let node = CoreV1.Pod(object)?.spec.nodeName ?? ""
-        return node.isEmpty ? [] : [node]
-    }
-}

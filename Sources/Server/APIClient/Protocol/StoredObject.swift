@@ -29,6 +29,8 @@ public struct StoredObject: Sendable {
         case tree(Message)
         /// Without a revision.
         case protobuf([UInt8])
+        /// The same, and known to be canonical.
+        case canonical([UInt8])
         /// Both forms, for objects that are read often and whose trees take much memory: those of custom kinds.
         case decoded(Message, protobuf: [UInt8])
     }
@@ -45,10 +47,14 @@ public struct StoredObject: Sendable {
     }
 
     /// An object in its storage format: protobuf bytes without an envelope. The bytes need not contain the revision.
-    public init(_ type: MessageType, protobuf: [UInt8], at resourceVersion: ResourceVersion) {
+    ///
+    /// - Parameter isCanonical: Whether the server in this process has found the bytes canonical. They are then
+    ///   neither checked nor decoded.
+    public init(_ type: MessageType, protobuf: [UInt8], at resourceVersion: ResourceVersion, isCanonical: Bool = false)
+    {
         self.type = type
         self.resourceVersion = resourceVersion
-        content = .protobuf(protobuf)
+        content = isCanonical ? .canonical(protobuf) : .protobuf(protobuf)
     }
 
     /// Returns the decoded object, with `metadata.resourceVersion`.
@@ -58,28 +64,25 @@ public struct StoredObject: Sendable {
     public func tree() throws(APIError) -> Message {
         switch content {
         case .tree(let tree), .decoded(let tree, _): return tree
+        case .canonical(let bytes): return Message(canonical: bytes, as: type, resourceVersion: revision)
         case .protobuf(let bytes):
-            return try decode(bytes)
+            do throws(ProtobufError) {
+                return try ObjectCodec.storedObject(bytes, as: type, resourceVersion: revision)
+            } catch {
+                throw APIError.noResponse("bytes that are no \(type.kind): \(error)")
+            }
         }
     }
 
-    private func decode(_ bytes: [UInt8], omitsManagedFields: Bool = false) throws(APIError) -> Message {
-        do throws(ProtobufError) {
-            return try ObjectCodec.storedObject(
-                bytes, as: type, resourceVersion: Int64(clamping: resourceVersion.revision),
-                omitsManagedFields: omitsManagedFields)
-        } catch {
-            throw APIError.noResponse("bytes that are no \(type.kind): \(error)")
-        }
-    }
+    private var revision: Int64 { Int64(clamping: resourceVersion.revision) }
 
     /// Returns the decoded object without the fields of type `omitted`, which are not decoded.
     ///
     /// - Throws: As ``tree()``.
     public func tree(omitting omitted: MessageType) throws(APIError) -> Message {
-        guard case .protobuf(let bytes) = content else { return try tree() }
+        if case .tree(let tree) = content, !tree.isEncoded { return tree }
         do throws(ProtobufError) {
-            var tree = try ObjectCodec.message(bytes, as: type, omitting: omitted)
+            var tree = try ObjectCodec.message(protobuf, as: type, omitting: omitted)
             tree.objectMeta.resourceVersion = resourceVersion.text
             return tree
         } catch {
@@ -96,6 +99,7 @@ public struct StoredObject: Sendable {
     public func metadata() throws(APIError) -> MetaV1.ObjectMeta {
         switch content {
         case .tree(let tree), .decoded(let tree, _): return tree.objectMeta
+        case .canonical: return try metadataTree().objectMeta
         case .protobuf(let bytes):
             do throws(ProtobufError) {
                 let tree = try ObjectCodec.message(
@@ -112,7 +116,7 @@ public struct StoredObject: Sendable {
     /// The object in its storage format. The bytes need not contain the revision.
     public var protobuf: [UInt8] {
         switch content {
-        case .protobuf(let bytes), .decoded(_, let bytes): bytes
+        case .protobuf(let bytes), .canonical(let bytes), .decoded(_, let bytes): bytes
         case .tree(let tree): ObjectCodec.bytes(tree)
         }
     }
@@ -120,7 +124,7 @@ public struct StoredObject: Sendable {
     /// The same object in the form that needs the least memory.
     public var packed: StoredObject {
         switch content {
-        case .protobuf: self
+        case .protobuf, .canonical: self
         case .tree(let tree) where tree.isEncoded: self
         case .tree(let tree): StoredObject(type, protobuf: Self.bytes(of: tree), at: resourceVersion)
         case .decoded(_, let bytes): StoredObject(type, protobuf: bytes, at: resourceVersion)
@@ -137,11 +141,16 @@ public struct StoredObject: Sendable {
 // MARK: In an informer
 
 extension StoredObject {
-    /// The object in both forms, and the size of its bytes. It has no managed fields: no reader of an informer needs
-    /// them, and an update without them keeps the stored ones.
+    /// The object as a cache keeps it. It has no managed fields: no reader of an informer needs them, and an update
+    /// without them keeps the stored ones.
+    ///
+    /// - Returns: Also the size of its bytes if it has both forms; 0 if its tree is encoded, which needs no other.
     func decoded() throws(APIError) -> (object: StoredObject, tree: Message, byteCount: Int) {
         let bytes: [UInt8]
         switch content {
+        case .canonical(let all):
+            let tree = Message(canonical: all, as: type, resourceVersion: revision, .withoutManagedFields)
+            return (StoredObject(type, .tree(tree), at: resourceVersion), tree, 0)
         case .tree(var tree):
             tree.managedFields = nil
             bytes = ObjectCodec.bytes(tree)
@@ -153,6 +162,7 @@ extension StoredObject {
             }
         }
         let tree = try StoredObject(type, protobuf: bytes, at: resourceVersion).tree()
+        if tree.isEncoded { return (StoredObject(type, .tree(tree), at: resourceVersion), tree, 0) }
         return (StoredObject(type, .decoded(tree, protobuf: bytes), at: resourceVersion), tree, bytes.count)
     }
 
@@ -160,6 +170,9 @@ extension StoredObject {
     ///
     /// - Throws: As ``tree()``.
     public func metadataTree() throws(APIError) -> Message {
+        if case .canonical(let bytes) = content {
+            return Message(canonical: bytes, as: type, resourceVersion: revision, .metadata)
+        }
         var tree = Message(type)
         tree.objectMeta = try metadata()
         return tree

@@ -18,6 +18,8 @@ public final class ObjectEvent: Sendable {
     /// The object before the change; nil for a new one.
     let previous: [UInt8]?
     let namespace: String
+    /// As ``EncodedObject/isCanonical``, of ``object``.
+    private let isCanonical: Bool
     private let shared = Mutex(Shared())
 
     package struct Form: Hashable {
@@ -41,8 +43,9 @@ public final class ObjectEvent: Sendable {
 
     init(
         type: MessageType, subject: ObjectIdentifier, revision: Revision, namespace: String,
-        object: [UInt8]?, previous: [UInt8]?
+        object: [UInt8]?, previous: [UInt8]?, isCanonical: Bool = false
     ) {
+        self.isCanonical = isCanonical
         self.type = type
         self.subject = subject
         self.revision = revision
@@ -82,7 +85,9 @@ public final class ObjectEvent: Sendable {
     /// Returns the object for an event. For a deletion it is the previous object, with the deletion's revision.
     public func shown(as event: EventType) -> EncodedObject {
         let bytes = event == .deleted ? previous ?? object : object
-        return EncodedObject(type: type, bytes: bytes ?? [], revision: revision)
+        var shown = EncodedObject(type: type, bytes: bytes ?? [], revision: revision)
+        shown.isCanonical = isCanonical && event != .deleted && object != nil
+        return shown
     }
 
     /// Converts the event to a version of a custom kind. All watches of that version share the result.

@@ -10,29 +10,45 @@ struct Readability: Sendable {
     private let start: Revision
     /// The newest revision whose objects have been checked.
     fileprivate(set) var checkedThrough: Revision
-    /// Whether the versions from before the start have been checked.
-    fileprivate(set) var isStartChecked = false
+    /// The revision at which the check of the versions from before the start ended; nil until then.
+    fileprivate(set) var startCheckedAt: Revision?
+    /// The types of which all checked versions were canonical.
+    fileprivate var canonicalTypes: Set<ObjectIdentifier>
     /// The revisions of versions that cannot be decoded. Others can have the same one, as a quota has that of the object
     /// that it counts, so that versions with these revisions are decoded again.
     fileprivate(set) var unreadable: Set<Revision> = []
 
-    init(start: Revision) { (self.start, checkedThrough) = (start, start) }
+    /// - Parameter types: The built-in types in which objects are stored.
+    init(start: Revision, types: some Sequence<MessageType>) {
+        (self.start, checkedThrough) = (start, start)
+        canonicalTypes = Set(types.map(ObjectIdentifier.init))
+    }
+
+    /// Whether a version has been checked and is exactly what this program writes.
+    ///
+    /// - Parameter read: A revision at which it was the newest version; nil if it was after this value was copied.
+    func isCanonical(_ bytes: RawSpan, as type: MessageType, _ revision: Revision, readAt read: Revision?) -> Bool {
+        // Of the versions from before the start, only those were checked that lasted until the end of the check.
+        let isChecked = revision > start ? revision <= checkedThrough : startCheckedAt.map { $0 <= read ?? $0 } ?? false
+        return isChecked && canonicalTypes.contains(ObjectIdentifier(type)) && !EncryptedValue.isEncrypted(bytes)
+    }
 
     /// Whether the version with `revision` can be decoded. Decodes it if it has not been checked yet.
     func isReadable(_ bytes: RawSpan, as type: MessageType, _ revision: Revision) -> Bool {
         // Depends on the keys of the moment, not on the version.
         guard !EncryptedValue.isEncrypted(bytes) else { return false }
-        let isChecked = revision <= checkedThrough && (isStartChecked || revision > start)
+        let isChecked = revision <= checkedThrough && (startCheckedAt != nil || revision > start)
         if isChecked, unreadable.isEmpty || !unreadable.contains(revision) { return true }
         return Self.error(of: bytes, as: type) == nil
     }
 
     /// Returns the error in decoding the bytes; nil if they are valid.
-    static func error(of bytes: RawSpan, as type: MessageType) -> ProtobufError? {
-        do throws(ProtobufError) {
-            try ObjectCodec.check(bytes, as: type)
-            return nil
-        } catch { return error }
+    static func error(of bytes: RawSpan, as type: MessageType) -> ProtobufError? { check(bytes, as: type).error }
+
+    static func check(_ bytes: RawSpan, as type: MessageType) -> (isCanonical: Bool, error: ProtobufError?) {
+        do throws(ProtobufError) { return (try ObjectCodec.check(bytes, as: type), nil) } catch {
+            return (false, error)
+        }
     }
 }
 
@@ -63,7 +79,7 @@ struct UnreadableObjects {
     /// objects.
     private static let linesMax = 1_000
 
-    init(start: Revision) { known = Readability(start: start) }
+    init(_ known: Readability) { self.known = known }
 
     var count: Int { present.count }
 
@@ -71,7 +87,10 @@ struct UnreadableObjects {
     mutating func record(checkedThrough revision: Revision) { known.checkedThrough = revision }
 
     /// Records that all versions from before the start have been checked.
-    mutating func recordStartChecked() { known.isStartChecked = true }
+    mutating func record(startCheckedAt revision: Revision) { known.startCheckedAt = revision }
+
+    /// Records that a version of a kind is not canonical, or could not be checked.
+    mutating func record(irregular kind: ObjectIdentifier) { known.canonicalTypes.remove(kind) }
 
     /// Removes a key whose object has a new version or was deleted.
     mutating func forget(_ key: [UInt8]) {

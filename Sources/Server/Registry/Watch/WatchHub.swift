@@ -14,6 +14,8 @@ package final class WatchHub: Sendable {
     let store: Store
     private let state: Mutex<State>
     private let unreadable: Mutex<UnreadableObjects>
+    /// What this process has encoded and is writing, by the fingerprint of its key.
+    private let ownWrites = Mutex<[UInt64: EncodedObject]>([:])
     private let reporter = Mutex<(@Sendable (String) -> Void)?>(nil)
 
     private struct State {
@@ -63,7 +65,7 @@ package final class WatchHub: Sendable {
         self.types = types
         let start = store.revision
         state = Mutex(State(position: start, offered: start))
-        unreadable = Mutex(UnreadableObjects(start: start))
+        unreadable = Mutex(UnreadableObjects(Readability(start: start, types: types.values)))
         try resources.load(.store(store), layout, at: start)
         _ = try store.watch(layout.all, from: start.next, previousValues: true) { [weak self] result in
             self?.receive(result)
@@ -118,6 +120,7 @@ package final class WatchHub: Sendable {
         for change in batch.events {
             if let subject = undecryptable(change) {
                 hidden.insert(subject)
+                unreadable.withLock { $0.record(irregular: subject) }
                 continue
             }
             if store.lacksEncryption(change.entry) { unreadable.withLock { $0.add(unencrypted: change.entry.key) } }
@@ -216,15 +219,15 @@ package final class WatchHub: Sendable {
             entry.withValue { known.isReadable($0, as: type, entry.modRevision) } ? entry.value : nil
         }
         let object = change.isDelete ? nil : change.entry.value
-        let isReadable =
+        let (isReadable, isCanonical) =
             isNew
             ? check(key, object, type, change.revision)
-            : change.entry.withValue { known.isReadable($0, as: type, change.revision) }
+            : (change.entry.withValue { known.isReadable($0, as: type, change.revision) }, false)
         guard isReadable && object != nil || previous != nil else { return nil }
         return ObjectEvent(
             type: type, subject: subject.id, revision: change.revision,
             namespace: namespace(key, type, collection: name), object: isReadable ? object : nil,
-            previous: previous)
+            previous: previous, isCanonical: isCanonical)
     }
 
     private func namespace(_ key: [UInt8], _ type: MessageType, collection: [UInt8]) -> String {
@@ -278,16 +281,34 @@ extension WatchHub {
         for line in unreadable.withLock({ $0.drainLines() }) { report(line) }
     }
 
-    /// Checks the new version of an object. Returns whether it can be decoded.
+    /// Runs a write of an object that this process has encoded, which then needs no check when the store reports it.
+    func writing<Result>(
+        _ object: EncodedObject, at key: [UInt8], _ write: () async throws(StoreError) -> Result
+    ) async throws(StoreError) -> Result {
+        guard object.isCanonical else { return try await write() }
+        let place = key.fingerprint
+        ownWrites.withLock { $0[place] = object }
+        defer { ownWrites.withLock { $0[place] = nil } }
+        return try await write()
+    }
+
+    /// Checks the new version of an object; nil for a deletion.
     private func check(
         _ key: [UInt8], _ object: [UInt8]?, _ type: MessageType, _ revision: Revision
-    ) -> Bool {
-        let error = object.flatMap { unsafe Readability.error(of: $0.span.bytes, as: type) }
+    ) -> (isReadable: Bool, isCanonical: Bool) {
+        var result: (isCanonical: Bool, error: ProtobufError?) = (true, nil)
+        if let object {
+            let own = ownWrites.withLock { $0[key.fingerprint] }
+            if own?.type !== type || own?.bytes.hasSameBytes(as: object) != true {
+                result = unsafe Readability.check(object.span.bytes, as: type)
+            }
+        }
         unreadable.withLock { unreadable in
             unreadable.forget(key)
-            if let error { add(key, type, revision, error, to: &unreadable) }
+            if !result.isCanonical { unreadable.record(irregular: ObjectIdentifier(type)) }
+            if let error = result.error { add(key, type, revision, error, to: &unreadable) }
         }
-        return error == nil
+        return (result.error == nil, result.isCanonical)
     }
 
     private func add(
@@ -309,7 +330,8 @@ extension WatchHub {
             report()
             await Task.yield()
         }
-        unreadable.withLock { $0.recordStartChecked() }
+        let end = store.revision
+        unreadable.withLock { $0.record(startCheckedAt: end) }
     }
 
     /// Returns the range after the page; nil at the end.
@@ -320,13 +342,17 @@ extension WatchHub {
         var found: [(key: [UInt8], type: MessageType, revision: Revision, error: ProtobufError)] = []
         let summary = try store.withRange(page, limit: Self.checkedAtOnce) { key, value, version in
             last = key.array
+            let type = layout.collectionName(of: last).flatMap(subject(of:))?.type
             if let encrypted = EncryptedValue(value) {
-                return unreadable.withLock { $0.add(undecryptable: last, encrypted) }
+                return unreadable.withLock { unreadable in
+                    unreadable.add(undecryptable: last, encrypted)
+                    if let type { unreadable.record(irregular: ObjectIdentifier(type)) }
+                }
             }
-            guard version.modRevision <= start, let name = layout.collectionName(of: last),
-                let type = subject(of: name)?.type, let error = Readability.error(of: value, as: type)
-            else { return }
-            found.append((last, type, version.modRevision, error))
+            guard version.modRevision <= start, let type else { return }
+            let (isCanonical, error) = Readability.check(value, as: type)
+            if !isCanonical { unreadable.withLock { $0.record(irregular: ObjectIdentifier(type)) } }
+            if let error { found.append((last, type, version.modRevision, error)) }
         }
         for (key, type, revision, error) in found {
             try unreadable.withLock { unreadable throws(StoreError) in

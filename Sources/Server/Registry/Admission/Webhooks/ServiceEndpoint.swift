@@ -127,7 +127,7 @@ extension Registry {
 
 extension CoreV1.Node {
     /// Whether the node has the annotation with which simulated nodes register.
-    package var isSimulated: Bool { metadata.annotations[simulatedAnnotation] == "true" }
+    package var isSimulated: Bool { metadata.annotation(simulatedAnnotation) == "true" }
 }
 
 private let simulatedAnnotation = "simulated.martlet.dev/node"

@@ -1,0 +1,43 @@
+import Kubernetes
+public import Wire
+
+/// An index over objects. Each object is found by each of its index values.
+public struct ObjectIndex: Hashable, Sendable {
+    public let name: String
+    public let values: @Sendable (Message) -> [String]
+    private let inputs: [MetadataField]
+
+    /// - Parameter inputs: All fields that `values` reads, except name and namespace. A change of others then needs no
+    ///   call. If there are none, every change has one.
+    public init(_ name: String, reading inputs: MetadataField..., values: @escaping @Sendable (Message) -> [String]) {
+        (self.name, self.inputs, self.values) = (name, inputs, values)
+    }
+
+    /// Whether two states of an object are known to have the same values.
+    func isUnchanged(from old: Message, to new: Message) -> Bool {
+        !inputs.isEmpty && inputs.allSatisfy { $0.isSame(in: old, new) }
+    }
+
+    public static func == (a: Self, b: Self) -> Bool { a.name == b.name }
+    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
+
+    public static let namespace = ObjectIndex("namespace") { [$0.objectMeta.namespace] }
+
+    /// Objects by the uid of their controller.
+    public static let controller = ObjectIndex("controller", reading: .ownerReferences) { object in
+        object.objectMeta.ownerReferences.filter { $0.controller == true }.map(\.uid)
+    }
+
+    /// Objects of a namespace without a controller.
+    public static let uncontrolled = ObjectIndex("uncontrolled", reading: .ownerReferences) { object in
+        let metadata = object.objectMeta
+        let isControlled = metadata.ownerReferences.contains { $0.controller == true }
+        return isControlled ? [] : [metadata.namespace]
+    }
+
+    /// Pods by the node they are bound to.
+    public static let node = ObjectIndex("node") { object in
+        let node = CoreV1.Pod(object)?.spec.nodeName ?? ""
+        return node.isEmpty ? [] : [node]
+    }
+}
