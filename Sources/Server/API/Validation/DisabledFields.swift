@@ -179,7 +179,8 @@ public struct DisabledFields: Sendable {
         func rows(in message: Message) -> Rows {
             var used: Rows = []
             for (mark, place) in own where place.isUsed(by: message) { used.insert(mark) }
-            for (number, plan) in children {
+            let present = message.fieldNumbers
+            for (number, plan) in children where present.contains(number) {
                 switch message[number] {
                 case .message(let child)?: used.formUnion(plan.rows(in: child))
                 case .list(let elements)?:

@@ -11,7 +11,7 @@ public enum ObjectRules {
     private static let defaultPlans = DefaultPlan.plans(
         PodDefaults.tables + KindRules.all.flatMap(\.defaults))
 
-    private static let checkPlans = TypeChecks.plans(
+    private static let checkPlans = CheckPlan.plans(
         shared.flatMap { $0 } + KindRules.all.flatMap(\.checks))
 
     /// Checks of types that several kinds use.

@@ -100,17 +100,11 @@ extension Check {
     private static let conditionsMax = 64
 
     /// Checks the conditions of requests in addition to the rules.
-    static let matchConditions = Check { binder in
-        let number = binder.field("matchConditions").number
-        let parameter = binder.type.field("paramKind")?.number
-        return { message, errors in
-            let conditions: [AdmissionregistrationV1.MatchCondition] = message.get(number)
-            if conditions.isEmpty { return }
-            if conditions.count > conditionsMax {
-                errors.tooMany("matchConditions", count: conditions.count, countMax: conditionsMax)
-            }
-            let hasParameter = parameter.map { message[$0] != nil } ?? false
-            let compiler = PolicyCompiler(parameter: hasParameter ? .dyn : nil)
+    static let matchConditions = Check.all(
+        .count("matchConditions", atMost: conditionsMax),
+        .message(if: "matchConditions") { message, errors in
+            let conditions = message["matchConditions"].flatMap([AdmissionregistrationV1.MatchCondition].init) ?? []
+            let compiler = PolicyCompiler(parameter: message["paramKind"] == nil ? nil : .dyn)
             var names: Set<String> = []
             errors.each("matchConditions", of: conditions) { errors, condition in
                 errors.expression("expression", condition.expression.trimmed) { compiler.compile($0, .condition) }
@@ -119,8 +113,7 @@ extension Check {
                     errors.duplicate("name", condition.name)
                 }
             }
-        }
-    }
+        })
 }
 
 extension ErrorCollector {

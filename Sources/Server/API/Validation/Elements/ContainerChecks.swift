@@ -26,14 +26,9 @@ enum ContainerChecks {
 
     // MARK: Ports
 
-    private static let ports = Check { binder in
-        let number = binder.field("ports").number
-        return { message, errors in
-            guard message[number] != nil else { return }
-            var names: Set<String> = []
-            let ports: [CoreV1.ContainerPort] = message.get(number)
-            errors.each("ports", of: ports) { port($1, &names, &$0) }
-        }
+    private static let ports = Check.field("ports") { (ports: [CoreV1.ContainerPort], errors) in
+        var names: Set<String> = []
+        errors.each("ports", of: ports) { port($1, &names, &$0) }
     }
 
     private static func port(
@@ -57,12 +52,8 @@ enum ContainerChecks {
 
     // MARK: Resizing
 
-    private static let resizePolicy = Check { binder in
-        let number = binder.field("resizePolicy").number
-        return { message, errors in
-            guard message[number] != nil else { return }
-            errors.at("resizePolicy") { resize(message.get(number), &$0) }
-        }
+    private static let resizePolicy = Check.field("resizePolicy") { policies, errors in
+        errors.at("resizePolicy") { resize(policies, &$0) }
     }
 
     /// Checks resize policies. Kubernetes reports most errors at the list.

@@ -68,7 +68,6 @@ enum ContainerLists {
     ]
 
     @Sendable static func ephemeralContainers(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
-        guard spec.tree[PodField.ephemeralContainers] != nil else { return }
         let others = names(in: spec.tree[PodField.containers]) + names(in: spec.tree[PodField.initContainers])
         var names = Set(others)
         let detail = "cannot be set for an Ephemeral Container"

@@ -61,24 +61,17 @@ enum EnvironmentChecks {
     }
 
     /// Checks `env` and `envFrom`.
-    static let environment = Check { binder in
-        let variables = Check.each("env").bind(binder)
-        let number = binder.field("envFrom").number
-        return { container, errors in
-            variables(container, &errors)
-            guard container[number] != nil else { return }
-            let sources: [CoreV1.EnvFromSource] = container.get(number)
-            errors.at("envFrom") { errors in
-                for (index, source) in sources.enumerated() {
-                    errors.at(index) { names(of: source, &$0) }
-                    // Kubernetes reports these at the list.
-                    switch (source.configMapRef != nil, source.secretRef != nil) {
-                    case (false, false):
-                        errors.invalid(nil, "", "must specify one of: `configMapRef` or `secretRef`")
-                    case (true, true):
-                        errors.invalid(nil, "", "may not have more than one field specified at a time")
-                    default: break
-                    }
+    static let environment = Check.all(.each("env"), .field("envFrom", sources))
+
+    @Sendable private static func sources(_ sources: [CoreV1.EnvFromSource], _ errors: inout ErrorCollector) {
+        errors.at("envFrom") { errors in
+            for (index, source) in sources.enumerated() {
+                errors.at(index) { names(of: source, &$0) }
+                // Kubernetes reports these at the list.
+                switch (source.configMapRef != nil, source.secretRef != nil) {
+                case (false, false): errors.invalid(nil, "", "must specify one of: `configMapRef` or `secretRef`")
+                case (true, true): errors.invalid(nil, "", "may not have more than one field specified at a time")
+                default: break
                 }
             }
         }

@@ -9,6 +9,10 @@ enum MetadataChecks {
         "kubernetes", "orphan", "foregroundDeletion",
     ]
 
+    private static let immutableFields = [
+        "name", "namespace", "uid", "creationTimestamp", "deletionTimestamp", "deletionGracePeriodSeconds",
+    ]
+
     /// Checks the metadata of a new object.
     static func create(_ meta: MetaV1.ObjectMeta, of type: MessageType, _ errors: inout ErrorCollector) {
         let syntax = KindRules.of(type).names
@@ -38,10 +42,7 @@ enum MetadataChecks {
         if new.generation < old.generation {
             errors.invalid("generation", new.generation, "must not be decremented")
         }
-        for name in [
-            "name", "namespace", "uid", "creationTimestamp", "deletionTimestamp",
-            "deletionGracePeriodSeconds",
-        ] where new.tree[name] != old.tree[name] {
+        for name in immutableFields where !new.tree.hasSame(name, as: old.tree) {
             errors.invalid(name, JSONValue(new.tree[name]), "field is immutable")
         }
         labelsAndOwners(new, &errors)
@@ -81,7 +82,7 @@ enum MetadataChecks {
     static func addedFinalizers(
         _ new: MetaV1.ObjectMeta, _ old: MetaV1.ObjectMeta, of type: MessageType, _ errors: inout ErrorCollector
     ) {
-        if new.finalizers == old.finalizers || takesAnyFinalizer(type) { return }
+        if new.tree.hasSame("finalizers", as: old.tree) || takesAnyFinalizer(type) { return }
         qualified(new.finalizers, except: old.finalizers, &errors)
     }
 
@@ -118,19 +119,18 @@ enum MetadataChecks {
     }
 
     private static func owners(_ owners: [MetaV1.OwnerReference], _ errors: inout ErrorCollector) {
-        var controller: String?
+        var controller: MetaV1.OwnerReference?
         errors.at("ownerReferences") { errors in
             for owner in owners {
                 self.owner(owner, &errors)
                 guard owner.controller == true else { continue }
-                let name = "\(owner.kind)/\(owner.name)"
                 if let controller {
                     errors.invalid(
                         nil, JSONValue(owners.value),
                         "Only one reference can have Controller set to true. Found \"true\" in "
-                            + "references for \(controller) and \(name)")
+                            + "references for \(controller.kind)/\(controller.name) and \(owner.kind)/\(owner.name)")
                 } else {
-                    controller = name
+                    controller = owner
                 }
             }
         }

@@ -3,24 +3,19 @@ internal import Wire
 
 /// Checks of how containers use the pod's volumes.
 enum MountChecks {
-    static let mounts = Check { binder in
-        let number = binder.field("volumeMounts").number
-        let (devices, context) = (binder.field("volumeDevices").number, binder.field("securityContext").number)
-        return { message, errors in
-            guard message[number] != nil else { return }
-            let devices: [CoreV1.VolumeDevice] = message.get(devices)
-            let mounts: [CoreV1.VolumeMount] = message.get(number)
-            var paths: Set<String> = []
-            errors.at("volumeMounts") { errors in
-                for (index, mount) in mounts.enumerated() {
-                    errors.at(index) { Self.mount(mount, devices, &paths, &$0) }
-                    // Kubernetes reports these at the list.
-                    errors.descending("subPath", mount.subPath)
-                    errors.descending("subPathExpr", mount.subPathExpr)
-                    if mount.mountPropagation != nil || mount.recursiveReadOnly != nil {
-                        let context: CoreV1.SecurityContext? = message.optionalView(context)
-                        propagation(of: mount, isPrivileged: context?.privileged == true, &errors)
-                    }
+    static let mounts = Check.message(if: "volumeMounts") { container, errors in
+        let devices: [CoreV1.VolumeDevice] = container.views(ContainerField.volumeDevices)
+        let mounts: [CoreV1.VolumeMount] = container.views(ContainerField.volumeMounts)
+        var paths: Set<String> = []
+        errors.at("volumeMounts") { errors in
+            for (index, mount) in mounts.enumerated() {
+                errors.at(index) { Self.mount(mount, devices, &paths, &$0) }
+                // Kubernetes reports these at the list.
+                errors.descending("subPath", mount.subPath)
+                errors.descending("subPathExpr", mount.subPathExpr)
+                if mount.mountPropagation != nil || mount.recursiveReadOnly != nil {
+                    let context: CoreV1.SecurityContext? = container.optionalView(ContainerField.securityContext)
+                    propagation(of: mount, isPrivileged: context?.privileged == true, &errors)
                 }
             }
         }
@@ -77,16 +72,11 @@ enum MountChecks {
 
     // MARK: Block devices
 
-    static let devices = Check { binder in
-        let number = binder.field("volumeDevices").number
-        let mounts = binder.field("volumeMounts").number
-        return { message, errors in
-            guard message[number] != nil else { return }
-            let mounts: [CoreV1.VolumeMount] = message.get(mounts)
-            let devices: [CoreV1.VolumeDevice] = message.get(number)
-            var (names, paths) = (Set<String>(), Set<String>())
-            errors.each("volumeDevices", of: devices) { device($1, mounts, &names, &paths, &$0) }
-        }
+    static let devices = Check.message(if: "volumeDevices") { container, errors in
+        let mounts: [CoreV1.VolumeMount] = container.views(ContainerField.volumeMounts)
+        let devices: [CoreV1.VolumeDevice] = container.views(ContainerField.volumeDevices)
+        var (names, paths) = (Set<String>(), Set<String>())
+        errors.each("volumeDevices", of: devices) { device($1, mounts, &names, &paths, &$0) }
     }
 
     private static func device(

@@ -139,7 +139,6 @@ enum PlacementChecks {
 
     /// Checks that no two topology spread constraints have the same topology key and action.
     @Sendable static func spreading(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
-        guard spec.tree[PodField.topologySpreadConstraints] != nil else { return }
         let constraints = spec.topologySpreadConstraints
         for (index, constraint) in constraints.enumerated() {
             errors.at("topologySpreadConstraints[\(index)]") { errors in

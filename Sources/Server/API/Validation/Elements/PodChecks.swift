@@ -16,16 +16,19 @@ enum PodChecks {
             }),
         checks(
             CoreV1.PodSpec.self,
-            .rule(PodContext.enter), .rule(VolumeChecks.volumes), .rule(deviceClaims),
-            .rule(ContainerLists.containers), .rule(ContainerLists.initContainers),
-            .rule(ContainerLists.ephemeralContainers), .rule(PodResources.check), .rule(hostNetwork),
+            .rule(PodContext.enter), .rule(VolumeChecks.volumes), .rule(deviceClaims, if: "resourceClaims"),
+            .rule(ContainerLists.containers), .rule(ContainerLists.initContainers, if: "initContainers"),
+            .rule(ContainerLists.ephemeralContainers, if: "ephemeralContainers"), .rule(PodResources.check),
+            .rule(hostNetwork, if: "hostNetwork"),
             .oneOf("restartPolicy", "Always", "OnFailure", "Never", isRequired: true),
             .oneOf(
                 "dnsPolicy", "ClusterFirstWithHostNet", "ClusterFirst", "Default", "None",
                 isRequired: true),
             .labels("nodeSelector"), .each("securityContext"), .rule(PodSecurityChecks.host),
-            .each("affinity"), .rule(dns), .each("readinessGates"), .rule(schedulingGates), .rule(schedulingGroup),
-            .rule(PlacementChecks.spreading), .rule(hostnameOverride),
+            .each("affinity"), .rule(dns), .each("readinessGates"), .rule(schedulingGates, if: "schedulingGates"),
+            .rule(schedulingGroup, if: "schedulingGroup"),
+            .rule(PlacementChecks.spreading, if: "topologySpreadConstraints"),
+            .rule(hostnameOverride, if: "hostnameOverride"),
             .form("serviceAccountName", Syntax.dnsSubdomain),
             .form("nodeName", Syntax.dnsSubdomain),
             .within("activeDeadlineSeconds", 1...Int(Int32.max)),
@@ -63,7 +66,6 @@ enum PodChecks {
     // MARK: Resource claims
 
     @Sendable private static func deviceClaims(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
-        guard spec.tree[PodField.resourceClaims] != nil else { return }
         errors.each("resourceClaims", of: spec.resourceClaims) { errors, claim in
             if claim.name.isEmpty {
                 errors.required("name")

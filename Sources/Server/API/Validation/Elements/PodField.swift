@@ -31,6 +31,7 @@ enum ContainerField {
     static let resizePolicy = CoreV1.Container.number("resizePolicy")
     static let restartPolicy = CoreV1.Container.number("restartPolicy")
     static let restartPolicyRules = CoreV1.Container.number("restartPolicyRules")
+    static let volumeMounts = CoreV1.Container.number("volumeMounts")
     static let volumeDevices = CoreV1.Container.number("volumeDevices")
     static let lifecycle = CoreV1.Container.number("lifecycle")
     static let livenessProbe = CoreV1.Container.number("livenessProbe")
@@ -46,10 +47,5 @@ enum ContainerField {
 
 extension MessageView {
     /// Returns the number of a field. Traps on an unknown name, which is a programming error that every test detects.
-    static func number(_ name: String) -> Int {
-        guard let field = messageType.field(name) else {
-            preconditionFailure("\(messageType.name) has no field \(name)")
-        }
-        return field.number
-    }
+    static func number(_ name: String) -> Int { messageType.knownField(name).number }
 }

@@ -162,19 +162,11 @@ enum VolumeChecks {
 
 extension Check {
     /// Checks the mode bits of a file.
-    static func mode(_ name: String) -> Check {
-        Check { binder in
-            let number = binder.field(name).number
-            return { message, errors in errors.fileMode(name, message.optional(number)) }
-        }
-    }
+    static func mode(_ name: String) -> Check { .field(name) { (mode: Int, errors) in errors.fileMode(name, mode) } }
 
     /// Checks the name of a storage driver.
     static func driver(_ name: String) -> Check {
-        Check { binder in
-            let number = binder.field(name).number
-            return { message, errors in errors.driver(name, message.get(number)) }
-        }
+        .message { message, errors in errors.driver(name, message[name].flatMap(String.init) ?? "") }
     }
 }
 

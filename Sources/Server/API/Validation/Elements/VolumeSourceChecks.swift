@@ -4,7 +4,9 @@ internal import Wire
 /// Checks of volume sources for specific storage products, in pods and persistent volumes.
 enum VolumeSourceChecks {
     static let tables: [TypeChecks] = [
-        checks(CoreV1.GitRepoVolumeSource.self, .required("repository"), .descendingPath("directory")),
+        checks(
+            CoreV1.GitRepoVolumeSource.self, .required("repository"),
+            .text("directory") { $1.descending("directory", $0) }),
         checks(CoreV1.GCEPersistentDiskVolumeSource.self, .required("pdName"), partition),
         checks(CoreV1.AWSElasticBlockStoreVolumeSource.self, .required("volumeID"), partition),
         checks(
@@ -98,15 +100,7 @@ enum VolumeSourceChecks {
     ]
 
     /// 0 stands for the whole disk, although the message excludes it.
-    private static let partition = Check { binder in
-        let number = binder.field("partition").number
-        return { message, errors in
-            let partition: Int = message.get(number)
-            if !(0...255).contains(partition) {
-                errors.invalid("partition", partition, Syntax.rangeProblem(1...255))
-            }
-        }
-    }
+    private static let partition = Check.within("partition", 0...255, Syntax.rangeProblem(1...255))
 
     @Sendable private static func flocker(
         _ source: CoreV1.FlockerVolumeSource, _ errors: inout ErrorCollector
@@ -224,12 +218,10 @@ enum VolumeSourceChecks {
 
 extension Check {
     /// Checks an optional reference to a secret: its name, and its namespace if the type has one.
-    fileprivate static let secretRef = Check { binder in
-        let field = binder.field("secretRef")
-        let names = ["name", "namespace"].compactMap { field.type?.field($0) }
-        return { message, errors in
-            guard case .message(let reference)? = message[field.number] else { return }
-            for name in names where reference[name.number] == nil { errors.required("secretRef.\(name.name)") }
+    fileprivate static let secretRef = Check.message(if: "secretRef") { message, errors in
+        guard case .message(let reference)? = message["secretRef"] else { return }
+        for name in ["name", "namespace"] where reference.type.field(name) != nil && reference[name] == nil {
+            errors.required("secretRef.\(name)")
         }
     }
 }

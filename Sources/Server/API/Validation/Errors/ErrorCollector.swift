@@ -12,7 +12,10 @@ struct ErrorCollector {
     /// The pod that contains the current path.
     var pod = PodContext()
 
-    init(_ context: ValidationContext) { self.context = context }
+    init(_ context: ValidationContext) {
+        self.context = context
+        steps.reserveCapacity(8)
+    }
 
     // MARK: Paths
 
@@ -28,6 +31,11 @@ struct ErrorCollector {
         steps.append(.index(index))
         defer { steps.removeLast() }
         return body(&self)
+    }
+
+    /// Runs `body` at an element of a field.
+    mutating func at(_ field: String, _ index: Int, _ body: (inout ErrorCollector) -> Void) {
+        at(field) { $0.at(index, body) }
     }
 
     /// Runs `body` at a key of the current path.
@@ -85,8 +93,8 @@ struct ErrorCollector {
     }
 
     /// Adds one error for each of `problems`.
-    mutating func invalid(_ field: String? = nil, _ value: any BadValue, _ problems: [String]) {
-        for problem in problems { invalid(field, value, problem) }
+    mutating func invalid(_ field: String? = nil, _ value: @autoclosure () -> any BadValue, _ problems: [String]) {
+        for problem in problems { invalid(field, value(), problem) }
     }
 
     mutating func notSupported(
@@ -142,6 +150,19 @@ struct ErrorCollector {
     /// Checks that a text is one of `supported`.
     mutating func oneOf(_ supported: [String], _ field: String, _ value: String) {
         if !supported.contains(value) { notSupported(field, value, supported) }
+    }
+
+    /// Checks the keys and values of labels.
+    mutating func labels(_ field: String, _ labels: ValueMap) {
+        for entry in labels.entries {
+            invalid(field, entry.key, Syntax.qualifiedName(entry.key))
+            guard case .string(let text) = entry.value else { continue }
+            invalid(field, text, Syntax.labelValue(text))
+        }
+    }
+
+    mutating func labels(_ field: String, _ labels: [String: String]) {
+        if case .map(let map) = labels.value { self.labels(field, map) }
     }
 
     /// Whether there are no errors since `mark`.

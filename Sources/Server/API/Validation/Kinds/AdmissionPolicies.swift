@@ -308,11 +308,8 @@ enum AdmissionPolicyRules {
 
 extension Check {
     /// A policy names the resources that it is about.
-    fileprivate static let resourceRules = Check { binder in
-        let number = binder.field("matchConstraints").number
-        return { message, errors in
-            let resources: AdmissionregistrationV1.MatchResources? = message.optionalView(number)
-            if let resources, resources.resourceRules.isEmpty { errors.required("matchConstraints.resourceRules") }
-        }
+    fileprivate static let resourceRules = Check.field("matchConstraints") {
+        (resources: AdmissionregistrationV1.MatchResources, errors) in
+        if resources.resourceRules.isEmpty { errors.required("matchConstraints.resourceRules") }
     }
 }

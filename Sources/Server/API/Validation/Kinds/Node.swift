@@ -52,9 +52,9 @@ enum NodeRules {
 
     @Sendable private static func amounts(_ node: CoreV1.Node, _ errors: inout ErrorCollector) {
         let status = node.status
-        for (field, amounts) in [("capacity", status.capacity), ("allocatable", status.allocatable)] {
+        for (field, amounts) in [("status.capacity", status.capacity), ("status.allocatable", status.allocatable)] {
             for (name, quantity) in amounts.sorted(by: { $0.key.precedes($1.key) }) {
-                errors.at("status.\(field).\(name)") { ResourceChecks.quantityValue(name, quantity, &$0) }
+                errors.at(field) { $0.at(name) { ResourceChecks.quantityValue(name, quantity, &$0) } }
             }
         }
         if let bytes = status.nodeInfo.swap?.capacity, bytes <= 0 {
@@ -68,8 +68,8 @@ enum NodeRules {
     @Sendable private static func features(_ node: CoreV1.Node, _ errors: inout ErrorCollector) {
         let features = node.status.declaredFeatures
         for (index, feature) in features.enumerated() {
-            errors.at("status.declaredFeatures[\(index)]") { errors in
-                let quoted = feature.goQuoted
+            errors.at("status.declaredFeatures", index) { errors in
+                var quoted: String { feature.goQuoted }
                 if feature.utf8.count > featureBytesMax {
                     errors.invalid(
                         nil, feature,
@@ -94,9 +94,9 @@ enum NodeRules {
     private static func isFeature(_ name: String) -> Bool {
         let first = name.utf8.first ?? 0
         return (UInt8(ascii: "A")...UInt8(ascii: "Z")).contains(first)
-            && name.split(separator: "/", omittingEmptySubsequences: false).allSatisfy { part in
-                guard let first = part.utf8.first else { return false }
-                return !Syntax.isDigit(first) && part.utf8.allSatisfy(Syntax.isAlphanumeric)
+            && name.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false).allSatisfy { part in
+                guard let first = part.first else { return false }
+                return !Syntax.isDigit(first) && part.allSatisfy(Syntax.isAlphanumeric)
             }
     }
 

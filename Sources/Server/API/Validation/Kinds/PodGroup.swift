@@ -19,17 +19,18 @@ enum PodGroupRules {
                 .each("podGroupTemplateRef", "schedulingPolicy", "schedulingConstraints"), claimCount,
                 .elements("resourceClaims", uniqueBy: "name"),
                 .form("priorityClassName", Syntax.dnsSubdomain), .oneOf("disruptionMode", "Pod", "PodGroup")),
-            checks(SchedulingV1alpha2.PodGroupTemplateReference.self, oneOf("workload"), .each("workload")),
+            checks(SchedulingV1alpha2.PodGroupTemplateReference.self, .exactlyOne(of: "workload"), .each("workload")),
             checks(
                 SchedulingV1alpha2.WorkloadPodGroupTemplateReference.self,
                 .form("workloadName", Syntax.dnsSubdomain, isRequired: true),
                 .form("podGroupTemplateName", Syntax.dnsLabel, isRequired: true)),
-            checks(SchedulingV1alpha2.PodGroupSchedulingPolicy.self, oneOf("basic", "gang"), .each("gang")),
+            checks(SchedulingV1alpha2.PodGroupSchedulingPolicy.self, .exactlyOne(of: "basic", "gang"), .each("gang")),
             checks(SchedulingV1alpha2.GangSchedulingPolicy.self, .rule(minCount)),
             checks(SchedulingV1alpha2.PodGroupSchedulingConstraints.self, .rule(topologyCount), .each("topology")),
             checks(SchedulingV1alpha2.TopologyConstraint.self, .form("key", Syntax.qualifiedName, isRequired: true)),
             checks(
-                SchedulingV1alpha2.PodGroupResourceClaim.self, oneOf("resourceClaimName", "resourceClaimTemplateName"),
+                SchedulingV1alpha2.PodGroupResourceClaim.self,
+                .exactlyOne(of: "resourceClaimName", "resourceClaimTemplateName"),
                 .form("name", Syntax.dnsLabel, isRequired: true), .form("resourceClaimName", Syntax.dnsSubdomain),
                 .form("resourceClaimTemplateName", Syntax.dnsSubdomain)),
             checks(
@@ -58,13 +59,7 @@ enum PodGroupRules {
         }
     }
 
-    private static let claimCount = Check { binder in
-        let number = binder.field("resourceClaims").number
-        return { message, errors in
-            guard case .list(let claims)? = message[number], claims.count > claimsMax else { return }
-            errors.tooMany("resourceClaims", count: claims.count, countMax: claimsMax)
-        }
-    }
+    private static let claimCount = Check.count("resourceClaims", atMost: claimsMax)
 
     @Sendable private static func topologyCount(
         _ constraints: SchedulingV1alpha2.PodGroupSchedulingConstraints, _ errors: inout ErrorCollector
@@ -78,21 +73,6 @@ enum PodGroupRules {
     ) {
         if gang.minCount == 0 { return errors.required("minCount") }
         errors.atLeast(1, "minCount", gang.minCount)
-    }
-
-    /// Exactly one of the fields must be set.
-    private static func oneOf(_ names: String...) -> Check {
-        Check { binder in
-            let fields = names.map(binder.field)
-            let all = names.map { "`\($0)`" }.joined(separator: ", ")
-            return { message, errors in
-                let given = fields.filter { message[$0.number] != nil }.map(\.name)
-                if given.isEmpty { errors.invalid(nil, "", "must specify one of: \(all)") }
-                guard given.count > 1 else { return }
-                errors.invalid(
-                    nil, "{\(given.joined(separator: ", "))}", "must specify exactly one of: \(all)")
-            }
-        }
     }
 
     // MARK: Workload

@@ -5,13 +5,13 @@ internal import Wire
 enum PodStatusUpdate {
     /// Puts back what older agents do not know, and leave out.
     static func prepare(_ new: inout CoreV1.Pod, _ old: CoreV1.Pod) {
-        new.metadata.ownerReferences = old.metadata.ownerReferences
+        new.metadata.restore(["ownerReferences"], from: old.metadata)
         if new.status.qosClass.isEmpty { new.status.qosClass = old.status.qosClass }
         if new.status.observedGeneration == 0 { new.status.observedGeneration = old.status.observedGeneration }
         let known = old.status.conditions.filter { $0.observedGeneration != 0 }
         if known.isEmpty { return }
-        for index in new.status.conditions.indices where new.status.conditions[index].observedGeneration == 0 {
-            let type = new.status.conditions[index].type
+        for (index, condition) in new.status.conditions.enumerated() where condition.observedGeneration == 0 {
+            let type = condition.type
             guard let before = known.first(where: { $0.type == type }) else { continue }
             new.status.conditions[index].observedGeneration = before.observedGeneration
         }
@@ -20,7 +20,7 @@ enum PodStatusUpdate {
     private static let systemConditions = ["PodScheduled", "Ready", "Initialized"]
 
     static func check(_ new: CoreV1.Pod, _ old: CoreV1.Pod, _ errors: inout ErrorCollector) {
-        if new.metadata.tree["annotations"] != old.metadata.tree["annotations"] {
+        if !new.metadata.tree.hasSame("annotations", as: old.metadata.tree) {
             errors.at("metadata.annotations") { PodAnnotations.checkUpdate(new.metadata, old.metadata, &$0) }
         }
         errors.at("status") { errors in
@@ -87,15 +87,15 @@ enum PodStatusUpdate {
 
     /// At most one of each family. What was there before is not looked at again.
     private static func addresses(
-        _ field: String, _ new: [String], _ shown: JSONValue, _ old: [String], _ errors: inout ErrorCollector
+        _ field: String, _ new: [String], _ shown: @autoclosure () -> JSONValue, _ old: [String],
+        _ errors: inout ErrorCollector
     ) {
         if new == old { return }
         errors.each(field, of: new) { errors, address in
             if !old.contains(address) { errors.address(nil, address) }
         }
-        let families = Set(new.map { $0.contains(":") })
-        if new.count > families.count {
-            errors.invalid(field, shown, "may specify no more than one IP for each IP family")
+        if new.count > 1, new.count > Set(new.map { $0.contains(":") }).count {
+            errors.invalid(field, shown(), "may specify no more than one IP for each IP family")
         }
     }
 
@@ -106,6 +106,8 @@ enum PodStatusUpdate {
         _ new: CoreV1.PodStatus, _ old: CoreV1.PodStatus, _ spec: CoreV1.PodSpec,
         _ errors: inout ErrorCollector
     ) {
+        let before = old.containerStatuses + old.initContainerStatuses + old.ephemeralContainerStatuses
+        guard before.contains(where: { $0.state.terminated != nil }) else { return }
         let detail = "may not be transitioned to non-terminated state"
         let all = spec.containers + spec.initContainers
         let restartsAll = all.contains { container in

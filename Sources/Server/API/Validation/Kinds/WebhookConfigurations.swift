@@ -74,47 +74,27 @@ enum WebhookRules {
 
 /// Checks that both sorts of webhooks have.
 extension Check {
-    fileprivate static let name = Check { binder in
-        let number = binder.field("name").number
-        return { message, errors in
-            let name: String = message.get(number)
-            if name.isEmpty { return errors.required("name") }
+    fileprivate static let name = Check.all(
+        .required("name"),
+        .text("name") { name, errors in
             let problems = Syntax.dnsSubdomain(name)
             if !problems.isEmpty {
                 errors.invalid("name", name, problems.joined(separator: ","))
             } else if name.split(separator: ".").count < 3 {
-                errors.invalid(
-                    "name", name,
-                    "should be a domain with at least three segments separated by dots")
+                errors.invalid("name", name, "should be a domain with at least three segments separated by dots")
             }
-        }
-    }
+        })
 
-    fileprivate static let sideEffects = Check { binder in
-        let number = binder.field("sideEffects").number
-        return { message, errors in
-            guard let effects: String = message.optional(number) else {
-                return errors.required("sideEffects", "must specify one of None, NoneOnDryRun")
-            }
-            errors.oneOf(["None", "NoneOnDryRun"], "sideEffects", effects)
-        }
-    }
+    fileprivate static let sideEffects = Check.all(
+        .required("sideEffects", "must specify one of None, NoneOnDryRun"),
+        .field("sideEffects") { $1.oneOf(["None", "NoneOnDryRun"], "sideEffects", $0) })
 
-    fileprivate static let timeout = Check { binder in
-        let number = binder.field("timeoutSeconds").number
-        return { message, errors in
-            guard let seconds: Int = message.optional(number), !(1...30).contains(seconds) else { return }
-            errors.invalid("timeoutSeconds", seconds, "the timeout value must be between 1 and 30 seconds")
-        }
-    }
+    fileprivate static let timeout = Check.within(
+        "timeoutSeconds", 1...30, "the timeout value must be between 1 and 30 seconds")
 
-    fileprivate static let reviewVersions = Check { binder in
-        let number = binder.field("admissionReviewVersions").number
-        return { message, errors in
-            let versions: [String] = message.get(number)
-            if versions.isEmpty {
-                return errors.required("admissionReviewVersions", "must specify one of v1, v1beta1")
-            }
+    fileprivate static let reviewVersions = Check.all(
+        .required("admissionReviewVersions", "must specify one of v1, v1beta1"),
+        .field("admissionReviewVersions") { (versions: [String], errors) in
             var seen: Set<String> = []
             errors.each("admissionReviewVersions", of: versions) { errors, version in
                 guard seen.insert(version).inserted else {
@@ -127,6 +107,5 @@ extension Check {
                     "admissionReviewVersions", JSONValue(versions.value),
                     "must include at least one of v1, v1beta1")
             }
-        }
-    }
+        })
 }

@@ -48,7 +48,10 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
     private struct Content {
         var values: [(number: Int, value: Value)] = []
         var then: [@Sendable (inout Message) -> Void] = []
-        var children: [(field: Field, plan: DefaultPlan)] = []
+        /// By the number of their field.
+        var children: [DefaultPlan?] = []
+        /// The messages that have defaults even if they are absent.
+        var filled = FieldNumbers()
     }
 
     private var content = Content()
@@ -56,11 +59,16 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
     /// Sets the defaults of a message and its nested messages. O(fields with defaults).
     func apply(to message: inout Message, except skipped: Field? = nil) {
         let content = content  // one access, since exclusivity is checked at run time
-        for (number, value) in content.values where message[number] == nil {
-            message[number] = value
+        if !content.values.isEmpty {
+            let present = message.fieldNumbers
+            for (number, value) in content.values where !present.contains(number) { message[number] = value }
         }
         for then in content.then { then(&message) }
-        for (field, plan) in content.children where field !== skipped { plan.descend(into: field, of: &message) }
+        for number in message.fieldNumbers.union(content.filled) where number < content.children.count {
+            guard let plan = content.children[number], let field = message.type.field(number), field !== skipped
+            else { continue }
+            plan.descend(into: field, of: &message)
+        }
     }
 
     private func descend(into field: Field, of message: inout Message) {
@@ -78,12 +86,7 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
         var plans: [MessageType: DefaultPlan] = [:]
         for table in tables {
             let plan = plans[table.type] ?? DefaultPlan()
-            plan.content.values += table.values.map { name, value in
-                guard let field = table.type.field(name) else {
-                    preconditionFailure("defaults of \(table.type.name): no field \(name)")
-                }
-                return (field.number, value)
-            }
+            plan.content.values += table.values.map { (table.type.knownField($0).number, $1) }
             if let then = table.then { plan.content.then.append(then) }
             plans[table.type] = plan
         }
@@ -92,17 +95,32 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
             if amounts.isEmpty { continue }
             let plan = plans[type] ?? DefaultPlan()
             plan.content.then.append { message in
-                for number in amounts { message.roundAmounts(number) }
+                let present = message.fieldNumbers
+                for number in amounts where present.contains(number) { message.roundAmounts(number) }
             }
             plans[type] = plan
         }
         addHolders(to: &plans)
         for (type, plan) in plans {
-            plan.content.children = type.fields.compactMap { field in
-                field.type.flatMap { plans[$0] }.map { (field, $0) }
+            for field in type.fieldsByNumber {
+                guard let child = field.type.flatMap({ plans[$0] }) else { continue }
+                plan.content.children +=
+                    Array(repeating: nil, count: field.number - plan.content.children.count) + [child]
+                if field.presence != .optional, !field.isList, !field.isMap { plan.content.filled.insert(field.number) }
             }
         }
+        for (type, plan) in plans { plan.skipMessagesThatStayEmpty(of: type) }
         return plans
+    }
+
+    private func skipMessagesThatStayEmpty(of type: MessageType) {
+        var filled = FieldNumbers()
+        for number in content.filled {
+            guard var empty = type.field(number)?.type.map(Message.init) else { continue }
+            content.children[number]?.apply(to: &empty)
+            if !empty.isEmpty { filled.insert(number) }
+        }
+        content.filled = filled
     }
 
     /// Adds a plan for each type that contains one with a plan.

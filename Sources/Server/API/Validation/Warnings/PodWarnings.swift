@@ -48,7 +48,7 @@ struct PodWarnings {
         for (key, text) in Self.deprecatedAnnotations where annotations[key] != nil {
             add("metadata.annotations[\(key)]", text)
         }
-        found += VolumeWarnings.of(spec.volumes, at: "\(place)spec.volumes")
+        found += VolumeWarnings.of(spec.volumes, at: place + "spec.volumes")
         duplicates("spec.hostAliases", "ip", spec.hostAliases.map(\.ip))
         duplicates("spec.imagePullSecrets", "name", spec.imagePullSecrets.map(\.name))
         for (index, secret) in spec.imagePullSecrets.enumerated() where secret.name.isEmpty {
@@ -56,11 +56,11 @@ struct PodWarnings {
         }
         for resource in Self.byteResources {
             found += QuantityWarnings.fraction(
-                of: resource, in: spec.overhead, at: "\(place)spec.overhead")
+                of: resource, in: spec.tree[PodField.overhead], at: "\(place)spec.overhead")
         }
         seccomp("seccomp.security.alpha.kubernetes.io/pod", spec.securityContext?.seccompProfile)
         let containers = containers
-        for (path, container) in containers { check(container, at: path) }
+        for container in containers { check(container) }
         found += PortWarnings.of(containers)
         if let seconds = spec.terminationGracePeriodSeconds, seconds < 0 {
             add(
@@ -163,38 +163,42 @@ struct PodWarnings {
 
     // MARK: Containers
 
-    /// All containers with their paths.
-    private var containers: [(path: String, container: any ContainerFields)] {
-        func placed(_ list: String, _ containers: [any ContainerFields])
-            -> [(path: String, container: any ContainerFields)]
-        {
-            containers.enumerated().map { ("\(place)spec.\(list)[\($0)]", $1) }
+    private var containers: [PlacedContainer] {
+        // Ephemeral containers have the fields of other containers, with the same numbers.
+        let ephemeral = spec.ephemeralContainers.map { CoreV1.Container(unchecked: $0.ephemeralContainerCommon.tree) }
+        var all: [PlacedContainer] = []
+        for (list, containers) in [
+            ("initContainers", spec.initContainers), ("containers", spec.containers),
+            ("ephemeralContainers", ephemeral),
+        ] {
+            for (index, container) in containers.enumerated() {
+                all.append(PlacedContainer(container: container, template: place, list: list, index: index))
+            }
         }
-        return placed("initContainers", spec.initContainers)
-            + placed("containers", spec.containers)
-            + placed("ephemeralContainers", spec.ephemeralContainers.map(\.ephemeralContainerCommon))
+        return all
     }
 
-    private mutating func check(_ container: any ContainerFields, at path: String) {
-        let security = container.securityContext
-        seccomp(
-            "container.seccomp.security.alpha.kubernetes.io/\(container.name)",
-            security?.seccompProfile)
-        appArmor(container.name, security?.appArmorProfile)
-        let resources = container.resources
-        for resource in Self.byteResources {
-            found += QuantityWarnings.fraction(
-                of: resource, in: resources.limits, at: "\(path).resources.limits")
-            found += QuantityWarnings.fraction(
-                of: resource, in: resources.requests, at: "\(path).resources.requests")
+    private mutating func check(_ placed: PlacedContainer) {
+        let container = placed.container
+        if !annotations.isEmpty {
+            let security = container.securityContext
+            seccomp("container.seccomp.security.alpha.kubernetes.io/\(container.name)", security?.seccompProfile)
+            appArmor(container.name, security?.appArmorProfile)
         }
-        environment(container.env, at: path)
+        let resources = container.resources.tree
+        let (limits, requests) = (resources[ContainerField.limits], resources[ContainerField.requests])
+        for resource in Self.byteResources {
+            found += QuantityWarnings.fraction(of: resource, in: limits, at: "\(placed.path).resources.limits")
+            found += QuantityWarnings.fraction(of: resource, in: requests, at: "\(placed.path).resources.requests")
+        }
+        environment(container.env, at: placed.path)
     }
 
     private static let byteResources = ["memory", "ephemeral-storage"]
 
     /// Warns about a variable that a later one with the same name hides, unless the later one refers to it.
-    private mutating func environment(_ variables: [CoreV1.EnvVar], at path: String) {
+    private mutating func environment(_ variables: [CoreV1.EnvVar], at path: @autoclosure () -> String) {
+        guard variables.count > 1 else { return }
         var names: Set<String> = []
         for (index, variable) in variables.enumerated() where !names.insert(variable.name).inserted {
             let reference = "$(\(variable.name))"
@@ -203,7 +207,7 @@ struct PodWarnings {
                 && variable.value.contains(reference)
             guard !extends else { continue }
             found.append(
-                "\(path).env[\(index)]: hides previous definition of "
+                "\(path()).env[\(index)]: hides previous definition of "
                     + "\(variable.name.goQuoted), which may be dropped when using apply")
         }
     }
@@ -232,14 +236,13 @@ struct PodWarnings {
     }
 }
 
-/// The fields of containers, including ephemeral ones, that warnings read.
-protocol ContainerFields {
-    var name: String { get }
-    var env: [CoreV1.EnvVar] { get }
-    var ports: [CoreV1.ContainerPort] { get }
-    var resources: CoreV1.ResourceRequirements { get }
-    var securityContext: CoreV1.SecurityContext? { get }
-}
+/// A container of any sort, and where it is.
+struct PlacedContainer {
+    let container: CoreV1.Container
+    /// The path of the template with a trailing dot; empty for a pod.
+    let template: String
+    let list: String
+    let index: Int
 
-extension CoreV1.Container: ContainerFields {}
-extension CoreV1.EphemeralContainerCommon: ContainerFields {}
+    var path: String { "\(template)spec.\(list)[\(index)]" }
+}

@@ -3,14 +3,18 @@ internal import Kubernetes
 /// Warnings about ports that the containers of a pod share.
 enum PortWarnings {
     private struct Place {
-        let path: String
+        let container: PlacedContainer
+        let index: Int
         let port: CoreV1.ContainerPort
+
+        var path: String { "\(container.path).ports[\(index)]" }
     }
 
-    static func of(_ containers: [(path: String, container: any ContainerFields)]) -> [String] {
-        let places = containers.flatMap { path, container in
-            container.ports.enumerated().map { Place(path: "\(path).ports[\($0)]", port: $1) }
+    static func of(_ containers: [PlacedContainer]) -> [String] {
+        let places = containers.flatMap { placed in
+            placed.container.ports.enumerated().map { Place(container: placed, index: $0, port: $1) }
         }
+        guard places.count > 1 || places.first?.port.hostIP.isEmpty == false else { return [] }
         return overlaps(places) + repeatedNames(places)
     }
 
@@ -48,12 +52,12 @@ enum PortWarnings {
     }
 
     private static func repeatedNames(_ places: [Place]) -> [String] {
-        var first: [String: String] = [:]
+        var first: [String: Place] = [:]
         return places.compactMap { place in
             let name = place.port.name
             guard !name.isEmpty else { return nil }
-            guard let other = first[name] else {
-                first[name] = place.path
+            guard let other = first[name]?.path else {
+                first[name] = place
                 return nil
             }
             return "\(place.path): duplicate port name \(name.goQuoted) with \(other), services and "

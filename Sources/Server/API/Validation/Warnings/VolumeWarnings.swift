@@ -3,11 +3,14 @@ internal import Wire
 
 /// Warnings about volumes: removed volume plugins, and files with overlapping paths.
 enum VolumeWarnings {
-    static func of(_ volumes: [CoreV1.Volume], at path: String) -> [String] {
-        let sources = volumes.enumerated().flatMap { index, volume in
-            of(volume.volumeSource, at: "\(path)[\(index)]")
+    static func of(_ volumes: [CoreV1.Volume], at path: @autoclosure () -> String) -> [String] {
+        var (sources, files) = ([String](), [String]())
+        // Most pods have the volume of their token from admission, which needs no warning.
+        for (index, volume) in volumes.enumerated() where volume.volumeSource != PodAdmission.tokenSource {
+            sources += of(volume.volumeSource, at: "\(path())[\(index)]")
+            files += overlaps(volume)
         }
-        return sources + volumes.flatMap(overlaps)
+        return sources + files
     }
 
     private static func of(_ source: CoreV1.VolumeSource, at path: String) -> [String] {
