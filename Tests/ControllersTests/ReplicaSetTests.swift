@@ -15,6 +15,12 @@ struct ReplicaSetTests {
         #expect(answer == example.expected)
     }
 
+    @Test("is looked at at once if it is small, and within a second if it is large")
+    func pace() {
+        let delays = [0, 255, 2_000, 1_000_000].map { ControllerLoop.delay(objectCount: $0) }
+        #expect(delays == [.zero, .zero, .milliseconds(100), .seconds(1)])
+    }
+
     @Test("a replication controller does the same with what its status has")
     func replicationController() throws {
         let controller = CoreV1.ReplicationController {

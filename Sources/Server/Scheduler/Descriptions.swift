@@ -47,33 +47,37 @@ extension ResourceAmounts {
 
 extension PodDescription {
     init(_ pod: CoreV1.Pod) {
-        let (meta, spec) = (pod.metadata, pod.spec)
+        let (meta, spec, status) = (pod.metadata, pod.spec, pod.status)
+        let (containers, initContainers) = (spec.containers, spec.initContainers)
+        // The scheduler has no concern with the volume of the token, which nearly every pod has.
+        let volumes = spec.volumes.filter { $0.volumeSource.projected == nil }
+        let (node, scheduler, nominated) = (spec.nodeName, spec.schedulerName, status.nominatedNodeName)
         let labels = Labels(of: meta)
         let owner = meta.ownerReferences.first { $0.controller == true }
         self.init(
             name: PodName(meta.namespace, meta.name), uid: meta.uid, labels: labels,
-            nodeName: spec.nodeName.isEmpty ? nil : spec.nodeName,
-            schedulerName: spec.schedulerName.isEmpty ? "default-scheduler" : spec.schedulerName,
+            nodeName: node.isEmpty ? nil : node,
+            schedulerName: scheduler.isEmpty ? "default-scheduler" : scheduler,
             priority: Int32(clamping: spec.priority ?? 0),
             mayPreempt: spec.preemptionPolicy != "Never",
             createdAtSeconds: meta.creationTimestamp?.seconds ?? 0,
-            startedAtSeconds: pod.status.startTime?.seconds,
-            nominatedNode: pod.status.nominatedNodeName.isEmpty ? nil : pod.status.nominatedNodeName,
+            startedAtSeconds: status.startTime?.seconds,
+            nominatedNode: nominated.isEmpty ? nil : nominated,
             isGated: !spec.schedulingGates.isEmpty, isTerminating: meta.deletionTimestamp != nil,
             isPreempted: meta.deletionTimestamp != nil && pod.isPreempted,
-            isFinished: ["Succeeded", "Failed"].contains(pod.status.phase),
+            isFinished: ["Succeeded", "Failed"].contains(status.phase),
             demand: NodeDemand(spec), requests: PodRequests(pod),
-            hostPorts: spec.longRunningContainers.flatMap(\.ports).compactMap(HostPort.init),
+            hostPorts: (containers + initContainers.filter(\.isSidecar)).flatMap(\.ports).compactMap(HostPort.init),
             owner: owner?.uid, isReplica: owner?.controlsReplicas ?? false,
             interPodRules: InterPodRules(spec, namespace: meta.namespace, labels),
             volumes: PodVolumes(
-                claims: spec.volumes.compactMap { $0.claimName(inPod: meta.name) },
-                attached: Set(spec.volumes.compactMap { AttachedVolume($0.volumeSource) }),
-                disks: spec.volumes.compactMap { InlineDisk($0.volumeSource) }))
+                claims: volumes.compactMap { $0.claimName(inPod: meta.name) },
+                attached: Set(volumes.compactMap { AttachedVolume($0.volumeSource) }),
+                disks: volumes.compactMap { InlineDisk($0.volumeSource) }))
         images = PodImages(
-            (spec.initContainers + spec.containers).map(\.image)
-                + spec.volumes.compactMap { $0.volumeSource.image?.reference },
-            containerCount: spec.initContainers.count + spec.containers.count)
+            (initContainers + containers).map(\.image)
+                + volumes.compactMap { $0.volumeSource.image?.reference },
+            containerCount: initContainers.count + containers.count)
         group = spec.schedulingGroup?.podGroupName
         deviceClaims = PodDeviceClaims(pod)
         containerDevices = ContainerDeviceRequests(spec)
@@ -103,13 +107,6 @@ extension MetaV1.OwnerReference {
         case "ReplicationController": apiVersion == "v1"
         default: false
         }
-    }
-}
-
-extension CoreV1.PodSpec {
-    /// Containers and sidecars. Their host ports stay in use while the pod runs.
-    fileprivate var longRunningContainers: [CoreV1.Container] {
-        containers + initContainers.filter(\.isSidecar)
     }
 }
 

@@ -7,22 +7,24 @@ extension SimulatedPod {
         let hasEnded = status.hasEnded
         let isStarted = status.phase != "Pending"
         let ready = readiness(status)
-        setCondition("PodReadyToStartContainers", isStarted && !hasEnded, Finding(), &status)
+        var conditions = status.conditions
+        setCondition("PodReadyToStartContainers", isStarted && !hasEnded, Finding(), &conditions)
         let initialized = initialization(status, isStarted)
-        setCondition("Initialized", initialized.reason != Self.notInitialized, initialized, &status)
-        let obstacles = ready.isGood ? closedGates(status) : []
+        setCondition("Initialized", initialized.reason != Self.notInitialized, initialized, &conditions)
+        let obstacles = ready.isGood ? closedGates(conditions) : []
         if obstacles.isEmpty {
-            setCondition("Ready", ready.isGood, ready, &status)
+            setCondition("Ready", ready.isGood, ready, &conditions)
         } else {
             let finding = Finding("ReadinessGatesNotReady", obstacles.joined(separator: ", "))
-            setCondition("Ready", false, finding, &status)
+            setCondition("Ready", false, finding, &conditions)
         }
-        setCondition("ContainersReady", ready.isGood, ready, &status)
+        setCondition("ContainersReady", ready.isGood, ready, &conditions)
         if pod.spec.mayRestartAll {
-            setCondition("AllContainersRestarting", false, Finding(Self.reason(ofEnd: status), ""), &status)
+            setCondition("AllContainersRestarting", false, Finding(Self.reason(ofEnd: status), ""), &conditions)
         }
-        setCondition("PodScheduled", true, Finding(), &status)
-        if hasEnded { status.conditions.removeAll { ResizeCondition.all.contains($0.type) } }
+        setCondition("PodScheduled", true, Finding(), &conditions)
+        if hasEnded { conditions.removeAll { ResizeCondition.all.contains($0.type) } }
+        status.conditions = conditions
     }
 
     /// The reason for a condition; empty for a condition that is true.
@@ -67,10 +69,10 @@ extension SimulatedPod {
     }
 
     /// Why readiness gates are closed, for each of those.
-    private func closedGates(_ status: CoreV1.PodStatus) -> [String] {
+    private func closedGates(_ conditions: [CoreV1.PodCondition]) -> [String] {
         pod.spec.readinessGates.compactMap { gate in
             let type = gate.conditionType
-            guard let condition = status.conditions.first(where: { $0.type == type }) else {
+            guard let condition = conditions.first(where: { $0.type == type }) else {
                 return "corresponding condition of pod readiness gate \"\(type)\" does not exist."
             }
             if condition.status == "True" { return nil }
@@ -79,11 +81,11 @@ extension SimulatedPod {
     }
 
     private func setCondition(
-        _ type: String, _ value: Bool, _ finding: Finding, _ status: inout CoreV1.PodStatus
+        _ type: String, _ value: Bool, _ finding: Finding, _ conditions: inout [CoreV1.PodCondition]
     ) {
-        let index = status.conditions.set(
+        let index = conditions.set(
             type, value ? "True" : "False", reason: finding.reason, finding.message, now: now)
-        status.conditions[index].observedGeneration = pod.metadata.generation
+        conditions[index].observedGeneration = pod.metadata.generation
     }
 }
 

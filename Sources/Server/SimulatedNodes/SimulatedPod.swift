@@ -258,10 +258,10 @@ struct SimulatedPod: Sendable {
 
     /// Whether the pod is expected to end by itself.
     private var isTask: Bool {
-        let isOfJob = pod.metadata.ownerReferences.contains { $0.controller == true && $0.kind == "Job" }
-        let isHook = pod.metadata.annotations["helm.sh/hook"] != nil
-        let isRecycler = pod.metadata.name.hasPrefix("recycler-for-")
-        return pod.spec.restartPolicy != "Always" && (isOfJob || isHook || isRecycler)
+        guard pod.spec.restartPolicy != "Always" else { return false }
+        let metadata = pod.metadata
+        return metadata.ownerReferences.contains { $0.controller == true && $0.kind == "Job" }
+            || metadata.annotation("helm.sh/hook") != nil || metadata.name.hasPrefix("recycler-for-")
     }
 
     // MARK: What the annotations ask for
@@ -269,7 +269,7 @@ struct SimulatedPod: Sendable {
     static let annotationPrefix = "simulated.martlet.dev/"
 
     func annotation(_ name: String) -> String? {
-        pod.metadata.annotations[Self.annotationPrefix + name]
+        pod.metadata.annotation(Self.annotationPrefix + name)
     }
 
     /// Parses a duration in Go's format; nil if it is missing or invalid.

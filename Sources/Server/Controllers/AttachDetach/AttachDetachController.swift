@@ -24,13 +24,13 @@ public struct AttachDetachController: Controller {
 
     /// Pods that use volumes of drivers, by their node.
     private static let podNode = ObjectIndex("node-of-volumes") { object in
-        guard let pod = CoreV1.Pod(object), pod.holdsVolumes, pod.usesDrivers else { return [] }
+        guard let pod = CoreV1.Pod(object), pod.usesDrivers, pod.holdsVolumes else { return [] }
         return [pod.spec.nodeName]
     }
 
     /// Pods on nodes, by the claims and the disks that they use.
     private static let podVolume = ObjectIndex("volume-on-node") { object in
-        guard let pod = CoreV1.Pod(object), pod.holdsVolumes else { return [] }
+        guard let pod = CoreV1.Pod(object), pod.usesDrivers, pod.holdsVolumes else { return [] }
         return pod.claimKeys.map(\.description) + pod.disks.compactMap(\.nameOnNode)
     }
 
@@ -222,7 +222,10 @@ extension CoreV1.Pod {
     }
 
     /// Whether drivers may have to attach volumes for the pod.
-    fileprivate var usesDrivers: Bool { !claimKeys.isEmpty || !disks.isEmpty }
+    fileprivate var usesDrivers: Bool {
+        // Most pods have only the projected volume with their token, and this is asked at each of their changes.
+        spec.volumes.contains { $0.volumeSource.projected == nil } && (!claimKeys.isEmpty || !disks.isEmpty)
+    }
 
     /// Whether the pod is on a node and may still use its volumes.
     fileprivate var holdsVolumes: Bool {

@@ -29,6 +29,7 @@ public struct DisruptionController: Controller {
         sets = context.informers.informer(AppsV1.ReplicaSet.messageType)
         loop.reconciles(budgets)
         loop.watches(pods) { change in
+            guard budgets.hasValues(.selector) else { return [] }
             let pods = [change.old, change.new].compactMap { $0.flatMap(CoreV1.Pod.init) }
             if pods.count == 2, pods[0].countsLike(pods[1]) { return [] }
             return Array(Set(pods.flatMap { budgets.budgets(selecting: $0.tree) }))
@@ -148,7 +149,7 @@ extension Informer {
 extension CoreV1.Pod {
     /// Returns whether the two states of a pod are equal for all budgets.
     fileprivate func countsLike(_ other: CoreV1.Pod) -> Bool {
-        metadata.uid == other.metadata.uid && metadata.labels == other.metadata.labels
+        metadata.uid == other.metadata.uid && MetadataField.labels.isSame(in: tree, other.tree)
             && isReady == other.isReady
             && metadata.isBeingDeleted == other.metadata.isBeingDeleted
             && metadata.controllerReference == other.metadata.controllerReference

@@ -18,6 +18,7 @@ struct ServiceWatch: Sendable {
     func feed(_ loop: ControllerLoop) {
         loop.reconciles(services)
         loop.watches(pods) { change in
+            guard services.hasValues(.selector) else { return [] }
             let pods = [change.old, change.new].compactMap { $0.flatMap(CoreV1.Pod.init) }
             if pods.count == 2, pods[0].looksAlike(pods[1]) { return [] }
             return keys(of: pods)
@@ -55,7 +56,7 @@ struct ServiceWatch: Sendable {
 extension CoreV1.Pod {
     /// Returns whether the two states of a pod are equal for all services.
     fileprivate func looksAlike(_ other: CoreV1.Pod) -> Bool {
-        metadata.labels == other.metadata.labels && isReady == other.isReady
+        MetadataField.labels.isSame(in: tree, other.tree) && isReady == other.isReady
             && metadata.isBeingDeleted == other.metadata.isBeingDeleted
             && status.podIPs == other.status.podIPs && status.podIP == other.status.podIP
             && spec.nodeName == other.spec.nodeName && hasEnded == other.hasEnded

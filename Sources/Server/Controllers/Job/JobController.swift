@@ -29,7 +29,7 @@ public struct JobController: Controller {
         loop = ControllerLoop(context, workersMin: Self.workersMin)
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
-        loop.reconciles(pods.owners).owns(pods)
+        loop.reconciles(pods.owners).ownsMany(pods)
         untracking = JobPodUntracking(context, pods)
         let features = context.settings.optionalAPIs.features
         workloads = features.has(.workloadWithJob) && features.has(.genericWorkload) ? JobWorkloads(context, loop) : nil

@@ -20,7 +20,7 @@ extension CoreV1.Pod {
 
     /// Nil if the pod has no index, or an invalid one.
     var completionIndex: Int? {
-        guard let text = metadata.annotations[JobPodKey.index], let index = Int(text), index >= 0 else {
+        guard let text = metadata.annotation(JobPodKey.index), let index = Int(text), index >= 0 else {
             return nil
         }
         return index
@@ -31,7 +31,7 @@ extension CoreV1.Pod {
     var ignoredIndexFailures: Int { count(JobPodKey.ignoredFailures) }
 
     private func count(_ annotation: String) -> Int {
-        guard let text = metadata.annotations[annotation], let count = Int32(text) else { return 0 }
+        guard let text = metadata.annotation(annotation), let count = Int32(text) else { return 0 }
         return max(0, Int(count))
     }
 

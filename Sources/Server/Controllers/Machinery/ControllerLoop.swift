@@ -10,6 +10,8 @@ final class ControllerLoop: Sendable {
     private struct Feed {
         let informer: Informer
         let keys: @Sendable (ObjectChange) -> [ObjectKey]
+        /// How long the keys of a change wait, so that further changes are handled with it.
+        var delay: @Sendable (ObjectChange) -> Duration = { _ in .zero }
     }
 
     private let workers: Workers<ObjectKey>
@@ -41,6 +43,21 @@ final class ControllerLoop: Sendable {
         watches(objects.objects, keys: objects.owners(of:))
     }
 
+    /// As ``owns(_:)``, for controllers that look at all of an owner's objects each time. Owners of many objects wait a
+    /// little, so that the cost of a change does not grow with their number.
+    @discardableResult
+    func ownsMany<Owner, Object>(_ objects: ControlledObjects<Owner, Object>) -> ControllerLoop {
+        let feed = Feed(informer: objects.objects, keys: objects.owners(of:)) {
+            Self.delay(objectCount: objects.countControlled(with: $0.object))
+        }
+        feeds.withLock { $0.append(feed) }
+        return self
+    }
+
+    static func delay(objectCount count: Int) -> Duration {
+        count < 256 ? .zero : min(.microseconds(50) * count, .seconds(1))
+    }
+
     /// Enqueues `keys` when an object of `informer` changes.
     ///
     /// `keys` may read other informers before their first list is complete, and miss objects. These objects must
@@ -67,7 +84,7 @@ final class ControllerLoop: Sendable {
         // Handlers are added before the first list, so that all loops share its decoded objects.
         let handlers = feeds.map { feed in
             let id = feed.informer.onChange { [workers] change in
-                for key in feed.keys(change) { workers.add(key) }
+                for key in feed.keys(change) { workers.add(key, after: feed.delay(change)) }
             }
             return (feed.informer, id)
         }

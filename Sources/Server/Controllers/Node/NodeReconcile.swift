@@ -26,8 +26,9 @@ struct ObservedNode: Sendable {
         if needsEvictionTaint, case .granted(let pause) = permission, pause > .zero { decision.requeue(after: pause) }
         var tainted = node
         tainted.spec.taints = wantedTaints()
-        let labels = wantedLabels()
-        tainted.metadata.labels.merge(labels) { $1 }
+        for (key, value) in wantedLabels() where node.metadata.label(key) != value {
+            tainted.metadata.labels[key] = value
+        }
         if tainted != node { decision.writes.append(.update(tainted.tree)) }
         if marksPods { decision.writes += pods.filter(\.isReady).flatMap(markedUnready) }
         return decision
@@ -93,7 +94,7 @@ struct ObservedNode: Sendable {
     private func wantedLabels() -> [String: String] {
         var labels: [String: String] = [:]
         for name in ["os", "arch"] {
-            labels["beta.kubernetes.io/\(name)"] = node.metadata.labels["kubernetes.io/\(name)"]
+            labels["beta.kubernetes.io/\(name)"] = node.metadata.label("kubernetes.io/\(name)")
         }
         return labels
     }
@@ -146,7 +147,8 @@ struct ObservedNode: Sendable {
             taints.append(taint(key, .noSchedule))
             if getsEvictionTaint { taints.append(taint(key, .noExecute)) }
         }
-        for (type, key) in NodeTaint.ofConditions where node.condition(type)?.status == "True" {
+        let holding = node.status.conditions.filter { $0.status == "True" }.map(\.type)
+        for (type, key) in NodeTaint.ofConditions where holding.contains(type) {
             taints.append(taint(key, .noSchedule))
         }
         if node.spec.unschedulable { taints.append(taint(NodeTaint.unschedulable, .noSchedule)) }

@@ -31,7 +31,8 @@ extension Message {
     func controller(of kind: MessageType) -> ObjectKey? {
         let metadata = objectMeta
         guard let owner = metadata.controllerReference, owner.kind == kind.kind,
-            owner.apiVersion.split(separator: "/").dropLast().joined() == kind.group
+            owner.apiVersion == kind.apiVersion
+                || owner.apiVersion.split(separator: "/").dropLast().joined() == kind.group
         else { return nil }
         return ObjectKey(namespace: metadata.namespace, name: owner.name)
     }

@@ -42,27 +42,33 @@ extension CoreV1.Pod: PodState {
 /// The fields of a pod that controllers of many pods read at every change. The whole pod is decoded only when it is
 /// changed or deleted.
 struct PodDigest: ObjectDigest, PodState, Claimable {
-    private let stored: StoredObject
-    let name: String
-    let uid: String
+    /// What is read of few pods. Behind one reference, so that lists of thousands are cheap to copy.
+    private final class Details: Sendable {
+        let stored: StoredObject
+        let (name, uid): (String, String)
+        let node: String?
+
+        init(_ pod: CoreV1.Pod, _ stored: StoredObject) {
+            (self.stored, name, uid, node) = (stored, pod.metadata.name, pod.metadata.uid, pod.daemonNode)
+        }
+    }
+
+    private let details: Details
     private(set) var labels: [String: String]
     let phase: String
-    let isBeingDeleted: Bool
-    let isReady: Bool
     let readySince: Timestamp?
     let created: Timestamp
-    /// The node that the pod is bound to; for a pod of a daemon set, also the one that it was created for.
-    let node: String?
+    let isBeingDeleted: Bool
+    let isReady: Bool
     let isBound: Bool
 
     init(_ object: Message, _ stored: StoredObject) {
-        self.stored = stored
         let pod = CoreV1.Pod(object) ?? CoreV1.Pod()
         let (metadata, status) = (pod.metadata, pod.status)
-        (name, uid, labels) = (metadata.name, metadata.uid, metadata.labels)
+        (details, labels) = (Details(pod, stored), metadata.labels)
         (phase, isBeingDeleted) = (status.phase, metadata.isBeingDeleted)
         created = metadata.creationTimestamp ?? Timestamp(seconds: 0)
-        (node, isBound) = (pod.daemonNode, !pod.spec.nodeName.isEmpty)
+        isBound = !pod.spec.nodeName.isEmpty
         let ready = status.conditions.first { $0.type == "Ready" && $0.status == "True" }
         (isReady, readySince) = (ready != nil, ready?.lastTransitionTime)
     }
@@ -73,10 +79,14 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
         if labels == other.labels { labels = other.labels }
     }
 
+    var name: String { details.name }
+    var uid: String { details.uid }
+    /// The node that the pod is bound to; for a pod of a daemon set, also the one that it was created for.
+    var node: String? { details.node }
     var pod: CoreV1.Pod { CoreV1.Pod(tree) ?? CoreV1.Pod() }
 
     var tree: Message {
-        get { stored.knownTree }
+        get { details.stored.knownTree }
         set { self = PodDigest(newValue, StoredObject(newValue)) }
     }
 }

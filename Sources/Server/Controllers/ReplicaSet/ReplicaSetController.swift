@@ -34,7 +34,7 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
         pods.objects.addDigest(PodDigest.self)
-        loop.reconciles(pods.owners).owns(pods)
+        loop.reconciles(pods.owners).ownsMany(pods)
     }
 
     func run() async {
@@ -43,13 +43,14 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         guard let observed = try observe(key) else { return nil }
+        let writes = observed.plan().writes
         var failure: APIError?
         do throws(APIError) {
-            try await writer.perform(observed.plan().writes)
+            try await writer.perform(writes)
         } catch {
             failure = error
         }
-        guard let result = try observe(key) else { return nil }
+        guard let result = writes.isEmpty ? observed : try observe(key) else { return nil }
         let report = result.report(failure: failure)
         try await writer.perform(report.writes)
         if let failure { throw failure }

@@ -63,7 +63,8 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         let (labels, minReadySeconds) = (owner.template.metadata.labels, owner.minReadySeconds)
         var status = owner.replicaStatus
         status.replicas = active.count
-        status.fullyLabeledReplicas = active.count { $0.labels.contains(all: labels) }
+        var isLabeled = LabelTest { $0.contains(all: labels) }
+        status.fullyLabeledReplicas = active.count { isLabeled($0.labels) }
         status.readyReplicas = active.count(where: \.isReady)
         status.availableReplicas = active.count { $0.isAvailable(minReadySeconds: minReadySeconds, now: now) }
         status.terminatingReplicas = pods.count(where: \.isTerminating)

@@ -7,8 +7,10 @@ import Wire
 extension ObjectIndex {
     /// Pods on nodes by the claims that they use.
     static let placedByClaim = ObjectIndex("claim-of-placed-pod") { object in
-        guard let pod = CoreV1.Pod(object), !pod.spec.nodeName.isEmpty, pod.needsClaims else { return [] }
-        return pod.claimNames.map { ObjectKey(namespace: pod.metadata.namespace, name: $0).description }
+        guard let pod = CoreV1.Pod(object), case let names = pod.claimNames, !names.isEmpty,
+            !pod.spec.nodeName.isEmpty, pod.needsClaims
+        else { return [] }
+        return names.map { ObjectKey(namespace: pod.metadata.namespace, name: $0).description }
     }
 }
 
@@ -19,9 +21,10 @@ extension CoreV1.Pod {
     /// The claims that the pod names, and those that were made for it.
     var claimNames: [String] {
         // The scheduler makes a claim for extended resources that devices provide.
-        let extended = status.extendedResourceClaimStatus?.resourceClaimName
+        let status = status
+        let extended = status.extendedResourceClaimStatus.map { [$0.resourceClaimName] } ?? []
         return spec.resourceClaims.compactMap(\.resourceClaimName)
-            + status.resourceClaimStatuses.compactMap(\.resourceClaimName) + [extended].compactMap { $0 }
+            + status.resourceClaimStatuses.compactMap(\.resourceClaimName) + extended
     }
 
     /// Most users that a claim can have.

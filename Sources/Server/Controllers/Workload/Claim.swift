@@ -37,8 +37,10 @@ struct Claim<Object: Claimable>: Sendable {
     ) {
         self.finalizer = finalizer
         let isOwnerGoing = owner.objectMeta.isBeingDeleted
+        var isSelected = LabelTest { selector.matches($0) }
+        owned.reserveCapacity(controlled.count)
         for object in controlled {
-            if selector.matches(object.labels) {
+            if isSelected(object.labels) {
                 owned.append(object)
             } else if !isOwnerGoing {
                 release(object, from: owner)

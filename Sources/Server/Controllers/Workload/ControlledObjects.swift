@@ -16,9 +16,17 @@ struct ControlledObjects<Owner: SelectingKind, Object: MessageView>: Sendable {
 
     /// The owners to reconcile after a change of an object: its controller, or those that may adopt it.
     func owners(of change: ObjectChange) -> [ObjectKey] {
+        if let old = change.old, let new = change.new, MetadataField.ownerReferences.isSame(in: old, new) {
+            return new.controller(of: Owner.messageType).map { [$0] } ?? keys(selecting: new)
+        }
         let controllers = [change.old, change.new].compactMap { $0?.controller(of: Owner.messageType) }
         if !controllers.isEmpty { return Array(Set(controllers)) }
         return change.new.map(keys(selecting:)) ?? []
+    }
+
+    /// The number of objects that have the same controller as `object`; 0 if it has none.
+    func countControlled(with object: Message) -> Int {
+        object.objectMeta.controllerReference.map { objects.count(.controller, $0.uid) } ?? 0
     }
 
     /// Objects that name `owner` as their controller.
@@ -39,7 +47,7 @@ struct ControlledObjects<Owner: SelectingKind, Object: MessageView>: Sendable {
     /// The owners that select an object without a controller.
     private func keys(selecting object: Message) -> [ObjectKey] {
         let metadata = object.objectMeta
-        guard metadata.controllerReference == nil else { return [] }
+        guard owners.hasValues(.selector), metadata.controllerReference == nil else { return [] }
         return owners.candidates(Owner.self, selecting: object)
             .filter { owner in
                 // The reconciliation of the owner reports a selector that the API accepted but that is invalid.
