@@ -259,10 +259,18 @@ extension SchedulerEngine {
         let reserved = nominations.isEmpty ? [] : Array(evaluate(pod).reservedNodes)
         let (demand, requests) = caches.shared(by: pod, weights, table)
         guard let pods = LocalPods(pod, demand, weights, table, &counters, &interPod) else { return nil }
-        let isShared = pods.nodeCount * Self.exceptionsPart <= table.nodeCount
-        let ranking = rankings.ranking(requests, demand, of: isShared ? nil : pod, stride: table.stride)
-        guard ranking.synchronize(pods.zones, isShared ? nil : pods, table) else { return nil }
-        return ranking.best(for: pods, isShared: isShared, except: reserved, weights, &hostSelector)
+        let mustOwn = pods.nodeCount * Self.exceptionsPart > table.nodeCount
+        if mustOwn || rankings.isOwnCheaper(for: pod, exceptionCount: pods.nodeCount, nodeCount: table.nodeCount) {
+            let own = rankings.ranking(requests, demand, of: pod, stride: table.stride)
+            if own.synchronize(pods.zones, pods, table) {
+                return own.best(for: pods, isShared: false, except: reserved, weights, &hostSelector)
+            }
+            guard !mustOwn else { return nil }
+            rankings.endStreak()
+        }
+        let shared = rankings.ranking(requests, demand, of: nil, stride: table.stride)
+        guard shared.synchronize(pods.zones, nil, table) else { return nil }
+        return shared.best(for: pods, isShared: true, except: reserved, weights, &hostSelector)
     }
 
     /// A class has a ranking of its own if more than one of so many nodes has pods that matter to it.

@@ -2,7 +2,8 @@
 ///
 /// A binding moves one node, and a decision compares the best nodes of the cells. So neither looks at all nodes.
 /// Classes with the same requirements share a ranking. The nodes with pods that matter to a class are then exceptions,
-/// which its decisions look at one by one. A class with pods on many nodes has a ranking of its own.
+/// which its decisions look at one by one. A class with pods on many nodes, or with many decisions in a
+/// row, has a ranking of its own.
 final class NodeRanking {
     /// Above this number, a cell is hardly larger than a node, and all nodes are scored.
     static let cellsMax = 256
@@ -280,6 +281,19 @@ struct NodeRankings {
 
     private var byKey: [Key: NodeRanking] = [:]
     private var uses: UInt64 = 0
+    /// The class of the last decisions, and the exceptions that they had together.
+    private var streak: (podClass: ObjectIdentifier, exceptionCount: Int)?
+
+    /// Records a decision. Returns whether those in a row for its class have looked at more exceptions than making a
+    /// ranking looks at nodes.
+    mutating func isOwnCheaper(for podClass: PodClass, exceptionCount: Int, nodeCount: Int) -> Bool {
+        let id = ObjectIdentifier(podClass)
+        let before = streak.flatMap { $0.podClass == id ? $0.exceptionCount : nil } ?? 0
+        streak = (id, before + exceptionCount)
+        return before > 2 * nodeCount
+    }
+
+    mutating func endStreak() { streak = nil }
 
     /// - Parameter owner: The only class that is to use the ranking; nil for a shared one.
     mutating func ranking(_ requests: RequestCache, _ demand: DemandCache, of owner: PodClass?, stride: Int)
