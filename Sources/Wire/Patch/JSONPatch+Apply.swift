@@ -133,9 +133,15 @@ extension JSONPatch {
         }
 
         /// The value at a path; null for a key that its map lacks.
-        private func value(at path: String, _ errors: PathErrors) throws(PatchError) -> Value {
+        private mutating func value(at path: String, _ errors: PathErrors) throws(PatchError) -> Value {
             guard let pointer = JSONPointer(path), let last = pointer.tokens.last else { throw errors.noHolder }
-            switch pointer.holder(in: document) {
+            var holder: Value?
+            // What is on the way stays open, so that many operations do not open it again.
+            _ = document.change(at: pointer.tokens[...]) { value, _ in
+                holder = value
+                return true
+            }
+            switch holder {
             case .map(let map)?: return map[last]?.fullyOpened ?? .null
             case .list(let list)?:
                 guard let index = JSONPointer.index(last, count: list.count) else { throw errors.noIndex(last) }

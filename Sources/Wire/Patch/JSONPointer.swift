@@ -34,23 +34,6 @@ struct JSONPointer: Sendable {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    /// The value that holds the last part of the path; nil if the path does not lead there.
-    func holder(in root: Value) -> Value? {
-        var value = root
-        for token in tokens.dropLast() {
-            switch value.opened {
-            case .map(let map):
-                guard let next = map[token] else { return nil }
-                value = next
-            case .list(let list):
-                guard let index = Self.index(token, count: list.count) else { return nil }
-                value = list[index]
-            default: return nil
-            }
-        }
-        return value.opened
-    }
-
     /// Within 0..<count, or nil.
     static func index(_ token: String, count: Int) -> Int? {
         guard let number = Int(token), number >= -count, number < count else { return nil }
