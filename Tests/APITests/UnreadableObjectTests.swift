@@ -69,6 +69,23 @@ struct UnreadableObjectTests {
         try await world.must(.delete("\(maps)/other"))
     }
 
+    @Test("may be any version that has not been checked")
+    func unchecked() {
+        let type = CoreV1.ConfigMap.messageType
+        var objects = UnreadableObjects(Readability(start: Revision(10), types: [type]))
+        func isCanonical(_ version: Int64, readAt read: Int64) -> Bool {
+            [UInt8]().withRawSpan { objects.known.isCanonical($0, as: type, Revision(version), readAt: Revision(read)) }
+        }
+        objects.record(checkedThrough: Revision(11))
+        #expect(isCanonical(11, readAt: 12) && !isCanonical(12, readAt: 12) && !isCanonical(5, readAt: 12))
+        objects.record(startCheckedAt: Revision(12))
+        #expect(!isCanonical(5, readAt: 11) && objects.known.mayMiss(replaced: Revision(5)), "it may be replaced at 12")
+        objects.record(checkedThrough: Revision(12))
+        #expect(isCanonical(5, readAt: 10) && !isCanonical(5, readAt: 9))
+        objects.record(irregular: ObjectIdentifier(type))
+        #expect(!isCanonical(11, readAt: 12))
+    }
+
     @Test("hides no other that was written with it, and is named beside another one")
     func oneTransaction() async throws {
         let world = try await World()

@@ -1,3 +1,4 @@
+import Kubernetes
 public import Wire
 
 /// The few fields of an object that a reader of very many objects needs. An informer computes it once for each version
@@ -22,14 +23,22 @@ protocol DigestColumn: Sendable {
 
 struct Digests<Digest: ObjectDigest>: DigestColumn {
     private var values: [Digest?] = []
-    /// The digest that was set last. New objects that follow each other are often alike.
-    private var last: Digest?
+    /// The digest of the newest object of some owners, by their uid. Objects of one owner are often alike.
+    private var newest: [String: Digest] = [:]
+    private static var ownersMax: Int { 1024 }
 
     mutating func set(_ slot: Int32, _ object: Message, _ stored: StoredObject) {
         while values.count <= slot { values.append(nil) }
         var digest = Digest(object, stored.packed)
-        if let alike = values[Int(slot)] ?? last { digest.share(with: alike) }
-        (values[Int(slot)], last) = (digest, digest)
+        if let before = values[Int(slot)] {
+            digest.share(with: before)
+        } else {
+            let owner = object.objectMeta.ownerReferences.first?.uid ?? ""
+            if let sibling = newest[owner] { digest.share(with: sibling) }
+            if newest.count >= Self.ownersMax { newest = [:] }
+            newest[owner] = digest
+        }
+        values[Int(slot)] = digest
     }
 
     mutating func remove(_ slot: Int32) { values[Int(slot)] = nil }

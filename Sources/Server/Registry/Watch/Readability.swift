@@ -26,12 +26,18 @@ struct Readability: Sendable {
 
     /// Whether a version has been checked and is exactly what this program writes.
     ///
-    /// - Parameter read: A revision at which it was the newest version; nil if it was after this value was copied.
+    /// - Parameter read: A revision at which it was the newest version; nil for the present one.
     func isCanonical(_ bytes: RawSpan, as type: MessageType, _ revision: Revision, readAt read: Revision?) -> Bool {
-        // Of the versions from before the start, only those were checked that lasted until the end of the check.
-        let isChecked = revision > start ? revision <= checkedThrough : startCheckedAt.map { $0 <= read ?? $0 } ?? false
+        // Of the versions from before the start, only the newest ones are checked.
+        let isChecked = revision > start ? revision <= checkedThrough : hasCheckedStart && read ?? start >= start
         return isChecked && canonicalTypes.contains(ObjectIdentifier(type)) && !EncryptedValue.isEncrypted(bytes)
     }
+
+    /// Whether all versions are checked that were the newest at the start, also those that were replaced meanwhile.
+    private var hasCheckedStart: Bool { startCheckedAt.map { $0 <= checkedThrough } ?? false }
+
+    /// Whether the check at the start may miss a version because it was replaced.
+    func mayMiss(replaced revision: Revision) -> Bool { revision <= start && !hasCheckedStart }
 
     /// Whether the version with `revision` can be decoded. Decodes it if it has not been checked yet.
     func isReadable(_ bytes: RawSpan, as type: MessageType, _ revision: Revision) -> Bool {

@@ -70,7 +70,8 @@ package final class WatchHub: Sendable {
         _ = try store.watch(layout.all, from: start.next, previousValues: true) { [weak self] result in
             self?.receive(result)
         }
-        Task.detached(priority: .background) { [weak self] in await self?.checkStart(through: start) }
+        // Until this ends, each list checks the same objects again, and so does each reader of it.
+        Task.detached(priority: .high) { [weak self] in await self?.checkStart(through: start) }
     }
 
     /// Why sessions and observers do not receive all changes; nil if they do.
@@ -217,6 +218,11 @@ package final class WatchHub: Sendable {
         let known = readability
         let previous = change.previous.flatMap { entry in
             entry.withValue { known.isReadable($0, as: type, entry.modRevision) } ? entry.value : nil
+        }
+        if isNew, let replaced = change.previous, known.mayMiss(replaced: replaced.modRevision),
+            !replaced.withValue({ Readability.check($0, as: type).isCanonical })
+        {
+            unreadable.withLock { $0.record(irregular: subject.id) }
         }
         let object = change.isDelete ? nil : change.entry.value
         let (isReadable, isCanonical) =
