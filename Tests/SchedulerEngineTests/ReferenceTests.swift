@@ -41,6 +41,30 @@ import Testing
         }
     }
 
+    /// Their class gets a ranking of its own after some of them.
+    @Test func agreeOnManyEqualPodsInARow() throws {
+        for seed in Self.seeds.prefix(Self.seeds.count / 25) {
+            let situation = RandomSituation(seed: seed, nodesMin: 80)
+            var reference = situation.reference
+            var engine = SchedulerEngine(.init(seed: seed))
+            load(reference, into: &engine)
+            var pod = try #require(situation.pods.first)
+            for number in 0..<22 {
+                (pod.name, pod.uid) = (PodName(pod.name.namespace, "equal-\(number)"), "equal-\(number)")
+                engine.upsert(pod, now: .zero)
+                let expected = reference.scores(pod)
+                guard case .bind(let placement) = engine.next(now: .zero) else {
+                    try #require(expected.isEmpty, "seed \(seed), \(pod.name)")
+                    break
+                }
+                try #require(expected[placement.node] == expected.values.max(), "seed \(seed), \(pod.name)")
+                var bound = pod
+                bound.nodeName = placement.node
+                reference.pods.append(bound)
+            }
+        }
+    }
+
     /// The pods of a group were on nodes for a moment, also in the place of others.
     @Test func agreeAfterAGroupWasTakenBack() throws {
         for seed in Self.seeds {

@@ -7,9 +7,9 @@ struct RandomSituation {
     var reference = ReferenceScheduler()
     var pods: [PodDescription] = []
 
-    init(seed: UInt64) {
+    init(seed: UInt64, nodesMin: Int = 1) {
         random = SeededRandom(seed: seed)
-        let nodeCount = 1 + number(8)
+        let nodeCount = nodesMin + number(8)
         for number in 0..<nodeCount { addNode("node-\(number)") }
         for namespace in ["a", "b"] { reference.namespaces[namespace] = ["team": pick(["red", "blue"])] }
         if chance(3) { reference.services["a"] = [[pick(["app", "tier"]): pick(["x", "y"])]] }
