@@ -177,6 +177,8 @@ def test_a_deployment_is_scaled(shown):
 
 def test_an_object_is_edited_after_a_review(shown):
     shown.go("object/apps/v1/deployments/default/web")
+    # The events are above the editor, and move its buttons when they arrive.
+    shown.wait_text("ScalingReplicaSet")
     shown.wait("document.querySelector('textarea').value.includes('replicas: 4')")
     shown.run("""(() => { const area = document.querySelector("textarea");
                  area.value = area.value.replace("replicas: 4", "replicas: 3") })()""")
