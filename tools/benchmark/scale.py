@@ -9,6 +9,7 @@ from server import Server
 
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 POLICY = "/apis/scheduling.martlet.dev/v1/schedulingpolicies/default"
+TABLE = "application/json;as=Table;g=meta.k8s.io;v=v1"
 POLL_SECONDS = 1
 LEASE_SECONDS = 240
 #: Each node renews its lease once in this time.
@@ -38,6 +39,7 @@ def main():
         time.sleep(IDLE_SECONDS)
         note("idle_cores", (server.cpu_s - before) / IDLE_SECONDS)
         note("memory_mb", server.memory_mb)
+        note("node_table_seconds", seconds_of(lambda: list_nodes(server, asked.nodes)))
         note("strategy_exchange_seconds", seconds_of(lambda: exchange_strategy(server, "bin-packing")))
     began = time.monotonic()
     with start(asked) as server:
@@ -67,8 +69,19 @@ def wait(is_done, seconds=POLL_SECONDS):
 
 
 def wait_for_nodes(server, count):
-    """Simulated nodes are ready when they register."""
+    """Simulated nodes are ready when they register. The node controller then removes the taint that keeps pods away."""
     wait(lambda: server.expect("GET", "/api/v1/nodes?limit=1")["metadata"].get("remainingItemCount", 0) + 1 >= count)
+    wait(lambda: b'workqueue_depth{name="node-controller"} 0\n' in server.request("GET", "/metrics")[1])
+
+
+def list_nodes(server, count):
+    """Reads all pages of the table that `kubectl get nodes` prints."""
+    token, rows = "", 0
+    while rows == 0 or token:
+        page = server.expect("GET", f"/api/v1/nodes?limit=500&continue={token}", accept=TABLE)
+        token, rows = page["metadata"].get("continue", ""), rows + len(page["rows"])
+    if rows != count:
+        raise SystemExit(f"the table has {rows} of {count} nodes")
 
 
 def deploy(server, pods, name="load"):

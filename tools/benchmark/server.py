@@ -65,21 +65,21 @@ class Server:
             self.connection = None
             return False
 
-    def request(self, method, path, body=None, content_type="application/json"):
+    def request(self, method, path, body=None, content_type="application/json", accept="*/*"):
         """The code and body of an answer; the connection stays open between requests."""
         if self.connection is None or time.monotonic() - self.last_use > IDLE_SECONDS_MAX:
             self.connection = http.client.HTTPSConnection(
                 "127.0.0.1", self.port, context=ssl._create_unverified_context())
         self.connection.request(
             method, path, body if body is None else json.dumps(body),
-            {"Authorization": f"Bearer {TOKEN}", "Content-Type": content_type})
+            {"Authorization": f"Bearer {TOKEN}", "Content-Type": content_type, "Accept": accept})
         answer = self.connection.getresponse()
         self.last_use = time.monotonic()
         return answer.status, answer.read()
 
-    def expect(self, method, path, body=None, content_type="application/json"):
+    def expect(self, method, path, body=None, content_type="application/json", accept="*/*"):
         """The body of an answer that must be a success."""
-        code, text = self.request(method, path, body, content_type)
+        code, text = self.request(method, path, body, content_type, accept)
         if code >= 300:
             raise SystemExit(f"{method} {path}: {code} {text.decode(errors='replace')}")
         return json.loads(text)
