@@ -1,6 +1,9 @@
 // swift-tools-version: 6.2
-// Each module is a target, so that this manifest shows what depends on what. ARCHITECTURE.md has the map.
+// The modules by layer, the lowest first: a module uses only modules above it in this file, which tools/check-modules
+// checks. A module's directory is its group's directory and its name. ARCHITECTURE.md has the map.
 import PackageDescription
+
+// MARK: Settings
 
 /// Every Swift target is built with strict memory safety, and a warning is an error. A release is
 /// optimized across modules: the typed views of the tree are generic functions of another module.
@@ -16,6 +19,26 @@ let strict: [SwiftSetting] = [
 /// task's executor, which took 7 % of the CPU of a get.
 let onCallersExecutor: [SwiftSetting] = [.enableUpcomingFeature("NonisolatedNonsendingByDefault")]
 
+/// For generated code that is compiled where it is used.
+let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+
+/// The compiler checks how long the bytes that a function returns as a `RawSpan` stay valid.
+let lifetimes: [SwiftSetting] = [.enableExperimentalFeature("Lifetimes")]
+
+/// A simulated cluster accesses its objects at every step. A debug build checks that no two accesses
+/// overlap; a release build leaves that check out, which takes much of the time.
+let simulating: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
+
+/// What lets tests make a member's memory wrong. A release has none of it.
+let faultInjection: [SwiftSetting] = [.define("FAULT_INJECTION", .when(configuration: .debug))]
+
+/// A strategy needs no Swift runtime, so that the server may link its own statically. Embedded
+/// Swift compiles whole modules, and is optimized always: a debug build would be 20 times larger.
+let embedded: [SwiftSetting] = [.enableExperimentalFeature("Embedded"), .unsafeFlags(["-wmo", "-O"])]
+
+/// Links the program and the tests, which every build does, in half the time.
+let quickLink: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(platforms: [.linux], configuration: .debug))]
+
 /// A release of an installed program has Swift's library in it, which also makes calls into it faster, and exports
 /// none of its functions. `packaging/release.sh` does the same with the C libraries.
 let standalone: [LinkerSetting] = [
@@ -23,636 +46,430 @@ let standalone: [LinkerSetting] = [
         [
             "-static-stdlib", "-l_FoundationCollections", "-l_FoundationCShims", "-Xclang-linker", "-static-libgcc",
             "-Xlinker", "--no-export-dynamic",
-        ], .when(configuration: .release)),
-    // Links the program and the tests, which every build does, in half the time.
-    .unsafeFlags(["-use-ld=lld"], .when(platforms: [.linux], configuration: .debug)),
+        ], .when(configuration: .release))
 ]
 
-/// A Swift library target at `path`.
-func module(
-    _ name: String, at path: String, dependencies: [Target.Dependency] = [], exclude: [String] = [],
-    settings: [SwiftSetting] = [], linker: [LinkerSetting] = []
-) -> Target {
-    .target(
-        name: name, dependencies: dependencies, path: path, exclude: exclude,
-        swiftSettings: strict + settings, linkerSettings: linker)
+// MARK: Kinds of targets
+
+/// The packages of the external modules.
+let packages: [String: String] = [
+    "ArgumentParser": "swift-argument-parser", "DequeModule": "swift-collections", "HeapModule": "swift-collections",
+    "Logging": "swift-log", "NIOConcurrencyHelpers": "swift-nio", "NIOCore": "swift-nio", "NIOEmbedded": "swift-nio",
+    "NIOPosix": "swift-nio",
+]
+
+/// - Parameter names: Of modules, separated by white space.
+func dependencies(_ names: String) -> [Target.Dependency] {
+    names.split(whereSeparator: \.isWhitespace).map(String.init).map { name in
+        packages[name].map { .product(name: name, package: $0) } ?? .target(name: name)
+    }
 }
 
-/// The tests of a module. Their folder may have example files in `Cases`.
-func tests(
-    _ name: String, at path: String, dependencies: [Target.Dependency],
-    cases: Bool = false
-) -> Target {
+func module(_ name: String, uses: String = "", _ settings: [SwiftSetting] = [], exclude: [String] = []) -> Target {
+    .target(name: name, dependencies: dependencies(uses), exclude: exclude, swiftSettings: strict + settings)
+}
+
+func program(_ name: String, uses: String, _ settings: [SwiftSetting] = [], linker: [LinkerSetting] = []) -> Target {
+    .executableTarget(
+        name: name, dependencies: dependencies(uses), swiftSettings: strict + settings, linkerSettings: linker)
+}
+
+/// - Parameter data: Subdirectories that are not compiled, such as `Cases` with example files.
+func tests(_ name: String, uses: String, data: [String] = []) -> Target {
     .testTarget(
-        name: name, dependencies: dependencies, path: path,
-        resources: cases ? [.copy("Cases")] : [], swiftSettings: strict)
+        name: name + "Tests", dependencies: dependencies(uses), exclude: data, swiftSettings: strict,
+        linkerSettings: quickLink)
 }
 
-/// A C library of the system. Only one module imports each.
-func systemLibrary(_ name: String, at path: String, pkgConfig: String, apt: String) -> Target {
-    .systemLibrary(name: name, path: path, pkgConfig: pkgConfig, providers: [.apt([apt])])
+func cModule(_ name: String, uses: String = "", headers: String? = nil, _ settings: [CSetting] = []) -> Target {
+    .target(name: name, dependencies: dependencies(uses), publicHeadersPath: headers, cSettings: settings)
 }
 
-var products: [Product] = []
+func systemLibrary(_ name: String, pkgConfig: String, apt: String) -> Target {
+    .systemLibrary(name: name, pkgConfig: pkgConfig, providers: [.apt([apt])])
+}
+
+/// A strategy that ships: the C table that it exports, and its Swift.
+func strategy(_ name: String) -> [Target] {
+    let library = module(name, uses: "CSchedulerABI C\(name)Table StrategyKit", embedded)
+    let exports = Context.packageDirectory + "/Sources/SchedulerPlugins/plugin.exports"
+    library.linkerSettings = [
+        .unsafeFlags([
+            "-enable-experimental-feature", "Embedded", "-Xlinker", "--gc-sections", "-Xlinker", "-s", "-Xlinker",
+            "--version-script=" + exports,
+        ])
+    ]
+    return [cModule("C\(name)Table", uses: "CPluginTable", headers: "."), library]
+}
+
+/// Puts each target into the subdirectory of its name.
+func group(_ directory: String, _ targets: [Target]) -> [Target] {
+    for target in targets { target.path = "\(directory)/\(target.name)" }
+    return targets
+}
+
+/// Puts a target into a directory of another name.
+func directory(_ path: String, _ target: Target) -> [Target] {
+    target.path = path
+    return [target]
+}
+
 var targets: [Target] = []
+
+// MARK: Store
+
+targets += group(
+    "Sources/Store",
+    [
+        cModule("CChecksum"),
+        module("Checksum", uses: "CChecksum"),
+        module("Raft"),
+        module("StoreCore", uses: "Checksum Raft", lifetimes + faultInjection),
+        module("Replica", uses: "Raft StoreCore", lifetimes),
+        module("Store", uses: "Raft Replica StoreCore", lifetimes),
+    ])
 
 // MARK: Wire
 
-targets += [
-    systemLibrary(
-        "CProtobufC", at: "Sources/Wire/CProtobufC", pkgConfig: "libprotobuf-c",
-        apt: "libprotobuf-c-dev"),
-    systemLibrary("CYAML", at: "Sources/Wire/CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
-    .target(
-        name: "CSchema", dependencies: ["CProtobufC"], path: "Sources/Wire/CSchema",
-        cSettings: [.headerSearchPath("Generated")]),
-    module(
-        "Wire", at: "Sources/Wire", dependencies: ["CSchema", "CYAML"],
-        exclude: ["CProtobufC", "CYAML", "CSchema", "Encodings", "Kubernetes"]),
-    // Hexadecimal digits and percent encoding.
-    module("Encodings", at: "Sources/Wire/Encodings"),
-    tests("EncodingsTests", at: "Tests/EncodingsTests", dependencies: ["Encodings"]),
-    // The properties of its views are compiled where they are used, so that there is little to optimize here.
-    module(
-        "Kubernetes", at: "Sources/Wire/Kubernetes", dependencies: ["Wire"],
-        settings: [.unsafeFlags(["-Onone"], .when(configuration: .release))]),
-    tests(
-        "WireTests", at: "Tests/WireTests",
-        dependencies: ["CSchema", "CaseFiles", "Kubernetes", "SeededRandomness", "Wire"],
-        cases: true),
-]
-
-// MARK: Store
-/// The compiler checks how long the bytes that a function returns as a `RawSpan` stay valid.
-let lifetimes: [SwiftSetting] = [.enableExperimentalFeature("Lifetimes")]
-/// A simulated cluster accesses its objects at every step. A debug build checks that no two accesses
-/// overlap; a release build leaves that check out, which takes much of the time.
-let simulating: [SwiftSetting] = [
-    .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))
-]
-/// What lets tests make a member's memory wrong. A release has none of it.
-let faultInjection: [SwiftSetting] = [.define("FAULT_INJECTION", .when(configuration: .debug))]
-targets += [
-    .target(name: "CChecksum", path: "Sources/Store/CChecksum"),
-    module("Checksum", at: "Sources/Store/Checksum", dependencies: ["CChecksum"]),
-    module("Raft", at: "Sources/Store/Raft"),
-    module(
-        "StoreCore", at: "Sources/Store/StoreCore", dependencies: ["Checksum", "Raft"],
-        settings: lifetimes + faultInjection),
-    module("Replica", at: "Sources/Store/Replica", dependencies: ["Raft", "StoreCore"], settings: lifetimes),
-    module(
-        "Store", at: "Sources/Store/Store", dependencies: ["Raft", "Replica", "StoreCore"],
-        settings: lifetimes),
-    module("SeededRandomness", at: "Tests/Support/SeededRandomness"),
-    module("RaftChecks", at: "Tests/Support/RaftChecks", dependencies: ["Raft"], settings: simulating),
-    module("StoreHistory", at: "Tests/Support/StoreHistory", dependencies: ["StoreCore"]),
-    module(
-        "StoreSimulator", at: "Tests/Support/StoreSimulator",
-        dependencies: ["SeededRandomness", "StoreCore", "StoreHistory"],
-        settings: simulating),
-    module(
-        "StoreSimulation", at: "Tests/Support/StoreSimulation",
-        dependencies: [
-            "Raft", "RaftChecks", "Replica", "SeededRandomness", "StoreCore", "StoreHistory", "StoreSimulator",
-        ],
-        settings: lifetimes + simulating + faultInjection),
-    module(
-        "ReferenceStore", at: "Tests/Support/ReferenceStore",
-        dependencies: ["Checksum", "SeededRandomness", "StoreCore", "StoreHistory", "StoreSimulator"]),
-    .executableTarget(
-        name: "simulate-cluster",
-        dependencies: ["ReferenceStore", "StoreHistory", "StoreSimulation", "StoreSimulator"],
-        path: "tools/simulate-cluster", swiftSettings: strict),
-    module("StoreBenchmark", at: "tools/StoreBenchmark", dependencies: ["Store", "StoreCore"]),
-    .executableTarget(
-        name: "martlet-store-bench", dependencies: ["StoreBenchmark", "Store", "StoreCore"],
-        path: "tools/martlet-store-bench", swiftSettings: strict),
-    module(
-        "CrashPoints", at: "Tests/Support/CrashPoints",
-        dependencies: ["Raft", "Replica", "SeededRandomness", "Store", "StoreCore"]),
-    .executableTarget(
-        name: "enumerate-crash-points", dependencies: ["CrashPoints", "Store", "StoreCore"],
-        path: "tools/enumerate-crash-points", swiftSettings: strict),
-    module("LogTape", at: "Tests/Support/LogTape", dependencies: ["Raft", "StoreCore"]),
-    tests(
-        "RaftTests", at: "Tests/RaftTests", dependencies: ["Raft", "RaftChecks", "CaseFiles", "SeededRandomness"],
-        cases: true),
-    tests(
-        "StoreCoreTests", at: "Tests/StoreCoreTests",
-        dependencies: ["SeededRandomness", "StoreCore", "Checksum", "LogTape", "Raft"]),
-    tests("ReplicaTests", at: "Tests/ReplicaTests", dependencies: ["Raft", "Replica", "StoreCore"]),
-    tests(
-        "StoreTests", at: "Tests/StoreTests",
-        dependencies: [
-            "Checksum", "CrashPoints", "Raft", "Replica", "SeededRandomness", "Store", "StoreCore",
-            "martlet-store-bench",
-        ]),
-    tests("StoreHistoryTests", at: "Tests/StoreHistoryTests", dependencies: ["StoreCore", "StoreHistory"]),
-    tests(
-        "StoreSimulationTests", at: "Tests/StoreSimulationTests",
-        dependencies: ["SeededRandomness", "StoreCore", "StoreHistory", "StoreSimulation", "StoreSimulator"]),
-    tests(
-        "StoreSimulatorTests", at: "Tests/StoreSimulatorTests",
-        dependencies: ["ReferenceStore", "SeededRandomness", "StoreHistory", "StoreSimulator"]),
-]
-
-// MARK: Transport
-products += [
-    .library(name: "Transport", targets: ["Transport"]),
-    .library(name: "PKI", targets: ["PKI"]),
-]
-targets += [
-    systemLibrary(
-        "COpenSSL", at: "Sources/SystemLibraries/COpenSSL", pkgConfig: "openssl",
-        apt: "libssl-dev"),
-    systemLibrary(
-        "CNghttp2", at: "Sources/SystemLibraries/CNghttp2", pkgConfig: "libnghttp2",
-        apt: "libnghttp2-dev"),
-    systemLibrary("CZlib", at: "Sources/SystemLibraries/CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
-    module(
-        "Transport", at: "Sources/Server/Transport",
-        dependencies: [
-            "PKI", "Encodings",
-            "COpenSSL", "CNghttp2", "CZlib",
-            .product(name: "NIOConcurrencyHelpers", package: "swift-nio"),
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-            .product(name: "DequeModule", package: "swift-collections"),
-        ], settings: [.enableExperimentalFeature("Lifetimes")]),
-    module("PKI", at: "Sources/Server/PKI", dependencies: ["COpenSSL", "Encodings"]),
-    tests(
-        "TransportTests", at: "Tests/TransportTests",
-        dependencies: [
-            "COpenSSL", "SeededRandomness", "Transport", "PKI",
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOEmbedded", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-        ], cases: true),
-    tests("PKITests", at: "Tests/PKITests", dependencies: ["Encodings", "PKI"]),
-]
-
-// MARK: Console
-
-targets += [
-    module("WebSockets", at: "Sources/Server/WebSockets", dependencies: ["PKI"]),
-    // The page's files, which a C compiler puts into the program.
-    .target(name: "CConsolePage", path: "Sources/Console/CConsolePage"),
-    module(
-        "Console", at: "Sources/Console",
-        dependencies: [
-            "CConsolePage", "Encodings", "KubeClient", "Kubernetes", "PKI", "Transport", "WebSockets", "Wire",
-        ],
-        exclude: ["CConsolePage", "Page"]),
-    tests(
-        "ConsoleTests", at: "Tests/ConsoleTests",
-        dependencies: ["Console", "KubeClient", "Transport", "WebSockets", "Wire"]),
-]
-
-// MARK: gRPC
-targets += [
-    module("GRPC", at: "Sources/Server/GRPC", dependencies: ["Encodings", "Transport"]),
-    // Keys for encryption at rest, which a plugin of Kubernetes' KMS API v2 protects.
-    module(
-        "KeyManagement", at: "Sources/Server/KeyManagement",
-        dependencies: [
-            "Encodings", "GRPC", "Monitoring", "PKI", "Registry", "Transport",
-        ]),
-    tests(
-        "KeyManagementTests", at: "Tests/KeyManagementTests",
-        dependencies: ["GRPC", "KeyManagement", "PKI", "Registry", "Transport"]),
-    tests("GRPCTests", at: "Tests/GRPCTests", dependencies: ["GRPC", "PKI", "Transport"]),
-    module(
-        "Bulk", at: "Sources/Server/Bulk",
-        dependencies: [
-            "API", "APIErrors", "Authentication", "GRPC", "Kubernetes", "Registry", "StoreCore", "Transport", "Wire",
-            .product(name: "DequeModule", package: "swift-collections"),
-        ]),
-    tests(
-        "BulkTests", at: "Tests/BulkTests",
-        dependencies: [
-            "API", "APIErrors", "Authentication", "Bulk", "CaseFiles", "GRPC", "Kubernetes", "Registry", "Wire",
-        ],
-        cases: true),
-]
-
-// MARK: etcd
-targets += [
-    // Kubernetes' objects in an etcd: keys and values, snapshots, the client.
-    module(
-        "Etcd", at: "Sources/Server/Etcd", dependencies: ["GRPC", "Kubernetes", "PKI", "Transport", "Wire"],
-        exclude: ["Storage"]),
-    // A store that is a copy of an etcd, and writes there.
-    module(
-        "EtcdStorage", at: "Sources/Server/Etcd/Storage",
-        dependencies: ["Etcd", "Kubernetes", "Store", "StoreCore", "Wire"]),
-    tests(
-        "EtcdStorageTests", at: "Tests/EtcdStorageTests", dependencies: ["EtcdStorage", "Kubernetes", "Wire"]),
-    tests(
-        "EtcdTests", at: "Tests/EtcdTests", dependencies: ["Etcd", "Kubernetes", "SeededRandomness", "Wire"],
-        cases: true),
-]
-
-// MARK: Members of a cluster
-targets += [
-    module("Joining", at: "Sources/Server/Peers/Joining", dependencies: ["Encodings", "PKI"]),
-    module(
-        "Peers", at: "Sources/Server/Peers",
-        dependencies: [
-            "Joining", "PKI", "Transport",
-            .product(name: "DequeModule", package: "swift-collections"),
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-        ], exclude: ["Joining"]),
-    tests("JoiningTests", at: "Tests/JoiningTests", dependencies: ["Joining"]),
-    tests(
-        "PeersTests", at: "Tests/PeersTests",
-        dependencies: [
-            "Joining", "Peers", "PKI", "Transport",
-            .product(name: "NIOCore", package: "swift-nio"),
-            .product(name: "NIOPosix", package: "swift-nio"),
-        ]),
-]
-
-// MARK: Benchmark of members
-
-targets.append(
-    .executableTarget(
-        name: "martlet-member-bench",
-        dependencies: ["Peers", "PKI", "Store", "StoreBenchmark"],
-        path: "tools/martlet-member-bench", swiftSettings: strict))
-
-// MARK: Scheduling strategies and the engine that calls them
-
-/// A strategy needs no Swift runtime, so that the server may link its own statically. Embedded
-/// Swift compiles whole modules, and is optimized always: a debug build would be 20 times larger.
-let embedded: [SwiftSetting] = [.enableExperimentalFeature("Embedded"), .unsafeFlags(["-wmo", "-O"])]
-
-/// A strategy that ships: its Swift, and the C table that it exports.
-func strategy(_ name: String) -> [Target] {
+targets += group(
+    "Sources/Wire",
     [
-        .target(
-            name: "C\(name)Table", dependencies: ["CPluginTable"],
-            path: "Sources/SchedulerPlugins/C\(name)Table", publicHeadersPath: "."),
+        systemLibrary("CProtobufC", pkgConfig: "libprotobuf-c", apt: "libprotobuf-c-dev"),
+        cModule("CSchema", uses: "CProtobufC", [.headerSearchPath("Generated")]),
+        systemLibrary("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
+        module("Encodings"),
+        module("Wire", uses: "CSchema CYAML"),
+        module("Kubernetes", uses: "Wire", unoptimized),
+        module("APIErrors", uses: "Encodings Kubernetes Wire"),
+    ])
+
+// MARK: Strategies
+
+targets += group(
+    "Sources/SchedulerPlugins",
+    [
+        cModule("CSchedulerABI"),
+        cModule("CPluginTable", uses: "CSchedulerABI"),
+        module("StrategyKit", uses: "CSchedulerABI", embedded),
+    ])
+targets += group("Sources/SchedulerPlugins", ["Spread", "BinPacking", "Affinity"].flatMap(strategy))
+
+// MARK: Base
+
+targets += group(
+    "Sources/Server/Base",
+    [
+        systemLibrary("CNghttp2", pkgConfig: "libnghttp2", apt: "libnghttp2-dev"),
+        systemLibrary("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
+        systemLibrary("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
+        module("Monitoring"),
+        module("PKI", uses: "COpenSSL Encodings"),
+        module("RegularExpressions"),
+        module("CEL", uses: "Encodings RegularExpressions Wire"),
         module(
-            name, at: "Sources/SchedulerPlugins/\(name)",
-            dependencies: ["CSchedulerABI", "StrategyKit", .byName(name: "C\(name)Table")],
-            settings: embedded,
-            linker: [
-                .unsafeFlags([
-                    "-enable-experimental-feature", "Embedded",
-                    "-Xlinker", "--gc-sections", "-Xlinker", "-s", "-Xlinker",
-                    "--version-script=" + Context.packageDirectory
-                        + "/Sources/SchedulerPlugins/plugin.exports",
-                ])
-            ]),
-    ]
-}
+            "Transport",
+            uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI", lifetimes),
+        module("GRPC", uses: "Encodings Transport"),
+        module("WebSockets", uses: "PKI"),
+    ])
 
-for (id, name) in [("spread", "Spread"), ("bin-packing", "BinPacking"), ("affinity", "Affinity")] {
-    products.append(.library(name: "martlet-\(id)", type: .dynamic, targets: [name]))
-    targets += strategy(name)
-}
-products.append(
-    .library(
-        name: "martlet-misbehaving", type: .dynamic,
-        targets: ["CMisbehavingPlugin"]))
-// Strategies as they were built with versions 1.0 and 1.1 of the interface.
-products.append(.library(name: "martlet-released-1-0", type: .dynamic, targets: ["CReleasedPlugin"]))
-products.append(.library(name: "martlet-released-1-1", type: .dynamic, targets: ["CReleasedPlugin11"]))
-targets += [
-    .target(
-        name: "CReleasedPlugin", path: "Tests/SchedulerPluginTests/Released/1.0", publicHeadersPath: "."),
-    .target(
-        name: "CReleasedPlugin11", path: "Tests/SchedulerPluginTests/Released/1.1", publicHeadersPath: "."),
-    .target(
-        name: "CPluginTable", dependencies: ["CSchedulerABI"],
-        path: "Sources/SchedulerPlugins/CPluginTable"),
-    module(
-        "StrategyKit", at: "Sources/SchedulerPlugins/StrategyKit", dependencies: ["CSchedulerABI"],
-        settings: embedded),
-    .target(name: "CSchedulerABI", path: "Sources/SchedulerPlugins/CSchedulerABI"),
-    module("SchedulerEngine", at: "Sources/Server/SchedulerEngine", dependencies: ["CSchedulerABI"]),
-    module(
-        "StrategyHost", at: "Sources/Server/StrategyHost",
-        dependencies: ["CSchedulerABI", "PKI", "SchedulerEngine"]),
-    .executableTarget(
-        name: "scheduler-bench", dependencies: ["SchedulerEngine", "SeededRandomness", "StrategyHost"],
-        path: "tools/scheduler-bench", swiftSettings: strict),
-    // A strategy that does everything wrong, for the tests of the host.
-    .target(
-        name: "CMisbehavingPlugin", dependencies: ["CSchedulerABI"],
-        path: "Tests/SchedulerPluginTests/MisbehavingPlugin", publicHeadersPath: "."),
-    module(
-        "SchedulerScript", at: "Tests/Support/SchedulerScript",
-        dependencies: ["SchedulerEngine", "StrategyHost"]),
-    .testTarget(
-        name: "SchedulerPluginTests",
-        dependencies: [
-            "CaseFiles", "PKI", "SchedulerEngine", "StrategyHost", "SchedulerScript",
-            "CSchedulerABI",
-        ],
-        path: "Tests/SchedulerPluginTests", exclude: ["MisbehavingPlugin", "Released", "Cases"],
-        swiftSettings: strict),
-    .testTarget(
-        name: "SchedulerEngineTests",
-        dependencies: ["CaseFiles", "SchedulerEngine", "SchedulerScript", "SeededRandomness"],
-        path: "Tests/SchedulerEngineTests", exclude: ["Cases"], swiftSettings: strict),
-]
+// MARK: Clients
 
-// MARK: API
+targets += group(
+    "Sources/Server/Clients",
+    [
+        module("APIClient", uses: "APIErrors DequeModule HeapModule Kubernetes Logging Monitoring Wire"),
+        module("KubeClient", uses: "APIClient APIErrors Encodings Kubernetes Transport Wire"),
+    ])
 
-targets += [
-    // In RE2's syntax and in linear time, for schemas and CEL.
-    module("RegularExpressions", at: "Sources/Server/RegularExpressions"),
-    tests("RegularExpressionsTests", at: "Tests/RegularExpressionsTests", dependencies: ["RegularExpressions"]),
-    // The expressions of rules, policies and match conditions.
-    module("CEL", at: "Sources/Server/CEL", dependencies: ["Encodings", "RegularExpressions", "Wire"]),
-    tests("CELTests", at: "Tests/CELTests", dependencies: ["CEL", "CaseFiles", "Wire"], cases: true),
-    module("Monitoring", at: "Sources/Server/Monitoring"),
-    module("APIErrors", at: "Sources/Server/API/APIErrors", dependencies: ["Encodings", "Wire", "Kubernetes"]),
-    module(
-        "Authentication", at: "Sources/Server/API/Authentication",
-        dependencies: ["APIErrors", "Encodings", "Wire", "Kubernetes"], settings: onCallersExecutor),
-    module(
-        "Authorization", at: "Sources/Server/API/Authorization",
-        dependencies: ["APIErrors", "Authentication", "Monitoring", "Wire", "Kubernetes"], settings: onCallersExecutor),
-    // Servers that decide about requests, and the file that names them.
-    module(
-        "AuthorizationWebhooks", at: "Sources/Server/AuthorizationWebhooks",
-        dependencies: [
-            "APIErrors", "Authentication", "Authorization", "CEL", "KubeClient", "Monitoring", "Transport",
-            "Validation",
-            "Wire",
-        ]),
-    tests(
-        "AuthorizationWebhooksTests", at: "Tests/AuthorizationWebhooksTests",
-        dependencies: ["Authentication", "Authorization", "AuthorizationWebhooks", "Wire"]),
-    module("Tables", at: "Sources/Server/API/Tables", dependencies: ["APIErrors", "Wire", "Kubernetes"]),
-    module("Discovery", at: "Sources/Server/API/Discovery", dependencies: ["Encodings", "PKI", "Wire", "Kubernetes"]),
-    tests(
-        "DiscoveryTests", at: "Tests/DiscoveryTests",
-        dependencies: ["Discovery", "Examples", "Wire", "Kubernetes"]),
-    module("Examples", at: "Tests/Support/Examples"),
-    tests(
-        "TablesTests", at: "Tests/TablesTests",
-        dependencies: ["CaseFiles", "Tables", "APIErrors", "Examples", "Wire", "Kubernetes"], cases: true),
-    tests(
-        "AccessControlTests", at: "Tests/AccessControlTests",
-        dependencies: ["APIErrors", "Authentication", "Authorization", "Monitoring", "Wire", "Kubernetes"]),
-]
+// MARK: Access
 
-targets += [
-    module(
-        "Validation", at: "Sources/Server/API/Validation",
-        dependencies: ["CEL", "Encodings", "RegularExpressions", "Wire", "Kubernetes"]),
-    tests(
-        "ValidationTests", at: "Tests/ValidationTests",
-        dependencies: ["Validation", "CaseFiles", "Examples", "Wire", "Kubernetes"], cases: true),
-]
+targets += group(
+    "Sources/Server/Access",
+    [
+        module("Authentication", uses: "APIErrors Encodings Kubernetes Wire", onCallersExecutor),
+        module("Authorization", uses: "APIErrors Authentication Kubernetes Monitoring Wire", onCallersExecutor),
+        module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire"),
+        module("FlowControl", uses: "Monitoring", onCallersExecutor),
+        module(
+            "AuthorizationWebhooks",
+            uses: "APIErrors Authentication Authorization CEL KubeClient Monitoring Transport Validation Wire"),
+        module("OpenIDConnect", uses: "API APIErrors Authentication CEL Logging PKI Transport Validation Wire"),
+    ])
 
-targets += [
-    // The objects and what can be done with them, without HTTP.
-    module(
-        "Registry", at: "Sources/Server/Registry",
-        dependencies: [
-            "APIErrors", "Authentication", "Authorization", "CEL", "Discovery", "Encodings", "Kubernetes", "Monitoring",
-            "PKI",
-            "PodSecurity", "Store", "StoreCore", "Tables", "Validation", "Wire",
-        ], settings: onCallersExecutor),
-    module(
-        "API", at: "Sources/Server/API",
-        dependencies: [
-            "APIErrors", "Audit", "Authentication", "Authorization", "CEL", "Discovery", "Encodings", "FlowControl",
-            "Kubernetes", "Monitoring",
-            "OpenAPI", "PKI", "Registry", "StoreCore", "Tables", "Validation", "WebSockets", "Wire",
-        ],
-        exclude: [
-            "APIErrors", "Audit", "Authentication", "Authorization", "Discovery", "FlowControl", "OpenAPI",
-            "PodSecurity", "Validation", "Tables",
-        ], settings: onCallersExecutor),
-    // Priority and fairness: which requests are executed now, and which wait.
-    module(
-        "FlowControl", at: "Sources/Server/API/FlowControl", dependencies: ["Monitoring"], settings: onCallersExecutor),
-    tests(
-        "FlowControlTests", at: "Tests/FlowControlTests",
-        dependencies: ["CaseFiles", "FlowControl", "Monitoring", "SeededRandomness"], cases: true),
-    // The Pod Security Standards.
-    module("PodSecurity", at: "Sources/Server/API/PodSecurity", dependencies: ["APIErrors", "Kubernetes", "Wire"]),
-    tests(
-        "PodSecurityTests", at: "Tests/PodSecurityTests",
-        dependencies: ["PodSecurity", "CaseFiles", "Kubernetes", "Wire"], cases: true),
-    module("OpenAPI", at: "Sources/Server/API/OpenAPI", dependencies: ["Encodings", "Wire", "Kubernetes"]),
-    tests("OpenAPITests", at: "Tests/OpenAPITests", dependencies: ["OpenAPI", "Wire"]),
-    module(
-        "InProcess", at: "Sources/Server/InProcess",
-        dependencies: [
-            "API", "APIClient", "APIErrors", "Authentication", "Registry", "StoreCore", "Wire",
-        ]),
-    module("Webhooks", at: "Sources/Server/Webhooks", dependencies: ["API", "Registry", "Transport"]),
-    // Users whom a foreign issuer's tokens name.
-    module(
-        "OpenIDConnect", at: "Sources/Server/OpenIDConnect",
-        dependencies: [
-            "API", "APIErrors", "Authentication", "CEL", "PKI", "Transport", "Validation", "Wire",
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-    tests(
-        "OpenIDConnectTests", at: "Tests/OpenIDConnectTests",
-        dependencies: ["Authentication", "CaseFiles", "OpenIDConnect", "PKI", "Validation", "Wire"], cases: true),
-    module("Forwarding", at: "Sources/Server/Forwarding", dependencies: ["API", "Transport"]),
-    tests(
-        "ForwardingTests", at: "Tests/ForwardingTests",
-        dependencies: ["API", "Forwarding", "PKI", "Transport"]),
-    tests(
-        "WebhooksTests", at: "Tests/WebhooksTests",
-        dependencies: ["API", "PKI", "Registry", "Transport", "Webhooks"]),
-    tests(
-        "APITests", at: "Tests/APITests",
-        dependencies: [
-            "API", "APIClient", "APIErrors", "Audit", "Authentication", "Authorization", "FlowControl",
-            "InProcess",
-            "Kubernetes", "Monitoring", "PKI", "Registry", "Store", "StoreCore", "Validation", "WebSockets",
-            "Wire",
-        ]),
-]
+// MARK: Storage
 
-// MARK: Client, controllers, scheduler, nodes
+targets += group(
+    "Sources/Server/Storage",
+    [
+        module("Etcd", uses: "GRPC Kubernetes PKI Transport Wire"),
+        module("EtcdStorage", uses: "Etcd Kubernetes Store StoreCore Wire"),
+        module("Joining", uses: "Encodings PKI"),
+        module("Peers", uses: "DequeModule Joining NIOCore NIOPosix PKI Transport"),
+        module("KeyManagement", uses: "Encodings GRPC Monitoring PKI Registry Transport"),
+    ])
 
-targets += [
-    module(
-        "APIClient", at: "Sources/Server/APIClient",
-        dependencies: [
-            "Wire", "Kubernetes", "APIErrors", "Monitoring",
-            .product(name: "Logging", package: "swift-log"),
-            .product(name: "DequeModule", package: "swift-collections"),
-            .product(name: "HeapModule", package: "swift-collections"),
-        ]),
-    module(
-        "Controllers", at: "Sources/Server/Controllers",
-        dependencies: [
-            "APIClient", "APIErrors", "Authentication", "CEL", "Encodings", "Kubernetes", "Monitoring", "PKI",
-            "Validation", "Wire",
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-    // What every cluster has: namespaces, roles, the service of the API.
-    module(
-        "BuiltInObjects", at: "Sources/Server/BuiltInObjects",
-        dependencies: [
-            "APIClient", "APIErrors", "Authentication", "Authorization", "Kubernetes", "PKI", "Registry", "Wire",
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-    tests(
-        "BuiltInObjectsTests", at: "Tests/BuiltInObjectsTests",
-        dependencies: [
-            "API", "APIClient", "APIErrors", "Authentication", "Authorization", "BuiltInObjects", "FakeAPI",
-            "InProcess", "Kubernetes", "Registry", "Store", "Wire",
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-    module(
-        "SimulatedNodes", at: "Sources/Server/SimulatedNodes",
-        dependencies: [
-            "APIClient", "APIErrors", "Wire", "Kubernetes",
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-    module(
-        "KubeClient", at: "Sources/Server/KubeClient",
-        dependencies: [
-            "APIClient", "APIErrors", "Encodings", "Transport", "Wire", "Kubernetes",
-        ]),
-    module(
-        "FakeAPI", at: "Tests/Support/FakeAPI",
-        dependencies: [
-            "APIClient", "APIErrors", "Wire", "Kubernetes",
-        ]),
-    module("CaseFiles", at: "Tests/Support/CaseFiles"),
-    tests(
-        "ControllersTests", at: "Tests/ControllersTests",
-        dependencies: [
-            "Controllers", "API", "APIClient", "APIErrors", "Authentication", "Authorization", "CaseFiles",
-            "FakeAPI", "InProcess", "Kubernetes", "PKI", "Registry", "SeededRandomness", "Store", "Wire",
-            .product(name: "Logging", package: "swift-log"),
-        ], cases: true),
-    tests(
-        "SimulatedNodesTests", at: "Tests/SimulatedNodesTests",
-        dependencies: [
-            "SimulatedNodes", "APIClient", "FakeAPI", "CaseFiles", "Wire", "Kubernetes",
-            .product(name: "Logging", package: "swift-log"),
-        ], cases: true),
-    tests(
-        "KubeClientTests", at: "Tests/KubeClientTests",
-        dependencies: [
-            "KubeClient", "APIClient", "APIErrors", "Transport", "Wire", "Kubernetes",
-        ]),
-    tests(
-        "APIClientTests", at: "Tests/APIClientTests",
-        dependencies: [
-            "APIClient", "APIErrors", "FakeAPI", "Wire", "Kubernetes",
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-]
+// MARK: Objects
 
-// MARK: The program and its tools
+targets += group(
+    "Sources/Server/Objects",
+    [
+        module("Discovery", uses: "Encodings Kubernetes PKI Wire"),
+        module("PodSecurity", uses: "APIErrors Kubernetes Wire"),
+        module("Tables", uses: "APIErrors Kubernetes Wire"),
+        module("Validation", uses: "CEL Encodings Kubernetes RegularExpressions Wire"),
+        module(
+            "Registry",
+            uses: """
+                APIErrors Authentication Authorization CEL Discovery Encodings Kubernetes Monitoring PKI PodSecurity
+                Store StoreCore Tables Validation Wire
+                """, onCallersExecutor),
+        module("Webhooks", uses: "API Registry Transport"),
+    ])
 
-products.append(.executable(name: "martlet-nodes", targets: ["martlet-nodes"]))
-products.append(.executable(name: "martlet-wire", targets: ["martlet-wire"]))
-products.append(.executable(name: "record-history", targets: ["record-history"]))
-targets += [
-    // The code of both is in `martlet` too, which acts as the program by whose name it is called.
-    module(
-        "NodesProgram", at: "tools/NodesProgram",
-        dependencies: [
-            "APIClient", "KubeClient", "SimulatedNodes", "Transport", "Wire",
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-    module(
-        "WireProgram", at: "tools/WireProgram",
-        dependencies: [
-            "CZlib", "GRPC", "KubeClient", "Transport", "Wire",
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
-        ]),
-    .executableTarget(
-        name: "martlet-nodes",
-        dependencies: ["NodesProgram", .product(name: "ArgumentParser", package: "swift-argument-parser")],
-        path: "tools/martlet-nodes", swiftSettings: strict, linkerSettings: standalone),
-    .executableTarget(
-        name: "martlet-wire",
-        dependencies: ["WireProgram", .product(name: "ArgumentParser", package: "swift-argument-parser")],
-        path: "tools/martlet-wire", swiftSettings: strict, linkerSettings: standalone),
-    .executableTarget(
-        name: "record-history",
-        dependencies: [
-            "PKI", "SeededRandomness", "StoreCore", "StoreHistory", "Transport", "Wire",
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
-        ],
-        path: "tools/record-history", swiftSettings: strict),
-    module(
-        "Scheduler", at: "Sources/Server/Scheduler",
-        dependencies: [
-            "APIClient", "APIErrors", "CEL", "Kubernetes", "Monitoring", "PKI", "StrategyHost", "SchedulerEngine",
-            "Wire",
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-    tests(
-        "SchedulerTests", at: "Tests/SchedulerTests",
-        dependencies: [
-            "Scheduler", "SchedulerEngine", "StrategyHost", "APIClient", "APIErrors", "FakeAPI", "Monitoring", "Wire",
-            "Kubernetes",
-            .product(name: "Logging", package: "swift-log"),
-        ]),
-    .executableTarget(
-        name: "martlet",
-        dependencies: [
-            "API", "APIClient", "APIErrors", "Audit", "Authentication", "Authorization", "AuthorizationWebhooks",
+// MARK: API server
+
+targets += group(
+    "Sources/Server/APIServer",
+    [
+        module(
+            "BuiltInObjects",
+            uses: "APIClient APIErrors Authentication Authorization Kubernetes Logging PKI Registry Wire"),
+        module("OpenAPI", uses: "Encodings Kubernetes Wire"),
+        module(
+            "API",
+            uses: """
+                APIErrors Audit Authentication Authorization CEL Discovery Encodings FlowControl Kubernetes Monitoring
+                OpenAPI PKI Registry StoreCore Tables Validation WebSockets Wire
+                """, onCallersExecutor),
+        module(
             "Bulk",
-            "BuiltInObjects", "CEL", "Console", "Controllers", "Encodings", "Etcd", "EtcdStorage", "Forwarding", "GRPC",
-            "InProcess",
-            "Joining", "KeyManagement",
-            "KubeClient", "Kubernetes", "Monitoring", "NodesProgram", "OpenIDConnect", "Peers", "PKI", "Registry",
-            "Scheduler", "SchedulerEngine",
-            "SimulatedNodes", "Store", "StoreCore", "StrategyHost", "Transport", "Validation", "Webhooks", "Wire",
-            "WireProgram",
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            .product(name: "Logging", package: "swift-log"),
-        ],
-        path: "Sources/Martlet", swiftSettings: strict + onCallersExecutor, linkerSettings: standalone),
+            uses: "API APIErrors Authentication DequeModule GRPC Kubernetes Registry StoreCore Transport Wire"),
+        module("Forwarding", uses: "API Transport"),
+        module("InProcess", uses: "API APIClient APIErrors Authentication Registry StoreCore Wire"),
+    ])
+
+// MARK: Scheduling
+
+targets += group(
+    "Sources/Server/Scheduling",
+    [
+        module("SchedulerEngine", uses: "CSchedulerABI"),
+        module("StrategyHost", uses: "CSchedulerABI PKI SchedulerEngine"),
+        module(
+            "Scheduler",
+            uses: """
+                APIClient APIErrors CEL Encodings Kubernetes Logging Monitoring PKI SchedulerEngine StrategyHost Wire
+                """),
+    ])
+
+// MARK: Controllers, simulated nodes and the whole control plane
+
+targets += group(
+    "Sources/Server",
+    [
+        module(
+            "Controllers",
+            uses: "APIClient APIErrors Authentication CEL Encodings Kubernetes Logging Monitoring PKI Validation Wire"),
+        module("SimulatedNodes", uses: "APIClient APIErrors Kubernetes Logging Wire"),
+    ])
+
+// MARK: Programs
+
+targets += group(
+    "Sources/Console",
+    [
+        // The page's files, which a C compiler puts into the program.
+        cModule("CConsolePage"),
+        module("Console", uses: "CConsolePage Encodings KubeClient Kubernetes PKI Transport WebSockets Wire"),
+    ])
+targets += group(
+    "tools/programs",
+    [
+        // The code of both is in `martlet` too, which acts as the program by whose name it is called.
+        module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging SimulatedNodes Transport Wire"),
+        program("martlet-nodes", uses: "ArgumentParser NodesProgram", linker: standalone + quickLink),
+        module("WireProgram", uses: "ArgumentParser CZlib GRPC KubeClient Transport Wire"),
+        program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone + quickLink),
+    ])
+targets += directory(
+    "Sources/Martlet",
+    program(
+        "martlet",
+        uses: """
+            API APIClient APIErrors ArgumentParser Audit Authentication Authorization AuthorizationWebhooks
+            BuiltInObjects Bulk CEL Console Controllers Encodings Etcd EtcdStorage Forwarding GRPC InProcess Joining
+            KeyManagement KubeClient Kubernetes Logging Monitoring NodesProgram OpenIDConnect Peers PKI Registry
+            Scheduler SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
+            WireProgram
+            """, onCallersExecutor, linker: standalone + quickLink))
+
+// MARK: Test support and benchmarks
+
+targets += group(
+    "Tests/Support",
+    [
+        // A strategy that does everything wrong, for the tests of the host.
+        cModule("CMisbehavingPlugin", uses: "CSchedulerABI", headers: "."),
+        // Strategies as they were built with versions 1.0 and 1.1 of the interface.
+        cModule("CReleasedPlugin", headers: "."),
+        cModule("CReleasedPlugin11", headers: "."),
+        module("CaseFiles"),
+        module("Examples"),
+        module("FakeAPI", uses: "APIClient APIErrors Kubernetes Wire"),
+        module("LogTape", uses: "Raft StoreCore"),
+        module("RaftChecks", uses: "Raft", simulating),
+        module("SchedulerScript", uses: "SchedulerEngine StrategyHost"),
+        module("SeededRandomness"),
+        module("CrashPoints", uses: "Raft Replica SeededRandomness Store StoreCore"),
+        module("StoreHistory", uses: "StoreCore"),
+        module("StoreSimulator", uses: "SeededRandomness StoreCore StoreHistory", simulating),
+        module("ReferenceStore", uses: "Checksum SeededRandomness StoreCore StoreHistory StoreSimulator"),
+        module(
+            "StoreSimulation",
+            uses: "Raft RaftChecks Replica SeededRandomness StoreCore StoreHistory StoreSimulator",
+            lifetimes + simulating + faultInjection),
+    ])
+targets += group(
+    "Tests/Programs",
+    [
+        program("enumerate-crash-points", uses: "CrashPoints Store StoreCore"),
+        program("record-history", uses: "ArgumentParser PKI SeededRandomness StoreCore StoreHistory Transport Wire"),
+        program("simulate-cluster", uses: "ReferenceStore StoreHistory StoreSimulation StoreSimulator"),
+    ])
+targets += group(
+    "tools/benchmark",
+    [
+        program("scheduler-bench", uses: "SchedulerEngine SeededRandomness StrategyHost"),
+        module("StoreBenchmark", uses: "Store StoreCore"),
+        program("martlet-member-bench", uses: "Peers PKI Store StoreBenchmark"),
+        program("martlet-store-bench", uses: "Store StoreBenchmark"),
+    ])
+
+// MARK: Tests
+
+targets += group(
+    "Tests",
+    [
+        tests("APIClient", uses: "APIClient APIErrors FakeAPI Kubernetes Logging Wire"),
+        tests(
+            "API",
+            uses: """
+                API APIClient APIErrors Audit Authentication Authorization FlowControl InProcess Kubernetes Monitoring
+                PKI Registry Store StoreCore Validation WebSockets Wire
+                """),
+        tests("AccessControl", uses: "APIErrors Authentication Authorization Kubernetes Monitoring Wire"),
+        tests("Audit", uses: "Audit Authentication Authorization CaseFiles Wire", data: ["Cases"]),
+        tests("AuthorizationWebhooks", uses: "Authentication Authorization AuthorizationWebhooks Wire"),
+        tests(
+            "BuiltInObjects",
+            uses: """
+                API APIClient Authentication Authorization BuiltInObjects FakeAPI InProcess Kubernetes Logging Registry
+                Store Wire
+                """),
+        tests(
+            "Bulk",
+            uses: "API APIErrors Authentication Bulk CaseFiles GRPC Kubernetes Registry Wire", data: ["Cases"]),
+        tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
+        tests("Console", uses: "Console Transport"),
+        tests(
+            "Controllers",
+            uses: """
+                API APIClient APIErrors Authentication Authorization CaseFiles Controllers FakeAPI InProcess Kubernetes
+                Logging PKI Registry SeededRandomness Store Wire
+                """, data: ["Cases"]),
+        tests("Discovery", uses: "Discovery Examples Kubernetes Wire"),
+        tests("Encodings", uses: "Encodings"),
+        tests("EtcdStorage", uses: "EtcdStorage Kubernetes Wire"),
+        tests("Etcd", uses: "Etcd Kubernetes SeededRandomness Wire", data: ["Cases"]),
+        tests("FlowControl", uses: "CaseFiles FlowControl Monitoring SeededRandomness", data: ["Cases"]),
+        tests("Forwarding", uses: "API Forwarding PKI Transport"),
+        // The entry points for libFuzzer, which tools/fuzz links. Built with the rest, so that they keep compiling.
+        module(
+            "Fuzzing",
+            uses: "CEL Checksum GRPC LogTape RegularExpressions Replica SeededRandomness StoreCore Transport Wire",
+            exclude: ["Seeds"]),
+        tests("GRPC", uses: "GRPC PKI Transport"),
+        tests("Joining", uses: "Joining"),
+        tests("KeyManagement", uses: "KeyManagement PKI"),
+        tests("KubeClient", uses: "APIClient KubeClient Kubernetes Transport Wire"),
+        tests(
+            "Martlet",
+            uses: """
+                API ArgumentParser Audit Authentication Authorization Controllers Joining KubeClient Kubernetes Logging
+                martlet PKI Registry Scheduler SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Transport
+                Wire
+                """),
+        tests("OpenAPI", uses: "OpenAPI Wire"),
+        tests("OpenIDConnect", uses: "Authentication CaseFiles OpenIDConnect PKI Validation Wire", data: ["Cases"]),
+        tests("PKI", uses: "Encodings PKI"),
+        tests("Peers", uses: "Joining NIOCore NIOPosix Peers PKI Transport"),
+        tests("PodSecurity", uses: "CaseFiles Kubernetes PodSecurity Wire", data: ["Cases"]),
+        tests("Raft", uses: "CaseFiles Raft RaftChecks SeededRandomness", data: ["Cases"]),
+        tests("RegularExpressions", uses: "RegularExpressions"),
+        tests("Replica", uses: "Raft Replica StoreCore"),
+        tests("SchedulerEngine", uses: "CaseFiles SchedulerEngine SchedulerScript SeededRandomness", data: ["Cases"]),
+        tests(
+            "SchedulerPlugin",
+            uses: "CaseFiles CSchedulerABI PKI SchedulerEngine SchedulerScript StrategyHost", data: ["Cases"]),
+        tests(
+            "Scheduler",
+            uses: """
+                APIClient APIErrors FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine StrategyHost Wire
+                """),
+        tests(
+            "SimulatedNodes",
+            uses: "APIClient CaseFiles FakeAPI Kubernetes Logging SimulatedNodes Wire", data: ["Cases"]),
+        tests("StoreCore", uses: "Checksum LogTape Raft SeededRandomness StoreCore"),
+        tests("StoreHistory", uses: "StoreCore StoreHistory"),
+        tests("StoreSimulation", uses: "SeededRandomness StoreCore StoreHistory StoreSimulation StoreSimulator"),
+        tests("StoreSimulator", uses: "ReferenceStore SeededRandomness StoreHistory StoreSimulator"),
+        tests("Store", uses: "Checksum CrashPoints martlet-store-bench Raft Replica SeededRandomness Store StoreCore"),
+        tests("Tables", uses: "APIErrors CaseFiles Examples Kubernetes Tables Wire", data: ["Cases"]),
+        tests(
+            "Transport",
+            uses: "COpenSSL NIOCore NIOEmbedded NIOPosix PKI SeededRandomness Transport", data: ["Cases"]),
+        tests("Validation", uses: "CaseFiles Examples Kubernetes Validation Wire", data: ["Cases"]),
+        tests("Webhooks", uses: "API PKI Registry Transport Webhooks"),
+        tests("Wire", uses: "CaseFiles CSchema Kubernetes SeededRandomness Wire", data: ["Cases"]),
+    ])
+
+// MARK: Products
+
+/// The shared libraries that tests of strategies load, by the names of their files.
+let strategies: KeyValuePairs = [
+    "spread": "Spread", "bin-packing": "BinPacking", "affinity": "Affinity", "misbehaving": "CMisbehavingPlugin",
+    "released-1-0": "CReleasedPlugin", "released-1-1": "CReleasedPlugin11",
 ]
 
-// MARK: Fuzzing
-
-// The entry points for libFuzzer, which tools/fuzz links. Built with the rest, so that they keep compiling.
+var products: [Product] = strategies.map { .library(name: "martlet-\($0.key)", type: .dynamic, targets: [$0.value]) }
+products += ["martlet-nodes", "martlet-wire", "record-history"].map { .executable(name: $0, targets: [$0]) }
+products += ["PKI", "Transport"].map { .library(name: $0, targets: [$0]) }
 products.append(.library(name: "Fuzzing", type: .static, targets: ["Fuzzing"]))
-targets.append(
-    module(
-        "Fuzzing", at: "Tests/Fuzzing",
-        dependencies: [
-            "CEL", "Checksum", "GRPC", "LogTape", "RegularExpressions", "Replica", "SeededRandomness", "StoreCore",
-            "Transport", "Wire",
-        ],
-        exclude: ["Seeds"]))
 
-targets.append(
-    tests(
-        "MartletTests", at: "Tests/MartletTests",
-        dependencies: [
-            "API", "Audit", "Authentication", "Authorization", "Controllers", "Joining", "KubeClient", "Kubernetes",
-            "PKI", "Registry", "Scheduler", "SchedulerEngine", "SimulatedNodes", "Store", "StoreCore", "StrategyHost",
-            "Transport", "Wire", "martlet",
-            .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            .product(name: "Logging", package: "swift-log"),
-        ]))
+// MARK: The tests of one module
 
-// MARK: Audit log
+extension Target {
+    /// The names of the targets of this package that it uses.
+    var used: [String] {
+        dependencies.compactMap { if case .targetItem(let name, _) = $0 { name } else { nil } }
+    }
+}
 
-targets += [
-    // Which requests the audit log has, and its events.
-    module(
-        "Audit", at: "Sources/Server/API/Audit",
-        dependencies: ["APIErrors", "Authentication", "Authorization", "Monitoring", "Wire"]),
-    tests(
-        "AuditTests", at: "Tests/AuditTests",
-        dependencies: ["Audit", "Authentication", "Authorization", "CaseFiles", "Wire"], cases: true),
-]
+// SwiftPM builds all tests into one file. `tools/test MODULE` sets this variable, which leaves only what the tests of
+// that module need. For a module without tests of its own, these are the tests that import it.
+if let module = Context.environment["MARTLET_TESTED_MODULE"], !module.isEmpty {
+    let own = targets.filter { $0.isTest && $0.name.lowercased() == module.lowercased() + "tests" }
+    var needed = Set((own.isEmpty ? targets.filter { $0.isTest && $0.used.contains(module) } : own).map(\.name))
+    for target in targets.reversed() where needed.contains(target.name) {
+        needed.formUnion(target.used)
+        if target.used.contains("StrategyHost"), target.isTest { needed.formUnion(strategies.map(\.value)) }
+    }
+    targets.removeAll { !needed.contains($0.name) }
+    products.removeAll { product in
+        !strategies.contains { product.name == "martlet-\($0.key)" && needed.contains($0.value) }
+    }
+}
 
 let package = Package(
     name: "martlet",

@@ -1,5 +1,5 @@
 // The schema as tables: protobuf-c's descriptors, and beside them what protobuf has no room for.
-// tools/generate writes the tables; Sources/Wire/Schema reads them once, at start.
+// tools/generate writes the tables; Sources/Wire/Wire/Schema reads them once, at start.
 #ifndef MARTLET_SCHEMA_H
 #define MARTLET_SCHEMA_H
 
