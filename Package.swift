@@ -139,7 +139,8 @@ targets += group(
         systemLibrary("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
         module("Encodings"),
         module("Wire", uses: "CSchema CYAML"),
-        module("Kubernetes", uses: "Wire", unoptimized),
+        module("KubernetesViews", uses: "Wire", unoptimized),
+        module("Kubernetes", uses: "KubernetesViews Wire"),
         module("APIErrors", uses: "Encodings Kubernetes Wire"),
     ])
 
@@ -166,6 +167,7 @@ targets += group(
         module("PKI", uses: "COpenSSL Encodings"),
         module("RegularExpressions"),
         module("CEL", uses: "Encodings RegularExpressions Wire"),
+        module("Timeouts", onCallersExecutor),
         module(
             "Transport",
             uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI", lifetimes),
@@ -190,11 +192,11 @@ targets += group(
         module("Authentication", uses: "APIErrors Encodings Kubernetes Wire", onCallersExecutor),
         module("Authorization", uses: "APIErrors Authentication Kubernetes Monitoring Wire", onCallersExecutor),
         module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire"),
-        module("FlowControl", uses: "Monitoring", onCallersExecutor),
         module(
             "AuthorizationWebhooks",
-            uses: "APIErrors Authentication Authorization CEL KubeClient Monitoring Transport Validation Wire"),
-        module("OpenIDConnect", uses: "API APIErrors Authentication CEL Logging PKI Transport Validation Wire"),
+            uses: "APIErrors Authentication Authorization CEL KubeClient Monitoring Timeouts Transport Wire"),
+        module("FlowControl", uses: "Monitoring", onCallersExecutor),
+        module("OpenIDConnect", uses: "APIErrors Authentication CEL Logging PKI Timeouts Transport Wire"),
     ])
 
 // MARK: Storage
@@ -205,8 +207,8 @@ targets += group(
         module("Etcd", uses: "GRPC Kubernetes PKI Transport Wire"),
         module("EtcdStorage", uses: "Etcd Kubernetes Store StoreCore Wire"),
         module("Joining", uses: "Encodings PKI"),
+        module("KeyManagement", uses: "Encodings GRPC Monitoring PKI Transport"),
         module("Peers", uses: "DequeModule Joining NIOCore NIOPosix PKI Transport"),
-        module("KeyManagement", uses: "Encodings GRPC Monitoring PKI Registry Transport"),
     ])
 
 // MARK: Objects
@@ -217,14 +219,14 @@ targets += group(
         module("Discovery", uses: "Encodings Kubernetes PKI Wire"),
         module("PodSecurity", uses: "APIErrors Kubernetes Wire"),
         module("Tables", uses: "APIErrors Kubernetes Wire"),
-        module("Validation", uses: "CEL Encodings Kubernetes RegularExpressions Wire"),
+        module("Validation", uses: "APIErrors CEL Kubernetes RegularExpressions Wire"),
         module(
             "Registry",
             uses: """
                 APIErrors Authentication Authorization CEL Discovery Encodings Kubernetes Monitoring PKI PodSecurity
                 Store StoreCore Tables Validation Wire
                 """, onCallersExecutor),
-        module("Webhooks", uses: "API Registry Transport"),
+        module("Webhooks", uses: "Registry Timeouts Transport"),
     ])
 
 // MARK: API server
@@ -232,15 +234,13 @@ targets += group(
 targets += group(
     "Sources/Server/APIServer",
     [
-        module(
-            "BuiltInObjects",
-            uses: "APIClient APIErrors Authentication Authorization Kubernetes Logging PKI Registry Wire"),
+        module("BuiltInObjects", uses: "APIClient APIErrors Authentication Authorization Kubernetes Logging PKI Wire"),
         module("OpenAPI", uses: "Encodings Kubernetes Wire"),
         module(
             "API",
             uses: """
                 APIErrors Audit Authentication Authorization CEL Discovery Encodings FlowControl Kubernetes Monitoring
-                OpenAPI PKI Registry StoreCore Tables Validation WebSockets Wire
+                OpenAPI PKI Registry StoreCore Tables Timeouts Validation WebSockets Wire
                 """, onCallersExecutor),
         module(
             "Bulk",
@@ -270,7 +270,7 @@ targets += group(
     [
         module(
             "Controllers",
-            uses: "APIClient APIErrors Authentication CEL Encodings Kubernetes Logging Monitoring PKI Validation Wire"),
+            uses: "APIClient APIErrors Authentication CEL Encodings Kubernetes Logging Monitoring PKI Wire"),
         module("SimulatedNodes", uses: "APIClient APIErrors Kubernetes Logging Wire"),
     ])
 
@@ -300,8 +300,8 @@ targets += directory(
             API APIClient APIErrors ArgumentParser Audit Authentication Authorization AuthorizationWebhooks
             BuiltInObjects Bulk CEL Console Controllers Encodings Etcd EtcdStorage Forwarding GRPC InProcess Joining
             KeyManagement KubeClient Kubernetes Logging Monitoring NodesProgram OpenIDConnect Peers PKI Registry
-            Scheduler SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
-            WireProgram
+            Scheduler SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation Webhooks
+            Wire WireProgram
             """, onCallersExecutor, linker: standalone + quickLink))
 
 // MARK: Test support and benchmarks
@@ -375,9 +375,15 @@ targets += group(
         tests(
             "Controllers",
             uses: """
-                API APIClient APIErrors Authentication Authorization CaseFiles Controllers FakeAPI InProcess Kubernetes
-                Logging PKI Registry SeededRandomness Store Wire
+                APIClient APIErrors Authentication CaseFiles Controllers FakeAPI Kubernetes Logging PKI SeededRandomness
+                Wire
                 """, data: ["Cases"]),
+        tests(
+            "ControllersWithAPI",
+            uses: """
+                API APIClient APIErrors Authentication Authorization Controllers FakeAPI InProcess Kubernetes Logging
+                PKI Registry Store Wire
+                """),
         tests("Discovery", uses: "Discovery Examples Kubernetes Wire"),
         tests("Encodings", uses: "Encodings"),
         tests("EtcdStorage", uses: "EtcdStorage Kubernetes Wire"),
@@ -401,7 +407,7 @@ targets += group(
                 Wire
                 """),
         tests("OpenAPI", uses: "OpenAPI Wire"),
-        tests("OpenIDConnect", uses: "Authentication CaseFiles OpenIDConnect PKI Validation Wire", data: ["Cases"]),
+        tests("OpenIDConnect", uses: "Authentication CaseFiles OpenIDConnect PKI Wire", data: ["Cases"]),
         tests("PKI", uses: "Encodings PKI"),
         tests("Peers", uses: "Joining NIOCore NIOPosix Peers PKI Transport"),
         tests("PodSecurity", uses: "CaseFiles Kubernetes PodSecurity Wire", data: ["Cases"]),
@@ -429,7 +435,7 @@ targets += group(
         tests(
             "Transport",
             uses: "COpenSSL NIOCore NIOEmbedded NIOPosix PKI SeededRandomness Transport", data: ["Cases"]),
-        tests("Validation", uses: "CaseFiles Examples Kubernetes Validation Wire", data: ["Cases"]),
+        tests("Validation", uses: "APIErrors CaseFiles Examples Kubernetes Validation Wire", data: ["Cases"]),
         tests("Webhooks", uses: "API PKI Registry Transport Webhooks"),
         tests("Wire", uses: "CaseFiles CSchema Kubernetes SeededRandomness Wire", data: ["Cases"]),
     ])

@@ -1,7 +1,6 @@
 import APIClient
 import Logging
 import OpenIDConnect
-import Validation
 import Wire
 
 /// The file of `--authentication-config`.

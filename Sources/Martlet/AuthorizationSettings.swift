@@ -3,7 +3,6 @@ import Authorization
 import AuthorizationWebhooks
 import Logging
 import Monitoring
-import Validation
 import Wire
 
 /// Who authorizes requests: the authorizers of flags, or of the file of `--authorization-config`, which is followed.

@@ -4,7 +4,6 @@ import Logging
 import Monitoring
 import PKI
 import Registry
-import Validation
 import Wire
 
 /// The file of `--encryption-provider-config`, and the keys in it.

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Controllers
+import Kubernetes
 import Registry
 import SimulatedNodes
 

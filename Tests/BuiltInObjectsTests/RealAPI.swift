@@ -4,6 +4,7 @@ import Authentication
 import Authorization
 import Foundation
 import InProcess
+import Kubernetes
 import Registry
 import Store
 import Synchronization

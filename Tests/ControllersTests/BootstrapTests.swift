@@ -1,24 +1,11 @@
 import APIClient
 import Authentication
+import FakeAPI
 import Kubernetes
 import Testing
 import Wire
 
 @testable import Controllers
-
-extension CoreV1.Secret {
-    /// The token `ID.0123456789abcdef`.
-    init(bootstrapToken id: String, expiration: String = "", signs: Bool = true) {
-        self.init {
-            ($0.metadata.namespace, $0.metadata.name) = ("kube-system", "bootstrap-token-\(id)")
-            $0.type = "bootstrap.kubernetes.io/token"
-            $0.data = [
-                "token-id": Array(id.utf8), "token-secret": Array("0123456789abcdef".utf8),
-                "usage-bootstrap-signing": Array("\(signs)".utf8), "expiration": Array(expiration.utf8),
-            ]
-        }
-    }
-}
 
 @Suite("Bootstrap tokens")
 struct BootstrapTests {

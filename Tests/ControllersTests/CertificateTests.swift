@@ -114,20 +114,6 @@ struct CertificateTests {
         """
 }
 
-extension CertificateTests {
-    /// O=system:nodes, CN=system:node:n1
-    static let node = """
-        -----BEGIN CERTIFICATE REQUEST-----
-        MIHsMIGSAgEAMDAxFTATBgNVBAoMDHN5c3RlbTpub2RlczEXMBUGA1UEAwwOc3lz
-        dGVtOm5vZGU6bjEwWTATBgcqhkjOPQIBBggqhkjOPQMBBwNCAAREXu8sur1PNhkM
-        FEy6889vSwy7r+u3KB99OX1BHLKfaCsyiHrjRQJmKir2Lk46C15FSsyn6lf5hS6b
-        lIsu+02XoAAwCgYIKoZIzj0EAwIDSQAwRgIhAIV0tqBDFPFV+MmnH5nribTjAMRy
-        Oix1ZtMsRTjcr24jAiEA+HNhYMFSXDWQOu6JDvQ3dOzvm3dpeW4RR81nWHHT8cQ=
-        -----END CERTIFICATE REQUEST-----
-
-        """
-}
-
 private struct CertificateScript {
     private var signer = ""
     private var user = ""

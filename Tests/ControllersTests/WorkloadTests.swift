@@ -29,7 +29,7 @@ struct WorkloadTests {
             $0.metadata.labels = ["app": "web"]
             $0.metadata.annotations = ["note": "x"]
             $0.metadata.finalizers = ["example.com/keep"]
-            $0.spec.containers = [CoreV1.Container(named: "main")]
+            $0.spec.containers = [CoreV1.Container { $0.name = "main" }]
         }
         let pod = CoreV1.Pod(from: template, for: owner())
         let expected = CoreV1.Pod {

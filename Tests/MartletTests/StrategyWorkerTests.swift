@@ -1,3 +1,4 @@
+import ControlPlane
 import Foundation
 @testable import martlet
 import SchedulerEngine

@@ -1,6 +1,5 @@
 import Authentication
 import Testing
-import Validation
 import Wire
 
 @testable import OpenIDConnect

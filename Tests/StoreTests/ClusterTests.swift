@@ -82,7 +82,7 @@ struct ClusterTests {
             else { continue }
             removed = store
         }
-        let place = await cluster.placeOfTheRemoved()
+        let place = try await cluster.placeOfTheRemoved()
         let store = try #require(cluster.store(place))
         #expect(store === removed)
         // Nobody waits for it.

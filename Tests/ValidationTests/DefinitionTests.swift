@@ -1,3 +1,4 @@
+import APIErrors
 import CaseFiles
 import Kubernetes
 import Testing

@@ -1,7 +1,7 @@
-import API
 import Audit
 import KubeClient
 import Synchronization
+import Timeouts
 import Transport
 
 /// Sends the audit log to a server in batches, for which no request waits.

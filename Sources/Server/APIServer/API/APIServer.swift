@@ -1,6 +1,6 @@
 import APIErrors
 public import Audit
-import Authentication
+public import Authentication
 public import Kubernetes
 public import Registry
 import Synchronization

@@ -3,7 +3,6 @@ public import APIErrors
 public import Authentication
 public import Kubernetes
 public import Logging
-public import Registry
 import Wire
 
 /// Creates and maintains the objects that every cluster has.

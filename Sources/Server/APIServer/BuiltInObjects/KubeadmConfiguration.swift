@@ -1,5 +1,4 @@
 import Kubernetes
-import Registry
 import Wire
 
 /// What `kubeadm join` reads about a cluster: the ConfigMaps that `kubeadm init` makes, with values of this server.

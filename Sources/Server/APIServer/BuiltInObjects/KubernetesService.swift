@@ -1,6 +1,5 @@
 import Authorization
 import Kubernetes
-import Registry
 import Wire
 
 /// The address of an API server for other machines.

@@ -1,8 +1,8 @@
 import APIClient
 import APIErrors
+public import Authentication
 import Kubernetes
 import Logging
-public import Registry
 import Wire
 
 extension BuiltInObjects {

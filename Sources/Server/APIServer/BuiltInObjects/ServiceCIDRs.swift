@@ -1,7 +1,6 @@
 import APIClient
 import APIErrors
 import Kubernetes
-import Registry
 import Wire
 
 extension BuiltInObject {

@@ -1,7 +1,6 @@
 import APIErrors
 import Authorization
 import CEL
-import Validation
 public import Wire
 
 extension AuthorizationConfiguration {

@@ -2,6 +2,7 @@ public import Authorization
 import CEL
 import KubeClient
 import Synchronization
+import Timeouts
 import Transport
 import Wire
 
@@ -14,7 +15,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
         let metrics: WebhookMetrics
         let uptime: @Sendable () -> Duration
         /// For questions that threads wait for.
-        private let threads = WorkerThreads(count: 2)
+        let threads = WorkerThreads(count: 2)
 
         /// - Parameter uptime: The time since any moment, without jumps.
         public init(_ metrics: WebhookMetrics, uptime: @escaping @Sendable () -> Duration) {
@@ -159,7 +160,8 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
         request.isRepeatable = true
         let scheme = server.tls == nil ? "http" : "https"
         let url = "\(scheme)://\(server.host):\(server.port)\(path)?timeout=\(timeout)"
-        let answer = await Self.within(settings.timeout) { [client, request] () -> Answer in
+        // All threads of the global executor may be waiting for this answer.
+        let answer = await within(settings.timeout, on: environment.threads) { [client, request] () -> Answer in
             do throws(HTTPClientError) {
                 let response = try await client.send(request)
                 do throws(RequestBodyError) {
@@ -176,20 +178,6 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
             return .failed(Failure(reason: "Post \"\(url)\": context canceled", result: .canceled))
         }
         return .failed(Failure(reason: "Post \"\(url)\": context deadline exceeded", result: .timeout))
-    }
-
-    /// Returns nil if the time is over. All tasks use the threads that the caller prefers: others may be waiting here.
-    private static func within(_ limit: Duration, _ work: @escaping @Sendable () async -> Answer) async -> Answer? {
-        await withTaskGroup(of: Answer?.self) { group in
-            group.addTask { await work() }
-            group.addTask {
-                // If the answer comes first, this ends with an error.
-                do { try await Task.sleep(for: limit) } catch {}
-                return nil
-            }
-            defer { group.cancelAll() }
-            return await group.next() ?? nil
-        }
     }
 
     private static func answer(_ status: Int, _ body: [UInt8]) -> Answer {

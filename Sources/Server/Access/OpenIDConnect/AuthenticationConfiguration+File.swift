@@ -1,4 +1,4 @@
-import Validation
+import APIErrors
 public import Wire
 
 extension AuthenticationConfiguration {

@@ -1,4 +1,4 @@
-import API
+import Timeouts
 public import Transport
 
 /// Fetches an issuer's discovery document, and then its keys, over HTTPS.

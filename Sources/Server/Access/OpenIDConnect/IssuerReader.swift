@@ -1,6 +1,6 @@
+import APIErrors
 import CEL
 import PKI
-import Validation
 import Wire
 
 /// Reads one element of `jwt` in an AuthenticationConfiguration.

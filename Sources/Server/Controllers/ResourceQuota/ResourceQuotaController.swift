@@ -1,7 +1,6 @@
 import APIClient
 import APIErrors
 import Kubernetes
-import Validation
 import Wire
 
 /// Counts what the objects of a namespace use of its quotas.

@@ -1,3 +1,4 @@
+import APIErrors
 public import Wire
 internal import Kubernetes
 

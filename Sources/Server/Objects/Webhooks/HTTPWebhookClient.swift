@@ -1,5 +1,5 @@
-import API
 public import Registry
+import Timeouts
 public import Transport
 
 /// Calls webhooks over HTTPS. Keeps separate connections for each server, so that a server that hangs does not

@@ -1,6 +1,5 @@
 import GRPC
 public import PKI
-public import Registry
 import Synchronization
 import Transport
 

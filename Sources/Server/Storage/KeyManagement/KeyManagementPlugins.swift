@@ -1,5 +1,5 @@
 public import Monitoring
-public import Registry
+public import PKI
 import Synchronization
 import Transport
 

@@ -2,6 +2,7 @@ import APIErrors
 import Authentication
 import Kubernetes
 import Registry
+import Timeouts
 import Wire
 
 // Aggregated API servers: requests for the groups that an APIService gives to a service of the cluster.

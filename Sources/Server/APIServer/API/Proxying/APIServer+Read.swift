@@ -1,6 +1,7 @@
 import APIErrors
 public import Authentication
 import Registry
+import Timeouts
 public import Wire
 
 extension APIServer {

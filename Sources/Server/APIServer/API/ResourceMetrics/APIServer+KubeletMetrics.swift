@@ -2,6 +2,7 @@ import APIErrors
 import Kubernetes
 import Registry
 import Synchronization
+import Timeouts
 import Wire
 
 extension APIServer {

@@ -1,4 +1,5 @@
 import APIErrors
+import Kubernetes
 import PodSecurity
 import Validation
 public import Wire

@@ -1,4 +1,5 @@
 import APIErrors
+import Kubernetes
 public import PodSecurity
 public import Validation
 

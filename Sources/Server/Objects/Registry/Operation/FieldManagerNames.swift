@@ -1,3 +1,4 @@
+import APIErrors
 import Validation
 import Wire
 

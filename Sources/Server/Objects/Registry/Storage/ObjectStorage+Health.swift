@@ -1,3 +1,4 @@
+import PKI
 import Store
 
 extension ObjectStorage {

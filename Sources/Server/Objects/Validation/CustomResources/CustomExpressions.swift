@@ -1,3 +1,4 @@
+import APIErrors
 internal import CEL
 internal import Wire
 

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// Validates the defaults in a schema against the schema.

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Kubernetes
 internal import Wire
 

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// Finds duplicate values in lists of type `set`, and duplicate keys in lists of type `map`.

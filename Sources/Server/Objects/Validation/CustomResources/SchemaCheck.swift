@@ -1,3 +1,4 @@
+import APIErrors
 internal import RegularExpressions
 internal import Synchronization
 internal import Wire

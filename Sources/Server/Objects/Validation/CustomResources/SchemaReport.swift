@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// The errors in a value, and the current path of the validation.

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// A parsed PEM text. The content of certificates and keys is not decoded.

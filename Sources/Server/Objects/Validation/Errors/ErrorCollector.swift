@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// The errors found in an object so far, and the current path of the validation.

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// Indexes of a job's pods as text: `1,3-5,7`.

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// Warnings about IP addresses and CIDR blocks that are not in canonical form. Programs may parse them differently.

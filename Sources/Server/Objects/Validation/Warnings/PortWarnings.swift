@@ -1,3 +1,4 @@
+import APIErrors
 internal import Kubernetes
 
 /// Warnings about ports that the containers of a pod share.

@@ -1,3 +1,5 @@
+import PKI
+
 /// The keys of an EncryptionConfiguration, by resource.
 public struct EncryptionConfiguration: Sendable, Equatable {
     /// A resource of a group, in which `*` stands for any.

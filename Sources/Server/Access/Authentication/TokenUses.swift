@@ -13,7 +13,7 @@ public struct TokenUses: Sendable {
     public let stream: AsyncStream<Use>
     private let feed: AsyncStream<Use>.Continuation
 
-    init() { (stream, feed) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(Self.pendingMax)) }
+    public init() { (stream, feed) = AsyncStream.makeStream(bufferingPolicy: .bufferingOldest(Self.pendingMax)) }
 
     @Sendable public func record(namespace: String, secret: String, day: String) {
         feed.yield(Use(namespace: namespace, secret: secret, day: day))

@@ -1,13 +1,12 @@
-internal import Kubernetes
-internal import Wire
+import Wire
 
 /// The quality of service class of a pod.
-enum QualityOfService: String {
+public enum QualityOfService: String {
     case guaranteed = "Guaranteed", burstable = "Burstable", bestEffort = "BestEffort"
 
     /// Returns Guaranteed if every container has limits for CPU and memory that equal its requests, BestEffort if no
     /// container has any, and Burstable otherwise.
-    static func of(_ spec: CoreV1.PodSpec) -> QualityOfService {
+    public static func of(_ spec: CoreV1.PodSpec) -> QualityOfService {
         var asksForNothing = true
         var isGuaranteed = true
         func look(at resources: Message?) {

@@ -1,4 +1,3 @@
-public import Kubernetes
 public import Wire
 
 extension CoreV1.ResourceQuota {

@@ -72,7 +72,7 @@ struct PermissionTests {
                 $0.metadata.name = "node"
                 $0.spec.signerName = "kubernetes.io/kube-apiserver-client-kubelet"
                 $0.spec.usages = ["digital signature", "client auth"]
-                $0.spec.request = .init(Array(CertificateTests.node.utf8))
+                $0.spec.request = .init(Array(ExampleRequests.node.utf8))
             })
         try await api.until {
             let request = try await api.find(CertificatesV1.CertificateSigningRequest.self, "node")

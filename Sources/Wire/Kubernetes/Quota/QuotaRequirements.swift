@@ -1,4 +1,3 @@
-public import Kubernetes
 public import Wire
 
 /// What a quota demands of the objects that it counts, besides its limits.

@@ -3,7 +3,7 @@ import Wire
 /// The addresses for services: a block, and one of the other family if the cluster has both.
 public struct ServiceRange: Sendable, CustomStringConvertible {
     /// One or two. The first has the address of the API server's own service.
-    let blocks: [ServiceBlock]
+    public let blocks: [ServiceBlock]
 
     /// The default range of a new cluster.
     public static let standard: ServiceRange = {
@@ -43,7 +43,7 @@ public struct ServiceRange: Sendable, CustomStringConvertible {
     }
 
     /// Divides a range: the lowest values come last.
-    static func bands<Number: FixedWidthInteger>(
+    public static func bands<Number: FixedWidthInteger>(
         of all: ClosedRange<Number>, keeping kept: Number
     ) -> [ClosedRange<Number>] {
         kept == 0 ? [all] : [all.lowerBound + kept...all.upperBound, all.lowerBound...all.lowerBound + kept - 1]
@@ -51,14 +51,14 @@ public struct ServiceRange: Sendable, CustomStringConvertible {
 }
 
 /// A block of addresses for services. Addresses are those of `IPAddress.number`.
-struct ServiceBlock: Sendable, CustomStringConvertible {
+public struct ServiceBlock: Sendable, CustomStringConvertible {
     /// The address of the network, which no service has.
-    let first: UInt128
+    public let first: UInt128
     private let prefixLength: Int
-    let isIPv6: Bool
+    public let isIPv6: Bool
 
     /// Parses an IPv4 block of 8 to 30 bits or an IPv6 block of 64 to 126 bits; nil for other texts.
-    init?(_ text: some StringProtocol) {
+    public init?(_ text: some StringProtocol) {
         let halves = text.split(separator: "/", omittingEmptySubsequences: false)
         guard halves.count == 2, let length = Int(halves[1]), let address = IPAddress(halves[0]),
             (address.isIPv6 ? 64...126 : 8...30).contains(length)
@@ -67,19 +67,19 @@ struct ServiceBlock: Sendable, CustomStringConvertible {
         first = address.masked(to: length).number
     }
 
-    var family: String { isIPv6 ? "IPv6" : "IPv4" }
+    public var family: String { isIPv6 ? "IPv6" : "IPv4" }
     private var size: UInt128 { 1 << UInt128((isIPv6 ? 128 : 32) - prefixLength) }
     /// The number of addresses for services. The last one of an IPv4 block is for broadcasts.
-    var count: UInt128 { size - (isIPv6 ? 1 : 2) }
-    func contains(_ address: UInt128) -> Bool { address > first && address <= first + count }
+    public var count: UInt128 { size - (isIPv6 ? 1 : 2) }
+    public func contains(_ address: UInt128) -> Bool { address > first && address <= first + count }
 
     /// The addresses in the order in which they are given to services that name none: the lowest ones are left to
     /// those that name one, until all others are used.
     ///
     /// - Source: calculateRangeOffset in pkg/registry/core/service/ipallocator/ipallocator.go.
-    var bands: [ClosedRange<UInt128>] {
+    public var bands: [ClosedRange<UInt128>] {
         ServiceRange.bands(of: first + 1...first + count, keeping: size <= 16 ? 0 : min(max(16, size / 16), 256))
     }
 
-    var description: String { "\(IPAddress(number: first))/\(prefixLength)" }
+    public var description: String { "\(IPAddress(number: first))/\(prefixLength)" }
 }

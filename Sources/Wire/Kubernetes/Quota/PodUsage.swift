@@ -1,4 +1,3 @@
-public import Kubernetes
 public import Wire
 
 /// What a pod uses of quotas.

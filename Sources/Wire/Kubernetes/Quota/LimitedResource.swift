@@ -1,4 +1,3 @@
-public import Kubernetes
 public import Wire
 
 /// A resource that objects may only use if a quota of their namespace limits it.

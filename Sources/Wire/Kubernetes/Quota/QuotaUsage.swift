@@ -1,4 +1,3 @@
-public import Kubernetes
 public import Wire
 
 /// What objects use of the quotas of their namespace, by the names that quotas have for it.

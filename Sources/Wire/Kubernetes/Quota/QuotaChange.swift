@@ -1,4 +1,3 @@
-public import Kubernetes
 public import Wire
 
 /// A change of what is used of a quota. It commutes with others, so that the store's leader can apply it to the newest
