@@ -172,6 +172,7 @@ targets += group(
             "Transport",
             uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI", lifetimes),
         module("GRPC", uses: "Encodings Transport"),
+        module("Posix", uses: "Logging Store StoreCore Transport", onCallersExecutor),
         module("WebSockets", uses: "PKI"),
     ])
 
@@ -192,6 +193,7 @@ targets += group(
         module("Authentication", uses: "APIErrors Encodings Kubernetes Wire", onCallersExecutor),
         module("Authorization", uses: "APIErrors Authentication Kubernetes Monitoring Wire", onCallersExecutor),
         module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire"),
+        module("AuditBackends", uses: "Audit KubeClient Posix Timeouts Transport Wire", onCallersExecutor),
         module(
             "AuthorizationWebhooks",
             uses: "APIErrors Authentication Authorization CEL KubeClient Monitoring Timeouts Transport Wire"),
@@ -246,6 +248,10 @@ targets += group(
             "Bulk",
             uses: "API APIErrors Authentication DequeModule GRPC Kubernetes Registry StoreCore Transport Wire"),
         module("Forwarding", uses: "API Transport"),
+        module(
+            "HTTPAdapter",
+            uses: "API APIClient APIErrors Authentication Bulk Encodings GRPC Kubernetes PKI Registry Transport Wire",
+            onCallersExecutor),
         module("InProcess", uses: "API APIClient APIErrors Authentication Registry StoreCore Wire"),
     ])
 
@@ -272,6 +278,14 @@ targets += group(
             "Controllers",
             uses: "APIClient APIErrors Authentication CEL Encodings Kubernetes Logging Monitoring PKI Wire"),
         module("SimulatedNodes", uses: "APIClient APIErrors Kubernetes Logging Wire"),
+        module(
+            "ControlPlane",
+            uses: """
+                API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks
+                BuiltInObjects CEL Controllers Encodings Etcd EtcdStorage Forwarding GRPC HTTPAdapter InProcess Joining
+                KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers PKI Posix Registry Scheduler
+                SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
+                """, onCallersExecutor),
     ])
 
 // MARK: Programs
@@ -297,11 +311,10 @@ targets += directory(
     program(
         "martlet",
         uses: """
-            API APIClient APIErrors ArgumentParser Audit Authentication Authorization AuthorizationWebhooks
-            BuiltInObjects Bulk CEL Console Controllers Encodings Etcd EtcdStorage Forwarding GRPC InProcess Joining
-            KeyManagement KubeClient Kubernetes Logging Monitoring NodesProgram OpenIDConnect Peers PKI Registry
-            Scheduler SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation Webhooks
-            Wire WireProgram
+            API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
+            AuthorizationWebhooks Console Controllers ControlPlane Etcd Forwarding Joining KubeClient Kubernetes Logging
+            NodesProgram OpenIDConnect PKI Posix Registry Scheduler SchedulerEngine SimulatedNodes Store StoreCore
+            StrategyHost Transport Validation Wire WireProgram
             """, onCallersExecutor, linker: standalone + quickLink))
 
 // MARK: Test support and benchmarks
@@ -329,6 +342,7 @@ targets += group(
             "StoreSimulation",
             uses: "Raft RaftChecks Replica SeededRandomness StoreCore StoreHistory StoreSimulator",
             lifetimes + simulating + faultInjection),
+        module("TemporaryFiles"),
     ])
 targets += group(
     "Tests/Programs",
@@ -359,6 +373,9 @@ targets += group(
                 PKI Registry Store StoreCore Validation WebSockets Wire
                 """),
         tests("AccessControl", uses: "APIErrors Authentication Authorization Kubernetes Monitoring Wire"),
+        tests(
+            "AuditBackends",
+            uses: "Audit AuditBackends Authentication Authorization KubeClient TemporaryFiles Transport Wire"),
         tests("Audit", uses: "Audit Authentication Authorization CaseFiles Wire", data: ["Cases"]),
         tests("AuthorizationWebhooks", uses: "Authentication Authorization AuthorizationWebhooks Wire"),
         tests(
@@ -372,6 +389,7 @@ targets += group(
             uses: "API APIErrors Authentication Bulk CaseFiles GRPC Kubernetes Registry Wire", data: ["Cases"]),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),
+        tests("ControlPlane", uses: "ControlPlane Joining Logging PKI Posix Store TemporaryFiles Wire"),
         tests(
             "Controllers",
             uses: """
@@ -402,15 +420,15 @@ targets += group(
         tests(
             "Martlet",
             uses: """
-                API ArgumentParser Audit Authentication Authorization Controllers Joining KubeClient Kubernetes Logging
-                martlet PKI Registry Scheduler SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Transport
-                Wire
+                API ArgumentParser Authentication Controllers ControlPlane Joining KubeClient Kubernetes martlet PKI
+                Registry Scheduler SchedulerEngine SimulatedNodes StrategyHost Wire
                 """),
         tests("OpenAPI", uses: "OpenAPI Wire"),
         tests("OpenIDConnect", uses: "Authentication CaseFiles OpenIDConnect PKI Wire", data: ["Cases"]),
         tests("PKI", uses: "Encodings PKI"),
         tests("Peers", uses: "Joining NIOCore NIOPosix Peers PKI Transport"),
         tests("PodSecurity", uses: "CaseFiles Kubernetes PodSecurity Wire", data: ["Cases"]),
+        tests("Posix", uses: "Posix Store StoreCore TemporaryFiles"),
         tests("Raft", uses: "CaseFiles Raft RaftChecks SeededRandomness", data: ["Cases"]),
         tests("RegularExpressions", uses: "RegularExpressions"),
         tests("Replica", uses: "Raft Replica StoreCore"),

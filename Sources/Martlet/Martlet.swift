@@ -1,6 +1,8 @@
 import ArgumentParser
+import ControlPlane
 import Glibc
 import NodesProgram
+import Posix
 import Store
 import Synchronization
 import WireProgram
@@ -56,26 +58,26 @@ struct Martlet: AsyncParsableCommand {
             }
             ProcessEnd.now(status: 0)
         } catch let end as ExitReason {
-            LineLogHandler.writeLine(end.message)
+            LogOutput.writeLine(end.message)
             ProcessEnd.now(status: end.status)
         } catch let error as SettingError {
-            LineLogHandler.writeLine("\(error)")
+            LogOutput.writeLine("\(error)")
             ProcessEnd.now(status: 64)
         } catch let error as StoreCommandError {
-            LineLogHandler.writeLine("\(error)")
+            LogOutput.writeLine("\(error)")
             ProcessEnd.now(status: 1)
         } catch let error as TokenError {
-            LineLogHandler.writeLine("\(error)")
+            LogOutput.writeLine("\(error)")
             ProcessEnd.now(status: 1)
         } catch let error as LogProblem {
-            LineLogHandler.writeLine("\(error)")
+            LogOutput.writeLine("\(error)")
             ProcessEnd.now(status: 1)
         } catch {
             // Requests for help or the version are errors too. The text is empty if a command has already
             // printed its error.
             let (status, text) = (exitCode(for: error).rawValue, fullMessage(for: error))
             if !text.isEmpty {
-                LineLogHandler.writeLine(text, to: status == 0 ? STDOUT_FILENO : STDERR_FILENO)
+                LogOutput.writeLine(text, to: status == 0 ? STDOUT_FILENO : STDERR_FILENO)
             }
             ProcessEnd.now(status: status)
         }

@@ -2,6 +2,7 @@ import API
 import ArgumentParser
 import Authentication
 import Controllers
+@testable import ControlPlane
 import Joining
 import Kubernetes
 import Registry

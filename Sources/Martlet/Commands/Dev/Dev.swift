@@ -1,0 +1,146 @@
+import ArgumentParser
+import ControlPlane
+import Glibc
+import Logging
+import Posix
+import Wire
+
+/// `martlet dev`: a control plane in a temporary directory, for as long as a test or a person needs it.
+struct Dev: AsyncParsableCommand, ServingCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Run a temporary control plane for tests.",
+        discussion: """
+            The control plane has a temporary data directory, a free port and simulated nodes. It can run a
+            command with KUBECONFIG set, and returns the command's exit status:
+
+                martlet dev -- pytest tests
+
+            Without a command, paste the second line of the output into another terminal:
+
+                ready https://127.0.0.1:40123 kubeconfig=/tmp/martlet-dev-x7K2aq/admin.kubeconfig after 0.112 s
+                export KUBECONFIG=/tmp/martlet-dev-x7K2aq/admin.kubeconfig
+
+            Ctrl-C stops the control plane. With --merge-kubeconfig, kubectl uses it in every terminal.
+            """)
+
+    @Option(help: "Number of nodes to simulate.")
+    var simulatedNodes = 3
+    @Option(help: "HTTPS address of the API server. Port 0 selects a free port.")
+    var listen = "127.0.0.1:0"
+    @Flag(
+        help: ArgumentHelp(
+            "Add the context martlet to kubectl's kubeconfig file and make it the current context. It is removed at the"
+                + " end."))
+    var mergeKubeconfig = false
+    @OptionGroup var flags: ServerFlags
+    @Argument(parsing: .postTerminator, help: "Command to run, with its arguments, after --.")
+    var command: [String] = []
+
+    private static let directoryPrefix = "martlet-dev-"
+
+    mutating func run() async throws {
+        let started = ContinuousClock.now
+        let launcher = Launcher()
+        let signals = Signals(endsAtHangup: true)
+        defer { withExtendedLifetime(signals) {} }
+        let relay = SignalRelay(signals.arrivals)
+        // A shell that is killed tells nobody, and its command would run for ever.
+        if let launcher {
+            Task {
+                try await launcher.waitForEnd(); relay.receive(SIGTERM)
+            }
+        }
+        let status: Int32
+        do {
+            let inherited = try FileDescriptors.open()
+            Files.removeAbandonedDirectories(prefix: Self.directoryPrefix)
+            let directory = try Files.makeTemporaryDirectory(prefix: Self.directoryPrefix)
+            do {
+                let plane = try await start(in: directory, signals)
+                status = try await run(plane, relay, inherited, since: started)
+            } catch {
+                try Files.removeDirectory(directory)
+                throw error
+            }
+            try Files.removeDirectory(directory)
+        } catch { throw ExitReason(error) }
+        throw ExitCode(status)
+    }
+
+    private func start(in directory: String, _ signals: Signals) async throws -> ControlPlane {
+        let settings = try settings(directory)
+        settings.startLogging()
+        return try await ControlPlane.start(settings, rereads: signals.hangups)
+    }
+
+    private func run(
+        _ plane: ControlPlane, _ signals: SignalRelay, _ inherited: Set<Int32>, since started: ContinuousClock.Instant
+    ) async throws -> Int32 {
+        let result: Result<Int32, any Error>
+        do {
+            try await plane.waitForNodes(simulatedNodes, while: { signals.firstWaiting == nil })
+            if let signal = signals.firstWaiting {
+                result = .success(command.isEmpty ? 0 : 128 + signal)
+            } else {
+                result = .success(try await use(plane, signals, inherited, since: started))
+            }
+        } catch { result = .failure(error) }
+        await plane.stop()
+        return try result.get()
+    }
+
+    /// The settings of `martlet serve` for a control plane that is removed at its end.
+    private func settings(_ directory: String) throws -> Settings {
+        var serve = try Serve.parse([])
+        (serve.dataDir, serve.listen, serve.simulatedNodes) = (directory, listen, simulatedNodes)
+        serve.flags = flags
+        serve.flags.unsafeNoFsync = true
+        var settings = try Settings(serve)
+        settings.log.isQuiet = true
+        return settings
+    }
+
+    /// Runs the command, or waits for a signal. Returns the exit status.
+    private func use(
+        _ plane: ControlPlane, _ signals: SignalRelay, _ inherited: Set<Int32>, since started: ContinuousClock.Instant
+    ) async throws -> Int32 {
+        guard mergeKubeconfig else { return try await runCommand(plane, signals, inherited, since: started) }
+        let file = try UserKubeconfig { name in unsafe getenv(name).map { unsafe String(cString: $0) } }
+        let context = KubeconfigContext(try Value(yaml: Files.read(plane.kubeconfigPath)))
+        let original = try await file.update { context.added(to: $0) }
+        let result: Result<Int32, any Error>
+        do { result = .success(try await runCommand(plane, signals, inherited, since: started)) } catch {
+            result = .failure(error)
+        }
+        try await file.update { context.removed(from: $0, original: original) }
+        return try result.get()
+    }
+
+    private func runCommand(
+        _ plane: ControlPlane, _ signals: SignalRelay, _ inherited: Set<Int32>, since started: ContinuousClock.Instant
+    ) async throws -> Int32 {
+        guard !command.isEmpty else {
+            LogOutput.writeLine(
+                "\(plane.readyLine(since: started))\nexport KUBECONFIG=\(plane.kubeconfigPath)", to: STDOUT_FILENO)
+            _ = await signals.next()
+            return 0
+        }
+        let environment = try Files.read("/proc/self/environ").split(separator: 0)
+            .map { String(decoding: $0, as: UTF8.self) }.filter { !$0.hasPrefix("KUBECONFIG=") }
+        let child: ChildProcess
+        do throws(FileError) {
+            child = try ChildProcess(
+                command, environment: environment + ["KUBECONFIG=\(plane.kubeconfigPath)"], inherited: inherited)
+        } catch {
+            // As in a shell.
+            LogOutput.writeLine("\(error)")
+            return error.code == ENOENT ? 127 : 126
+        }
+        signals.handle { signal in
+            if signal != SIGINT || Terminal.isInForeground != true { child.sendToAll(signal) }
+        }
+        // The process may not get signals any more when it has ended.
+        defer { signals.release() }
+        return await child.exitStatus()
+    }
+}

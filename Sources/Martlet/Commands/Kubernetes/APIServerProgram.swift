@@ -1,0 +1,52 @@
+import ArgumentParser
+import ControlPlane
+import Posix
+
+/// The program `kube-apiserver`: the API without controllers, scheduler and nodes. It takes the flags of kubeadm's
+/// manifest, and those of Kubernetes' envtest.
+struct APIServerProgram: AsyncParsableCommand, ServingCommand {
+    static let name = "kube-apiserver"
+    static let configuration = CommandConfiguration(
+        commandName: name, abstract: "Replace kube-apiserver.",
+        discussion: """
+            Runs the API server of martlet serve without controllers, scheduler and nodes, on the etcd of a cluster. In a
+            folder for Kubernetes' envtest, it uses the data directory of the program etcd in the same folder.
+            """, shouldDisplay: false)
+
+    @Option(help: "IP address of the API server. Default: all of the machine's, or 127.0.0.1 with envtest.")
+    var bindAddress: String?
+    @Option(help: "HTTPS port of the API server.")
+    var securePort = 6443
+    @Option(
+        help: ArgumentHelp(
+            "Directory for files that are made at each start. apiserver.crt and apiserver.key in it are used unless"
+                + " --tls-cert-file is set."))
+    var certDir = "/var/run/kubernetes"
+    @Option(help: "Whether pods can have privileged containers. Only true is supported.")
+    var allowPrivileged = true
+    @OptionGroup var flags: ServerFlags
+
+    mutating func run() async throws {
+        var serve = try Serve.parse([])
+        do {
+            guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not built yet") }
+            guard let servers = flags.etcdServers else { throw SettingError("--etcd-servers", "is needed") }
+            let location = try await StoreLocation(at: servers)
+            let host = bindAddress ?? (location == nil ? "0.0.0.0" : "127.0.0.1")
+            serve.listen = "\(host.contains(":") ? "[\(host)]" : host):\(securePort)"
+            serve.flags = flags
+            serve.flags.disable = "controllers,scheduler"
+            serve.dataDir = certDir + "/martlet"
+            if let location {
+                serve.dataDir = location.directory
+                serve.flags.etcdServers = nil
+                serve.flags.unsafeNoFsync = flags.unsafeNoFsync || !location.isDurable
+            }
+            let certificate = certDir + "/apiserver.crt"
+            if flags.tlsCertFile == nil, flags.tlsPrivateKeyFile == nil, Files.exists(certificate) {
+                (serve.flags.tlsCertFile, serve.flags.tlsPrivateKeyFile) = (certificate, certDir + "/apiserver.key")
+            }
+        } catch { throw ExitReason(error) }
+        try await serve.run()
+    }
+}

@@ -1,0 +1,74 @@
+import ArgumentParser
+import ControlPlane
+import FoundationEssentials
+import Glibc
+import Posix
+import Transport
+
+/// The program `etcd` of a folder for Kubernetes' envtest. It answers health checks, and tells ``APIServerProgram``,
+/// which has the store, where its data is.
+struct EtcdProgram: AsyncParsableCommand {
+    static let name = "etcd"
+    static let configuration = CommandConfiguration(
+        commandName: name, abstract: "Replace etcd in Kubernetes' envtest.",
+        discussion: """
+            Provides the data directory for the program kube-apiserver in the same folder, and answers health checks. It
+            does not implement the etcd API.
+            """, shouldDisplay: false)
+
+    @Option(help: "Directory for the store's data.")
+    var dataDir = "default.etcd"
+    @Option(help: "URL for health checks and for kube-apiserver.")
+    var listenClientUrls = "http://localhost:2379"
+    @Option(help: "Has no effect: accepted for compatibility with etcd.")
+    var advertiseClientUrls: String?
+    @Option(help: "Has no effect, as there are no other members: accepted for compatibility with etcd.")
+    var listenPeerUrls: String?
+    @Option(help: "Disables fsync in the store. For tests only.")
+    var unsafeNoFsync = false
+
+    mutating func run() async throws {
+        let signals = Signals()
+        do {
+            let url = try LocalURL(listenClientUrls, flag: "--listen-client-urls")
+            let server = try HTTPServer(
+                ServerConfiguration(host: url.host, port: url.port, tls: nil, threadCount: 1),
+                handler: Handler(location: StoreLocation(directory: Files.absolute(dataDir), isDurable: !unsafeNoFsync))
+            )
+            do throws(ListenError) { _ = try await server.start() } catch {
+                throw SettingError("--listen-client-urls", "\(listenClientUrls) cannot be had: \(error.reason)")
+            }
+            await signals.wait()
+            await server.shutdown(grace: .seconds(1))
+        } catch { throw ExitReason(error) }
+    }
+
+    private struct Handler: RequestHandler {
+        let location: StoreLocation
+
+        func respond(to request: HTTPRequest) async -> HTTPResponse {
+            switch request.target {
+            case "/health": Self.json(#"{"health":"true","reason":""}"#)
+            case StoreLocation.path: Self.json(location.json)
+            default: HTTPResponse(status: 404)
+            }
+        }
+
+        private static func json(_ text: String) -> HTTPResponse {
+            HTTPResponse(status: 200, headers: ["content-type": "application/json"], body: .bytes(Array(text.utf8)))
+        }
+    }
+}
+
+/// The address in a URL without TLS.
+struct LocalURL {
+    let host: String
+    let port: Int
+
+    init(_ text: String, flag: String) throws(SettingError) {
+        guard let url = URL(string: text), url.scheme == "http", let host = url.host, let port = url.port else {
+            throw SettingError(flag, "takes one URL such as http://127.0.0.1:2379, not \"\(text)\"")
+        }
+        (self.host, self.port) = (host.hasPrefix("[") ? String(host.dropFirst().dropLast()) : host, port)
+    }
+}

@@ -1,0 +1,162 @@
+import APIClient
+import APIErrors
+import ArgumentParser
+import Authentication
+import ControlPlane
+import KubeClient
+import Kubernetes
+import Posix
+import Wire
+
+/// `martlet token`: the tokens with which nodes join, as `kubeadm token` has them.
+struct TokenCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "token", abstract: "Create, list and delete the tokens with which nodes join the cluster.",
+        discussion: """
+            A token lets a machine ask for the certificate of a node. This prints what to run on
+            the new node:
+
+                martlet token create --print-join-command
+            """,
+        subcommands: [Create.self, List.self, Delete.self, Generate.self])
+
+    struct Create: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Create a token and print it.")
+        @Argument(help: "Token such as abcdef.0123456789abcdef. Default: a random one.") var token: String?
+        @OptionGroup var server: ServerOption
+        @Flag(help: "Print the command that joins a node instead of the token.") var printJoinCommand = false
+        @Option(help: "How long the token is valid, such as 90m; 0 for no limit.") var ttl = "24h0m0s"
+        @Option(help: "Description of the token.") var description = ""
+        @Option(
+            help: """
+                What the token may do, separated by commas: signing (nodes recognize the cluster by it), \
+                authentication (they log in with it).
+                """)
+        var usages = "signing,authentication"
+        @Option(help: "Comma-separated groups of clients that use the token. They begin with system:bootstrappers:")
+        var groups = JoinToken.defaultGroup
+
+        func run() async throws {
+            var token = try token.map { text throws(TokenError) in try JoinToken(text) } ?? .random()
+            token.description = description
+            token.usages = Set(Self.words(usages)).sorted()
+            token.groups = Self.words(groups)
+            if let lifetime = try lifetime() { token.expiresAt = SystemTime().now + lifetime }
+            try token.check()
+            let made = token
+            let text = try await server.withClient { client in try await create(made, client) }
+            print(text)
+        }
+
+        /// Returns what is printed.
+        private func create(_ token: JoinToken, _ client: HTTPAPIClient) async throws -> String {
+            var text = token.text
+            if printJoinCommand {
+                // Without an address for nodes, no token is left behind.
+                let map = try await client.get(CoreV1.ConfigMap.self, namespace: "kube-public", name: "cluster-info")
+                text = try JoinCommand(clusterInfo: map).text(token)
+            }
+            do throws(APIError) { _ = try await client.create(token.object) } catch {
+                guard error.isAlreadyExists else { throw error }
+                throw TokenError("a token with id \(goQuoted(token.id)) already exists")
+            }
+            return text
+        }
+
+        /// Nil for a token that never expires.
+        private func lifetime() throws -> Duration? {
+            let lifetime: GoDuration
+            do throws(GoDurationError) { lifetime = try GoDuration(parsing: ttl) } catch {
+                throw SettingError("--ttl", "takes a duration such as 90m: \(error)")
+            }
+            guard lifetime.nanoseconds >= 0 else { throw SettingError("--ttl", "takes no negative duration") }
+            return lifetime.nanoseconds == 0 ? nil : lifetime.duration
+        }
+
+        private static func words(_ list: String) -> [String] { list.split(separator: ",").map(String.init) }
+    }
+
+    struct Generate: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Print a new token without creating it, for use with martlet token create TOKEN.")
+
+        func run() { print(JoinToken.random().text) }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List the tokens with their secrets.")
+        @OptionGroup var server: ServerOption
+        @Option(name: .shortAndLong, help: "text or json.") var output = Output.text
+
+        enum Output: String, ExpressibleByArgument, CaseIterable { case text, json }
+
+        func run() async throws {
+            let secrets = try await server.withClient { client in
+                try await client.list(
+                    CoreV1.Secret.self, namespace: BootstrapToken.namespace,
+                    Selection(fields: "type=\(BootstrapToken.secretType)"))
+            }
+            var tokens: [JoinToken] = []
+            for secret in secrets {
+                do throws(TokenError) { tokens.append(try JoinToken(secret)) } catch {
+                    LogOutput.writeLine("\(error)")
+                }
+            }
+            guard !tokens.isEmpty else { return }
+            let now = SystemTime().now
+            switch output {
+            case .text:
+                for line in TextTable.lines([JoinToken.titles] + tokens.map { $0.row(now: now) }) { print(line) }
+            case .json: for token in tokens { print(token.json) }
+            }
+        }
+    }
+
+    struct Delete: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Delete tokens. Nodes that have joined are not affected.")
+        @Argument(help: "The tokens, or their first six characters.") var tokens: [String]
+        @OptionGroup var server: ServerOption
+
+        func run() async throws {
+            let ids = try tokens.map(Self.id)
+            try await server.withClient { client in
+                for id in ids { try await Self.delete(id, client) }
+            }
+        }
+
+        private static func delete(_ id: String, _ client: HTTPAPIClient) async throws {
+            let name = JoinToken.secretName(id: id)
+            do throws(APIError) {
+                try await client.delete(CoreV1.Secret.self, namespace: BootstrapToken.namespace, name: name)
+            } catch {
+                throw TokenError("failed to delete bootstrap token \(goQuoted(id)): \(error.message)")
+            }
+            print("bootstrap token \(goQuoted(id)) deleted")
+        }
+
+        private static func id(_ text: String) throws(TokenError) -> String {
+            if JoinToken.isID(text) { return text }
+            do throws(TokenError) { return try JoinToken(text).id } catch {
+                throw TokenError(
+                    "given token didn't match pattern \(goQuoted(JoinToken.pattern)) or \(goQuoted(JoinToken.idPattern))"
+                )
+            }
+        }
+    }
+}
+
+extension ServerOption {
+    /// Calls `body` with a client of the server.
+    ///
+    /// - Throws: Errors of `body`; those of the API as ``TokenError`` with their message.
+    fileprivate func withClient<Result>(_ body: (HTTPAPIClient) async throws -> Result) async throws -> Result {
+        let client = try HTTPAPIClient(try config())
+        let result: Swift.Result<Result, any Error>
+        do { result = .success(try await body(client)) } catch let error as APIError {
+            result = .failure(TokenError(error.message))
+        } catch { result = .failure(error) }
+        await client.shutdown()
+        return try result.get()
+    }
+}

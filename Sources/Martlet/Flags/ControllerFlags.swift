@@ -1,0 +1,152 @@
+import ArgumentParser
+import Controllers
+import ControlPlane
+import Wire
+
+/// Flags of `martlet serve` for its controllers. Most have the names of kube-controller-manager's.
+struct ControllerFlags: ParsableArguments {
+    @Option(
+        name: .customLong("controllers"),
+        help: ArgumentHelp(
+            "Controllers to run: * for those that Kubernetes has on by default, foo for one named foo, -foo for all but"
+                + " that."))
+    var controllerNames = "*,bootstrap-signer-controller,token-cleaner-controller"
+    @Option(help: "Maximum validity of issued certificates, and the default if a request has no expirationSeconds.")
+    var clusterSigningDuration = "8760h"
+    @Option(help: "Number of terminated pods above which the oldest are deleted; 0 disables the deletion.")
+    var terminatedPodGcThreshold = 12_500
+    @Option(help: "Time without a heartbeat after which a node is marked as unreachable.")
+    var nodeMonitorGracePeriod = "50s"
+    @Option(help: "Time after which a new node that has not reported its status is marked as unreachable.")
+    var nodeStartupGracePeriod = "1m"
+    @Option(help: "Nodes per second in each zone whose pods are evicted because the node is not ready.")
+    var nodeEvictionRate = NodeEvictionRates().normal
+    @Option(
+        help: ArgumentHelp(
+            "Eviction rate in unhealthy zones (see --unhealthy-zone-threshold). It is 0 in zones of at most"
+                + " --large-cluster-size-threshold nodes."))
+    var secondaryNodeEvictionRate = NodeEvictionRates().reduced
+    @Option(help: "Number of nodes above which an unhealthy zone has evictions at --secondary-node-eviction-rate.")
+    var largeClusterSizeThreshold = NodeEvictionRates().largeZoneThreshold
+    @Option(help: "Fraction of a zone's nodes, at least three, that are not ready in an unhealthy zone.")
+    var unhealthyZoneThreshold = NodeEvictionRates().unhealthyThreshold
+    @Option(help: "Whether to allocate a pod network to each node, from --cluster-cidr.")
+    var allocateNodeCidrs = false
+    @Option(
+        help: ArgumentHelp(
+            "Whether the cloud gets a route to each node's pod network, and nodes say whether they have one. Needs"
+                + " --allocate-node-cidrs."))
+    var configureCloudRoutes = false
+    @Option(help: "IPv4 range of pod addresses, and an IPv6 one if pods have both: 10.244.0.0/16,fd00:10:244::/48.")
+    var clusterCidr: String?
+    @Option(help: "Prefix length of each node's IPv4 pod network.")
+    var nodeCidrMaskSize = 24
+    @Option(help: "Prefix length of each node's IPv6 pod network.")
+    var nodeCidrMaskSizeIpv6 = 64
+    @Option(
+        help: ArgumentHelp(
+            "external: a cloud controller manager runs outside this program. Default: the built-in local cloud, if"
+                + " --load-balancer-cidr is set or nodes are simulated."))
+    var cloudProvider: String?
+    @Option(
+        help: ArgumentHelp(
+            "IPv4 range of addresses for services of type LoadBalancer, such as 192.0.2.0/24. Default with simulated"
+                + " nodes: \(Self.simulatedLoadBalancers)."))
+    var loadBalancerCidr: String?
+
+    /// Part of the network of simulated nodes that none of them uses.
+    static let simulatedLoadBalancers = "172.31.255.0/24"
+
+    /// - Parameter runsCloud: False for `--disable cloud`.
+    /// - Throws: ``SettingError`` naming the flag.
+    func settings(hasSimulatedNodes: Bool, runsCloud: Bool) throws(SettingError) -> ControllerSettings {
+        var settings = ControllerSettings()
+        do throws(UnknownController) {
+            settings.controllers = try ControllerSet.names(controllerNames.split(separator: ",").map { String($0) })
+        } catch { throw SettingError("--controllers", "\(error)") }
+        settings.certificateDuration = try Self.duration(
+            clusterSigningDuration, "--cluster-signing-duration", example: "8760h", min: (.seconds(600), "10m"))
+        guard terminatedPodGcThreshold >= 0 else {
+            throw SettingError("--terminated-pod-gc-threshold", "takes no negative number")
+        }
+        settings.endedPodsMax = terminatedPodGcThreshold
+        settings.nodeMonitorGrace = try Self.duration(
+            nodeMonitorGracePeriod, "--node-monitor-grace-period", example: "50s", min: (.seconds(1), "1s"))
+        settings.nodeStartupGrace = try Self.duration(
+            nodeStartupGracePeriod, "--node-startup-grace-period", example: "1m", min: (.seconds(1), "1s"))
+        settings.nodeEvictionRates = try evictionRates()
+        settings.nodeNetworks = try nodeNetworks()
+        settings.hasCloudRoutes = configureCloudRoutes
+        if configureCloudRoutes, runsCloud, settings.nodeNetworks == nil {
+            throw SettingError("--configure-cloud-routes", "needs --allocate-node-cidrs and --cluster-cidr")
+        }
+        let balancers = try Self.range(loadBalancerCidr, "--load-balancer-cidr")
+        switch cloudProvider {
+        case nil, "":
+            let simulated = hasSimulatedNodes ? IPv4Range(Self.simulatedLoadBalancers) : nil
+            if runsCloud { settings.cloud = (balancers ?? simulated).map(LocalCloud.init) }
+        case "external":
+            if balancers != nil {
+                throw SettingError("--load-balancer-cidr", "is not for --cloud-provider=external")
+            }
+        case let other?: throw SettingError("--cloud-provider", "takes external, not \"\(other)\"")
+        }
+        return settings
+    }
+
+    private static func duration(
+        _ text: String, _ flag: String, example: String, min: (duration: Duration, text: String)
+    ) throws(SettingError) -> Duration {
+        let duration: GoDuration
+        do { duration = try GoDuration(parsing: text) } catch {
+            throw SettingError(flag, "takes a duration such as \(example): \(error)")
+        }
+        guard duration.duration >= min.duration else { throw SettingError(flag, "takes \(min.text) at least") }
+        return duration.duration
+    }
+
+    private func evictionRates() throws(SettingError) -> NodeEvictionRates {
+        for (rate, flag) in [
+            (nodeEvictionRate, "--node-eviction-rate"), (secondaryNodeEvictionRate, "--secondary-node-eviction-rate"),
+        ] where !(0...1_000_000).contains(rate) {
+            throw SettingError(flag, "takes nodes per second, from 0 on")
+        }
+        guard (0...1).contains(unhealthyZoneThreshold) else {
+            throw SettingError("--unhealthy-zone-threshold", "takes a share from 0 to 1")
+        }
+        guard largeClusterSizeThreshold >= 0 else {
+            throw SettingError("--large-cluster-size-threshold", "takes no negative number")
+        }
+        var rates = NodeEvictionRates()
+        (rates.normal, rates.reduced) = (nodeEvictionRate, secondaryNodeEvictionRate)
+        (rates.largeZoneThreshold, rates.unhealthyThreshold) = (largeClusterSizeThreshold, unhealthyZoneThreshold)
+        return rates
+    }
+
+    private func nodeNetworks() throws(SettingError) -> NodeNetworks? {
+        let parts = clusterCidr?.split(separator: ",", omittingEmptySubsequences: false).map(String.init) ?? []
+        let range = try Self.range(parts.first, "--cluster-cidr")
+        guard allocateNodeCidrs else { return nil }
+        guard let range else { throw SettingError("--allocate-node-cidrs", "needs --cluster-cidr") }
+        guard var networks = NodeNetworks(range: range, bits: nodeCidrMaskSize) else {
+            throw SettingError("--node-cidr-mask-size", "takes \(range.bits) to 30 in \(range)")
+        }
+        guard parts.count > 1 else { return networks }
+        networks.ipv6 = IPv6NodeNetworks(parts[1], bits: nodeCidrMaskSizeIpv6)
+        guard networks.ipv6 != nil, parts.count == 2 else {
+            throw SettingError(
+                "--cluster-cidr",
+                "takes an IPv4 range and then an IPv6 range with 1 to 65536 networks of --node-cidr-mask-size-ipv6"
+                    + " \(nodeCidrMaskSizeIpv6), such as 10.244.0.0/16,fd00:10:244::/48")
+        }
+        return networks
+    }
+
+    private static func range(_ text: String?, _ flag: String) throws(SettingError) -> IPv4Range? {
+        guard let text else { return nil }
+        guard let range = IPv4Range(text) else {
+            throw SettingError(flag, "takes an IPv4 range such as 10.244.0.0/16, not \"\(text)\"")
+        }
+        return range
+    }
+}

@@ -1,0 +1,43 @@
+import ArgumentParser
+import ControlPlane
+import KubeClient
+import PKI
+
+/// Flags of `martlet serve` for names of the API server that others decide on, as `kubeadm init` has them.
+struct EndpointFlags: ParsableArguments {
+    @Option(
+        help: ArgumentHelp(
+            "Address at which nodes reach the cluster, such as that of a load balancer: HOST or HOST:PORT. Default: an"
+                + " address of this server."))
+    var controlPlaneEndpoint: String?
+    @Option(help: "Comma-separated list of additional names and addresses for the serving certificate.")
+    var apiserverCertExtraSans = ""
+
+    /// As in kubeadm.
+    private static let standardPort = 6443
+
+    /// - Throws: ``SettingError`` naming the flag.
+    func endpoint() throws(SettingError) -> ServerURL? {
+        guard let text = controlPlaneEndpoint else { return nil }
+        let refusal = SettingError("--control-plane-endpoint", "takes HOST or HOST:PORT, not \"\(text)\"")
+        let isIPv6 = !text.hasPrefix("[") && text.filter { $0 == ":" }.count > 1
+        let host = isIPv6 ? "[\(text)]" : text
+        let hasPort = !host.hasSuffix("]") && host.contains(":")
+        let authority = hasPort ? host : "\(host):\(Self.standardPort)"
+        let url: ServerURL
+        do throws(KubeconfigError) { url = try ServerURL("https://\(authority)") } catch { throw refusal }
+        guard CertificateAuthority.isServerName(url.host), !url.host.contains("*"), url.port > 0,
+            url.authority == authority
+        else { throw refusal }
+        return url
+    }
+
+    /// - Throws: ``SettingError`` naming the flag.
+    func names() throws(SettingError) -> [String] {
+        let names = apiserverCertExtraSans.split(separator: ",").map(String.init)
+        if let wrong = names.first(where: { !CertificateAuthority.isServerName($0) }) {
+            throw SettingError("--apiserver-cert-extra-sans", "takes DNS names and IP addresses, not \"\(wrong)\"")
+        }
+        return names
+    }
+}

@@ -1,0 +1,86 @@
+import ArgumentParser
+import Authentication
+import ControlPlane
+import Forwarding
+import PKI
+
+/// Flags of kube-apiserver for proxies that name the users of requests: those in front of it, and itself in front of
+/// extension API servers.
+struct FrontProxyFlags: ParsableArguments {
+    @Option(help: "PEM file with the client certificate for extension API servers. Default: one of a CA of its own.")
+    var proxyClientCertFile: String?
+    @Option(help: "PEM file with the private key of --proxy-client-cert-file.")
+    var proxyClientKeyFile: String?
+    @Option(
+        help: ArgumentHelp(
+            "PEM file with the CAs of front proxies, which name a request's user in its header fields. With"
+                + " --proxy-client-cert-file, extension API servers trust these CAs too."))
+    var requestheaderClientCaFile: String?
+    @Option(help: "Common names of front proxies' certificates; empty for any.")
+    var requestheaderAllowedNames = standardName
+    @Option(help: "Fields with the name of a request's user.")
+    var requestheaderUsernameHeaders = userField
+    @Option(help: "Fields with the UID of a request's user. X-Remote-Uid must be one of them.")
+    var requestheaderUidHeaders = uidField
+    @Option(help: "Fields with the groups of a request's user.")
+    var requestheaderGroupHeaders = groupField
+    @Option(help: "Beginnings of fields with more about a request's user.")
+    var requestheaderExtraHeadersPrefix = extraPrefix
+
+    private static let standardName = OutgoingIdentities.frontProxyName
+    private static let userField = "X-Remote-User"
+    private static let uidField = "X-Remote-Uid"
+    private static let groupField = "X-Remote-Group"
+    private static let extraPrefix = "X-Remote-Extra-"
+
+    /// - Throws: ``SettingError`` that names the flag.
+    func files() throws(SettingError) -> FrontProxyFiles? {
+        guard let authority = requestheaderClientCaFile else {
+            guard proxyClientCertFile == nil, proxyClientKeyFile == nil else {
+                throw SettingError("--proxy-client-cert-file", "needs --requestheader-client-ca-file")
+            }
+            return nil
+        }
+        let authorityPEM = try SettingFile.read(authority, "--requestheader-client-ca-file") {
+            (pem) throws(PKIError) in _ = try Certificate.all(pem: pem)
+        }
+        switch (proxyClientCertFile, proxyClientKeyFile) {
+        case (nil, nil): return FrontProxyFiles(identity: nil, authorityPEM: authorityPEM)
+        case (let certificate?, let key?):
+            let pair = try SettingFile.readPair(
+                (certificate, "--proxy-client-cert-file"), (key, "--proxy-client-key-file"))
+            return FrontProxyFiles(
+                identity: HTTPForwarder.Identity(
+                    certificateChainPEM: pair.certificatePEM, privateKeyPEM: pair.keyPEM), authorityPEM: authorityPEM)
+        default: throw SettingError("--proxy-client-cert-file", "and --proxy-client-key-file go together")
+        }
+    }
+
+    /// Returns how front proxies name users.
+    func proxies() throws(SettingError) -> FrontProxies {
+        let proxies = FrontProxies(
+            allowedNames: try Self.list(requestheaderAllowedNames, "--requestheader-allowed-names"),
+            userFields: try Self.list(requestheaderUsernameHeaders, "--requestheader-username-headers"),
+            uidFields: try Self.list(requestheaderUidHeaders, "--requestheader-uid-headers"),
+            groupFields: try Self.list(requestheaderGroupHeaders, "--requestheader-group-headers"),
+            extraPrefixes: try Self.list(requestheaderExtraHeadersPrefix, "--requestheader-extra-headers-prefix"))
+        guard
+            proxies.uidFields.isEmpty
+                || proxies.uidFields.contains(where: { $0.lowercased() == Self.uidField.lowercased() })
+        else {
+            throw SettingError(
+                "--requestheader-uid-headers",
+                "is set without specifying the standard X-Remote-Uid header - API aggregation will not work")
+        }
+        return proxies
+    }
+
+    private static func list(_ text: String, _ flag: String) throws(SettingError) -> [String] {
+        if text.isEmpty { return [] }
+        let names = text.split(separator: ",", omittingEmptySubsequences: false).map { name in
+            String(name.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
+        }
+        guard !names.contains("") else { throw SettingError(flag, "empty value in \"\(flag.dropFirst(2))\"") }
+        return names
+    }
+}

@@ -1,0 +1,28 @@
+import ControlPlane
+import PKI
+
+extension KubeletFiles {
+    private static let addressTypesKnown = ["Hostname", "InternalDNS", "InternalIP", "ExternalDNS", "ExternalIP"]
+
+    /// - Throws: ``SettingError`` that names the flag.
+    init(_ serve: Serve) throws(SettingError) {
+        self.init(addressTypes: serve.kubeletPreferredAddressTypes.split(separator: ",").map(String.init))
+        if let unknown = addressTypes.first(where: { !Self.addressTypesKnown.contains($0) }) {
+            throw SettingError(
+                "--kubelet-preferred-address-types",
+                "knows \(Self.addressTypesKnown.joined(separator: ", ")), not \"\(unknown)\"")
+        }
+        if let path = serve.kubeletCertificateAuthority {
+            authoritiesPEM = try SettingFile.read(path, "--kubelet-certificate-authority") {
+                (pem) throws(PKIError) in _ = try (Certificate(pem: pem), Certificate.all(pem: pem))
+            }
+        }
+        switch (serve.kubeletClientCertificate, serve.kubeletClientKey) {
+        case (nil, nil): break
+        case (let certificate?, let key?):
+            client = try SettingFile.readPair(
+                (certificate, "--kubelet-client-certificate"), (key, "--kubelet-client-key"))
+        default: throw SettingError("--kubelet-client-certificate", "and --kubelet-client-key go together")
+        }
+    }
+}

@@ -1,0 +1,247 @@
+import Audit
+import Authentication
+import Controllers
+import ControlPlane
+import Glibc
+import Joining
+import Kubernetes
+import OpenIDConnect
+import PKI
+import Posix
+import Registry
+import Store
+import Synchronization
+import Validation
+import Wire
+
+extension Settings {
+    /// Components that can be disabled.
+    private static let parts = ["controllers", "scheduler", "cloud"]
+
+    /// - Throws: ``SettingError`` naming the flag.
+    init(_ serve: Serve) throws {
+        let dataDirectory = try Self.directory(serve.dataDir, flag: "--data-dir")
+        let named = serve.serviceAccountIssuer.flatMap { $0.split(separator: ",").map(String.init) }
+        let issuers = named.isEmpty ? [ServerFlags.standardIssuer] : named
+        let authentication = try AuthenticationFile(serve, ownIssuers: issuers)
+        self.init(
+            dataDirectory: dataDirectory, cluster: try Self.cluster(serve, name: serve.name ?? Self.hostName),
+            certificates: try CertificateFiles(
+                certificate: serve.tlsCertFile, key: serve.tlsPrivateKeyFile,
+                clientCAs: serve.clientCaFile, proxyCAs: serve.frontProxy.requestheaderClientCaFile),
+            kubelets: try KubeletFiles(serve), frontProxies: try serve.frontProxy.proxies(),
+            serviceAccountIssuers: issuers,
+            foreignIssuers: try authentication?.issuers ?? serve.openID.issuers(ownIssuers: issuers),
+            authorization: try AuthorizationSettings(serve.authorization))
+        self.authentication = authentication
+        try readNetwork(serve)
+        try readComponents(serve)
+        try readLog(serve)
+        try readAPI(serve)
+        try readAuthentication(serve)
+        try readStorage(serve)
+        try readFiles(serve)
+    }
+
+    private mutating func readNetwork(_ serve: Serve) throws(SettingError) {
+        (host, port) = try Self.address(serve.listen, flag: "--listen")
+        if let text = serve.serviceClusterIpRange {
+            services = ServiceRange(text)
+            guard services != nil else {
+                throw SettingError(
+                    "--service-cluster-ip-range",
+                    "takes a range such as 10.0.0.0/16, or one of each family: 10.0.0.0/16,fd00::/112")
+            }
+        }
+        guard let ports = NodePortRange(serve.serviceNodePortRange) else {
+            throw SettingError("--service-node-port-range", "takes a range of ports such as 30000-32767")
+        }
+        (nodePorts, tlsPolicy) = (ports, try serve.tls.policy())
+        _ = try certificates.read()
+        (endpoint, extraServingNames) = (try serve.endpoint.endpoint(), try serve.endpoint.names())
+        frontProxy = try serve.frontProxy.files()
+        advertisedHost = serve.advertiseAddress
+    }
+
+    private mutating func readComponents(_ serve: Serve) throws(SettingError) {
+        simulatedNodes = serve.simulatedNodes
+        pluginDirectory = serve.pluginDir ?? pluginDirectory
+        guard serve.pluginDir == nil || Files.exists(pluginDirectory) else {
+            throw SettingError("--plugin-dir", "\(pluginDirectory): there is no such directory")
+        }
+        let disabled = serve.disable.split(separator: ",").map(String.init)
+        if let unknown = disabled.first(where: { !Self.parts.contains($0) }) {
+            throw SettingError(
+                "--disable", "knows controllers, scheduler and cloud, not \"\(unknown)\"")
+        }
+        runsControllers = !disabled.contains("controllers")
+        runsScheduler = !disabled.contains("scheduler")
+        if let path = serve.config { scheduler = try ConfigFile.scheduler(path: path) }
+        controllers = try serve.controllers.settings(
+            hasSimulatedNodes: simulatedNodes > 0, runsCloud: !disabled.contains("cloud"))
+        nodeTemplate = try serve.nodes.template(
+            count: simulatedNodes, services: services, silenceMax: controllers.nodeMonitorGrace)
+    }
+
+    private mutating func readLog(_ serve: Serve) throws(SettingError) {
+        guard ["text", "json"].contains(serve.logFormat) else {
+            throw SettingError("--log-format", "takes text or json")
+        }
+        log = Log(isJSON: serve.logFormat == "json", verbosity: serve.v)
+        audit = try serve.audit.settings(serve.auditWebhook)
+        if let warning = serve.audit.warning(serve.auditWebhook) { warnings.append(("audit", warning)) }
+        for field in audit?.policy.unknownFields ?? [] {
+            warnings.append(("audit", "--audit-policy-file: unknown field \(field) has no effect"))
+        }
+    }
+
+    private mutating func readAPI(_ serve: Serve) throws(SettingError) {
+        (admission, missingAdmissionPlugins) = try Self.admission(serve)
+        requestsMax = serve.maxRequestsInflight
+        mutatingRequestsMax = serve.maxMutatingRequestsInflight
+        hasPriorities = serve.enablePriorityAndFairness
+        guard requestsMax >= 0 else {
+            throw SettingError("--max-requests-inflight", "can not be negative value")
+        }
+        guard mutatingRequestsMax >= 0 else {
+            throw SettingError("--max-mutating-requests-inflight", "can not be negative value")
+        }
+        let gates = try FeatureGates(serve.featureGates)
+        let runtimeConfig = try RuntimeConfig(serve.runtimeConfig)
+        features = gates.features
+        optionalAPIs = OptionalAPIs(features: runtimeConfig.effective(features))
+        for warning in [gates.warning].compactMap({ $0 }) + runtimeConfig.warnings(features) {
+            warnings.append(("serve", warning))
+        }
+        flags = Martlet.flags.withLock { $0 }
+    }
+
+    private mutating func readAuthentication(_ serve: Serve) throws(SettingError) {
+        acceptsBootstrapTokens = serve.enableBootstrapTokenAuth
+        let named = serve.apiAudiences.split(separator: ",").map(String.init)
+        audiences = named.isEmpty ? serviceAccountIssuers : named
+        serviceAccountKeysURL = serve.serviceAccountJwksUri
+        if let url = serviceAccountKeysURL, !url.hasPrefix("https://") {
+            throw SettingError("--service-account-jwks-uri", "requires https scheme, parsed as: \(url)")
+        }
+        tokenLifetime = try serve.tokenLifetime.lifetime()
+        // As in kube-apiserver: with AlwaysAllow, anonymous requests are refused regardless of the flag.
+        let anonymous = authentication?.anonymous
+        let isAnonymousRequestWanted = anonymous?.isAllowed ?? serve.anonymousAuth ?? true
+        allowsAnonymous = isAnonymousRequestWanted && !authorization.allowsEverything
+        anonymousPaths = anonymous?.paths ?? []
+        guard isAnonymousRequestWanted, !allowsAnonymous else { return }
+        let warning = """
+            requests without credentials are refused, as --authorization-mode AlwaysAllow would let them do \
+            everything
+            """
+        warnings.append(("serve", warning))
+    }
+
+    private mutating func readStorage(_ serve: Serve) throws(SettingError) {
+        compactionInterval = try Self.interval(
+            serve.etcdCompactionInterval, flag: "--etcd-compaction-interval")
+        storeQuota = StoreQuota(flag: serve.quotaBackendBytes)
+        etcd = try Self.etcd(serve)
+        encryption = try EncryptionFile(serve)
+        disk = serve.unsafeNoFsync ? UnsyncedDisk() : PosixDisk()
+        eventTTL = try Self.interval(serve.eventTtl, flag: "--event-ttl")
+    }
+
+    private static func etcd(_ serve: Serve) throws(SettingError) -> EtcdBackend.Settings? {
+        guard let servers = serve.etcdServers else { return nil }
+        guard serve.peerListen == nil, serve.join == nil, serve.initialCluster == nil else {
+            throw SettingError("--etcd-servers", "replaces the store, which then has no members: leave out their flags")
+        }
+        return EtcdBackend.Settings(
+            configuration: try serve.etcd.configuration(servers, flag: "--etcd-servers"), prefix: serve.etcd.etcdPrefix)
+    }
+
+    private static func admission(
+        _ serve: Serve
+    ) throws(SettingError) -> (AdmissionSettings, missing: [String]) {
+        let names = { (list: String) in list.split(separator: ",").map { String($0) } }
+        let enabled = names(serve.enableAdmissionPlugins)
+        do throws(AdmissionSettings.Problem) {
+            var settings = try AdmissionSettings(
+                enabling: enabled, disabling: names(serve.disableAdmissionPlugins))
+            settings.skipsSimulatedWebhooks = serve.skipSimulatedWebhooks
+            settings.defaultTolerations = DefaultTolerations(
+                notReadySeconds: serve.defaultNotReadyTolerationSeconds,
+                unreachableSeconds: serve.defaultUnreachableTolerationSeconds)
+            if let path = serve.admissionControlConfigFile { try settings.configure(file: Files.absolute(path)) }
+            return (settings, AdmissionSettings.missing(among: enabled))
+        } catch { throw SettingError("--\(error.flag)", error.problem) }
+    }
+
+    private static func cluster(
+        _ serve: Serve, name: String
+    ) throws(SettingError) -> ClusterPlan {
+        var flags = ClusterPlan.Flags(name: name)
+        (flags.peerListen, flags.initialCluster) = (serve.peerListen, serve.initialCluster)
+        (flags.join, flags.joinToken) = (serve.join, serve.joinToken)
+        if let token = unsafe getenv("MARTLET_JOIN_TOKEN") {
+            flags.joinTokenFromEnvironment = unsafe String(cString: token)
+        }
+        do throws(ClusterPlanError) { return try ClusterPlan(flags) } catch {
+            throw SettingError(error.flag, error.problem)
+        }
+    }
+
+    private mutating func readFiles(_ serve: Serve) throws {
+        if let path = serve.tokenAuthFile {
+            do { tokens = try StaticTokens(csv: Files.read(path)) } catch {
+                let file = error is FileError ? "" : "\(path): "
+                throw SettingError("--token-auth-file", "\(file)\(error)")
+            }
+        }
+        if let path = serve.serviceAccountKeyFile {
+            serviceAccountKeys = try SettingFile.read(path, "--service-account-key-file") {
+                (pem) throws(PKIError) in _ = try PublicKey.all(pem: pem)
+            }
+        }
+        if let path = serve.serviceAccountSigningKeyFile {
+            var key: PrivateKey?
+            _ = try SettingFile.read(path, "--service-account-signing-key-file") {
+                (pem) throws(PKIError) in key = try PrivateKey(pem: pem)
+            }
+            serviceAccountSigningKey = key
+        }
+    }
+
+    /// Parses a duration such as `5m0s`; nil for 0.
+    private static func interval(
+        _ text: String, flag: String
+    ) throws(SettingError) -> Duration? {
+        let duration: GoDuration
+        do { duration = try GoDuration(parsing: text) } catch {
+            throw SettingError(flag, "takes a duration such as 5m: \(error)")
+        }
+        guard duration.nanoseconds >= 0 else {
+            throw SettingError(flag, "takes no negative duration")
+        }
+        return duration.nanoseconds == 0 ? nil : duration.duration
+    }
+
+    /// Returns the absolute path of a directory, and creates it if it does not exist.
+    private static func directory(_ path: String, flag: String) throws(SettingError) -> String {
+        let path = Files.absolute(path)
+        do throws(FileError) {
+            try Files.makeDirectory(path)
+            return path
+        } catch {
+            throw SettingError(flag, "\(error)")
+        }
+    }
+
+    /// Splits `127.0.0.1:6443`, `[::1]:6443` or `:6443`.
+    static func address(
+        _ text: String, flag: String
+    ) throws(SettingError) -> (host: String, port: Int) {
+        guard let colon = text.lastIndex(of: ":"), let port = UInt16(text[text.index(after: colon)...])
+        else { throw SettingError(flag, "takes ADDRESS:PORT, not \"\(text)\"") }
+        var host = String(text[..<colon])
+        if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
+        return (host.isEmpty ? "0.0.0.0" : host, Int(port))
+    }
+}

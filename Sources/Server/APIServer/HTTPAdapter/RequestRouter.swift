@@ -1,0 +1,60 @@
+import API
+import APIClient
+import APIErrors
+import Authentication
+import Bulk
+import GRPC
+import Transport
+import Wire
+
+/// Passes gRPC calls to the services, and all other requests to the API.
+package struct RequestRouter: RequestHandler {
+    private let api: HTTPAdapter
+    private let grpc: GRPCServer
+
+    package init(server: APIServer, frontProxies: FrontProxies) throws {
+        api = HTTPAdapter(server: server, frontProxies: frontProxies)
+        grpc = try .services(of: server, frontProxies)
+    }
+
+    package func respond(to request: HTTPRequest) async -> HTTPResponse {
+        GRPCServer.isCall(request) ? grpc.respond(to: request) : await api.respond(to: request)
+    }
+
+    /// A call has the limit that its client sets.
+    package func timeLimit(of request: HTTPRequest) -> Duration? {
+        GRPCServer.isCall(request) ? nil : api.timeLimit(of: request)
+    }
+
+    package func timeoutResponse(to request: HTTPRequest) -> HTTPResponse { api.timeoutResponse(to: request) }
+}
+
+extension GRPCServer {
+    /// Concurrent calls of all clients.
+    private static let callsMax = 128
+
+    /// The services on the API's port.
+    static func services(of server: APIServer, _ frontProxies: FrontProxies) throws -> GRPCServer {
+        let bulk = BulkService(server: server) { call throws(APIError) in
+            // A stream can outlive the certificate with which its connection began.
+            if case .verified(let certificate) = call.connection.peerCertificate,
+                certificate.notAfterSeconds < SystemTime().now.seconds
+            {
+                throw .unauthorized
+            }
+            return try await server.identity(of: APIRequest(call, frontProxies))
+        }
+        let health = GRPCService.health(of: [BulkService.name]) { server.isReady }
+        let reflection = try GRPCService.reflection(of: [BulkService.descriptor])
+        return GRPCServer([bulk.service, health] + reflection, callsMax: callsMax)
+    }
+}
+
+extension APIRequest {
+    /// The part of a call that identifies its user.
+    fileprivate init(_ call: GRPCCall, _ frontProxies: FrontProxies) {
+        self.init(
+            method: "POST", target: "", headers: call.metadata,
+            credentials: Credentials(call.metadata, call.connection, frontProxies), body: { () throws(APIError) in [] })
+    }
+}

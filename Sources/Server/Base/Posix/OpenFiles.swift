@@ -1,0 +1,31 @@
+import Glibc
+import Transport
+
+/// The limit of open files of this process, including connections.
+package enum OpenFiles {
+    /// Reserved for the log, snapshots and other members.
+    static let reservedCount = 256
+
+    /// Raises the process' limit as far as possible, and limits clients' connections to the unreserved part.
+    package static func serverLimits() -> ServerLimits {
+        var limits = ServerLimits()
+        limits.connectionsMax = connectionsMax(wanted: limits.connectionsMax, limit: raiseLimit())
+        return limits
+    }
+
+    static func connectionsMax(wanted: Int, limit: Int) -> Int {
+        min(wanted, max(limit - reservedCount, limit / 2))
+    }
+
+    /// Raises the soft limit to the hard limit, and returns the resulting limit.
+    private static func raiseLimit() -> Int {
+        let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
+        var limit = rlimit()
+        guard unsafe getrlimit(resource, &limit) == 0 else { return sysconf(Int32(_SC_OPEN_MAX)) }
+        let softLimit = limit.rlim_cur
+        limit.rlim_cur = limit.rlim_max
+        // Fails if the machine's limit (fs.nr_open) was lowered below the hard limit.
+        let isRaised = unsafe setrlimit(resource, &limit) == 0
+        return Int(clamping: isRaised ? limit.rlim_max : softLimit)
+    }
+}

@@ -1,0 +1,34 @@
+import Glibc
+import Logging
+
+/// Ends the process.
+package enum ProcessEnd {
+    /// Flushes printed output and ends the process without exit handlers. OpenSSL's handler would free memory
+    /// that running threads use, and a thread could crash.
+    package static func now(status: Int32) -> Never {
+        fflush(nil)
+        _exit(status)
+    }
+}
+
+/// Restarts the process with the same arguments and standard streams.
+package enum Restart {
+    package static func now(because reason: String) -> Never {
+        let logger = Logger(label: "serve")
+        logger.notice("\(reason): starting again")
+        // Some sockets lack the close-on-exec flag, and the new process needs their ports.
+        do throws(FileError) { try FileDescriptors.closeAtExec(from: STDERR_FILENO + 1) } catch {
+            logger.critical("cannot start again: \(error)")
+            ProcessEnd.now(status: 75)
+        }
+        // The kernel cannot create threads while `exec` runs. A thread that needs one traps, and must wait here
+        // instead of ending the process.
+        for trap in [SIGILL, SIGTRAP, SIGABRT] {
+            signal(trap) { _ in while true { pause() } }
+        }
+        // The kernel owns the arguments, which outlive every call.
+        unsafe execv("/proc/self/exe", CommandLine.unsafeArgv)
+        logger.critical("cannot start again: \(unsafe String(cString: strerror(errno)))")
+        ProcessEnd.now(status: 75)
+    }
+}

@@ -1,0 +1,213 @@
+import API
+import APIClient
+import Audit
+import Authentication
+import Authorization
+import CEL
+import Glibc
+import Joining
+import Logging
+import Monitoring
+import OpenIDConnect
+import Peers
+import PKI
+import Registry
+import Store
+import Synchronization
+import Transport
+import Webhooks
+import Wire
+
+extension APIServer {
+    /// Long requests that are executed at a time. The system divides the processor's cores among them and the threads
+    /// of connections.
+    private static let longRequestsMax = 16
+
+    /// Creates the API server with a store and the settings.
+    convenience init(
+        _ settings: Settings, _ identity: ClusterIdentity, _ store: Store, _ time: SystemTime,
+        joinServer: JoinServer?, forwarding: ForwardingSettings, families: @escaping @Sendable () -> [MetricFamily]
+    ) throws {
+        let key = settings.tokenKey(identity)
+        let (issuers, audiences) = (settings.serviceAccountIssuers, settings.audiences)
+        var keys = [try TokenKey(key.publicKey)]
+        // Tokens of an earlier start without --service-account-signing-key-file stay good.
+        if settings.serviceAccountSigningKey != nil {
+            keys.append(try TokenKey(identity.serviceAccountKey.publicKey))
+        }
+        if !settings.serviceAccountKeys.isEmpty {
+            keys += try PublicKey.all(pem: settings.serviceAccountKeys).map(TokenKey.init)
+        }
+        let tokenKeys = keys
+        for plugin in settings.missingAdmissionPlugins {
+            Logger(label: "serve").warning(
+                "--enable-admission-plugins: \(plugin) is not there yet, and does nothing")
+        }
+        TimeZoneDatabase.use(TimeZones.find)
+        var admission = settings.admission
+        admission.webhookClient = HTTPWebhookClient()
+        let registry = try Registry(
+            store: store, environment: .system(time), serviceRange: settings.services ?? .standard,
+            nodePorts: settings.nodePorts,
+            authorizer: Authorizer(settings.authorization.chain),
+            tokens: TokenRequests(issuer: issuers[0], audiences: audiences, lifetime: settings.tokenLifetime) {
+                claims in
+                try JSONWebToken.sign(claims: claims.json, key: key)
+            }, admission: admission)
+        registry.onUnreadable { Logger(label: "store").error("\($0)") }
+        let accounts = ServiceAccountTokens(
+            issuers: issuers, audiences: audiences,
+            verify: { token in
+                guard let claims = try? JSONWebToken.verify(token, keys: tokenKeys) else { return nil }
+                return try? Value(json: claims)
+            },
+            lookup: { what, namespace, name in
+                try registry.found(what, namespace: namespace, name: name)
+            }, recordUse: registry.tokenUses.record)
+        let audit = try settings.audit.map { try AuditLog($0, time) }
+        let limits = settings.limits
+        let bootstrapSecrets: Authenticator.BootstrapSecrets = { try registry.bootstrapSecret($0) }
+        self.init(
+            authenticator: Authenticator(
+                bootstrapSecrets: settings.acceptsBootstrapTokens ? bootstrapSecrets : nil,
+                tokens: settings.tokens ?? StaticTokens(), serviceAccounts: accounts,
+                foreignUsers: settings.foreignIssuers.user, allowsAnonymous: settings.allowsAnonymous,
+                anonymousPaths: settings.anonymousPaths, audiences: audiences),
+            nonResourceEndpoints: NonResourceEndpoints(
+                jsonWebKeys: try PublicKey.jsonWebKeySet(tokenKeys.map(\.key)), issuer: issuers[0],
+                now: { time.now }, isLogBlocked: LogOutput.isBlocked),
+            registry: registry,
+            metrics: Metrics(
+                process: ProcessUsage.current, gauges: { store.gauges + registry.gauges },
+                families: { [authorization = settings.authorization] in
+                    families() + registry.families + registry.authorizer.families + authorization.families
+                        + limits.families + (audit?.families ?? [])
+                }),
+            limits: limits,
+            longRequests: WorkerThreads(count: Self.longRequestsMax),
+            operatorPaths: StoreOperations(
+                store: store, plan: settings.cluster, joinServer: joinServer, now: { time.now.seconds }),
+            forwarding: forwarding,
+            audit: audit)
+        publish(flags: settings.flags)
+    }
+}
+
+extension AuditLog {
+    fileprivate convenience init(_ settings: AuditSettings, _ time: SystemTime) throws(SettingError) {
+        let report: @Sendable (String) -> Void = { Logger(label: "audit").error("\($0)") }
+        var backends: [any AuditBackend] = []
+        if let log = settings.log {
+            do throws(FileError) {
+                let file = try AuditLogFile(log.path, log.rotation, now: { time.now })
+                backends.append(AuditLogWriter(file, log, report: report))
+            } catch { throw SettingError("--audit-log-path", "\(error)") }
+        }
+        if let webhook = settings.webhook {
+            do throws(TLSError) { backends.append(try AuditWebhook(webhook, report: report)) } catch {
+                throw SettingError("--audit-webhook-config-file", "\(error)")
+            }
+        }
+        self.init(policy: settings.policy, backends: backends)
+    }
+}
+
+extension Settings {
+    fileprivate var limits: RequestLimits {
+        let total = requestsMax + mutatingRequestsMax
+        return hasPriorities && total > 0
+            ? RequestLimits(dividing: total) : RequestLimits(reading: requestsMax, changing: mutatingRequestsMax)
+    }
+
+    /// The key that signs service account tokens.
+    func tokenKey(_ identity: ClusterIdentity) -> PrivateKey {
+        serviceAccountSigningKey ?? identity.serviceAccountKey
+    }
+}
+
+extension Registry.Environment {
+    static func system(_ time: SystemTime) -> Registry.Environment {
+        Registry.Environment(
+            now: { time.now }, makeUID: SecureRandom.uuid, random: SecureRandom.number,
+            isTimeZone: { TimeZones.find($0) != nil })
+    }
+}
+
+extension Registry {
+    fileprivate var gauges: [Metrics.Gauge] {
+        [
+            Metrics.Gauge(
+                "martlet_unreadable_objects",
+                "Stored objects that cannot be decoded, and are left out of lists and watches.",
+                Int64(unreadableCount))
+        ]
+    }
+}
+
+extension Store {
+    /// Gauges of the store and its members, with etcd's names.
+    fileprivate var gauges: [Metrics.Gauge] {
+        var gauges = [
+            Metrics.Gauge(
+                "etcd_debugging_mvcc_current_revision", "The store's revision.", revision.number),
+            Metrics.Gauge(
+                "etcd_mvcc_db_total_size_in_bytes", "Bytes of the log's files.", Int64(logBytes)),
+            Metrics.Gauge(
+                "etcd_mvcc_db_total_size_in_use_in_bytes",
+                "Bytes of the objects that are there now.", Int64(dataBytes)),
+            Metrics.Gauge(
+                "martlet_store_full",
+                "Whether the disk or the quota keeps the store from taking what makes it larger.",
+                [.diskFull, .quotaExceeded].contains(writability) ? 1 : 0),
+            Metrics.Gauge(
+                "martlet_store_keys_examined_total",
+                "Keys that lists and other reads of ranges have looked at.", Int64(keysExamined)),
+            Metrics.Gauge(
+                "martlet_store_damage_found_total",
+                "Places at which the log is not what was written to it.", Int64(damageFound)),
+            Metrics.Gauge(
+                "martlet_store_scrubbed_bytes_total",
+                "Bytes of the log's files read through in search of damage.", Int64(scrubbedBytes)),
+            Metrics.Gauge(
+                "martlet_store_differences_found_total",
+                "How often this member found that members hold different things at one revision.",
+                Int64(differencesFound)),
+        ]
+        if let quotaBytes {
+            gauges.append(
+                Metrics.Gauge(
+                    "etcd_server_quota_backend_bytes",
+                    "Bytes of objects above which the store only takes what does not add to them.",
+                    Int64(quotaBytes)))
+        }
+        guard let status = memberStatus else { return gauges }
+        gauges += [
+            Metrics.Gauge(
+                "etcd_server_has_leader", "Whether a leader is known.",
+                status.leader == nil ? 0 : 1),
+            Metrics.Gauge(
+                "etcd_server_is_leader", "Whether this member leads.",
+                status.leader == status.me ? 1 : 0),
+            Metrics.Gauge(
+                "etcd_server_leader_changes_seen_total",
+                "Terms of the cluster so far, each of which has had one leader at most.",
+                Int64(clamping: status.term)),
+            Metrics.Gauge(
+                "etcd_server_proposals_committed_total", "The newest entry that is committed.",
+                Int64(clamping: status.committedIndex)),
+            Metrics.Gauge(
+                "martlet_store_compared_revision",
+                "The newest revision at which this member, leading, found a majority to hold the same.",
+                status.comparedRevision.number),
+            Metrics.Gauge(
+                "martlet_store_members_silent",
+                "Members that this one, leading, has not heard of within an election timeout.",
+                Int64(status.members.count { $0.progress?.isHeard == false })),
+            Metrics.Gauge(
+                "martlet_store_peer_faults_total",
+                "Frames from other members that no correct member sends.",
+                Int64(status.faultCount)),
+        ]
+        return gauges
+    }
+}

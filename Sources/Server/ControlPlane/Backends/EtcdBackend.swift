@@ -1,0 +1,99 @@
+import APIClient
+import Etcd
+import EtcdStorage
+import Kubernetes
+import Logging
+import PKI
+import Registry
+import Store
+import Transport
+import Wire
+
+/// The etcd of a cluster, which takes the place of the store's own log.
+package struct EtcdBackend: Sendable {
+    /// What `--etcd-servers` and its companions say.
+    package struct Settings {
+        package var configuration: EtcdConfiguration
+        package var prefix: String
+
+        package init(configuration: EtcdConfiguration, prefix: String) {
+            self.configuration = configuration
+            self.prefix = prefix
+        }
+    }
+
+    /// A copy of what etcd has.
+    let store: Store
+    private let follower: EtcdFollower
+    private let following: Task<Void, Never>
+
+    /// Returns when the copy has everything that etcd has now.
+    ///
+    /// - Parameter options: Of the copy. It may be made anew at any time, and so need not be synced.
+    static func open(
+        _ settings: Settings, in directory: String, options: StoreOptions, encryption: EncryptionAtRest?,
+        eventTTL: Duration?, nodePorts: NodePortRange, _ time: SystemTime
+    ) async throws -> EtcdBackend {
+        let logger = Logger(label: "etcd")
+        let client = EtcdClient(settings.configuration, loops: HTTPClientLoops(threadCount: 1))
+        var following = EtcdFollower.Settings { name in
+            MetaV1.ObjectMeta {
+                $0.name = name
+                $0.uid = SecureRandom.uuid()
+                $0.creationTimestamp = time.now
+            }
+        }
+        (following.eventTTL, following.nodePorts, following.merge) = (eventTTL, nodePorts.ports, options.merge)
+        following.report = { logger.notice("\($0)") }
+        let follower = EtcdFollower(
+            client, EtcdObjects(prefix: settings.prefix, encryption: encryption), following)
+        var options = options
+        options.disk = UnsyncedDisk()
+        options.quotaBytes = { _ in nil }
+        let store = try await follower.open(in: directory, options: options)
+        return EtcdBackend(store: store, follower: follower, following: Task { await follower.run() })
+    }
+
+    /// The hosts of all API servers of the cluster that pods can reach.
+    var hosts: [String] {
+        do throws(StoreError) {
+            return try APIServerAddresses(of: follower).current().filter(AdvertisedAddress.isReachable)
+        } catch {
+            preconditionFailure("the newest state can be read: \(error)")
+        }
+    }
+
+    /// Tells other API servers where this one is, until the task is cancelled.
+    func keepAddress(_ address: String, _ time: SystemTime) async {
+        let addresses = APIServerAddresses(of: follower)
+        while !Task.isCancelled {
+            // A failure is shown by /readyz.
+            do throws(EtcdError) { try await addresses.renew(address) } catch {}
+            do { try await time.sleep(for: Self.addressInterval) } catch { break }
+        }
+        await Task { do throws(EtcdError) { try await addresses.remove(address) } catch {} }.value
+    }
+
+    private static let addressInterval = Duration.seconds(10)
+
+    /// Stops following. The store can be closed afterwards.
+    func stop() async {
+        following.cancel()
+        await following.value
+    }
+
+    /// Gives up history that is older than an interval, in etcd and in the copy, until the task is cancelled.
+    func compactHistory(every interval: Duration, _ time: SystemTime) async {
+        let logger = Logger(label: "etcd")
+        var (there, here) = (EtcdCompaction(of: follower), HistoryCompaction(of: store))
+        while true {
+            do { try await time.sleep(for: interval) } catch { return }
+            do throws(EtcdError) { try await there.intervalPassed() } catch {
+                logger.warning("history cannot be given up: \(error)")
+            }
+            do throws(StoreError) { try await here.intervalPassed() } catch {
+                logger.warning("the copy's history cannot be given up: \(error.text)")
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+import PKI
+import Posix
+
+/// The files of `--tls-cert-file`, `--tls-private-key-file`, `--client-ca-file` and `--requestheader-client-ca-file`.
+/// They may be replaced while the server runs.
+package struct CertificateFiles: Equatable, Sendable {
+    package struct Contents {
+        /// Nil if the server uses the cluster's own certificate.
+        var serving: (certificatePEM: [UInt8], keyPEM: [UInt8])?
+        var clientCAsPEM: [UInt8] = []
+        var proxyCAsPEM: [UInt8] = []
+    }
+
+    private let serving: Serving?
+    private let clientCAs: String?
+    private let proxyCAs: String?
+
+    private struct Serving: Equatable {
+        let certificate: String
+        let key: String
+
+        func read() throws(SettingError) -> (certificatePEM: [UInt8], keyPEM: [UInt8]) {
+            try SettingFile.readPair((certificate, "--tls-cert-file"), (key, "--tls-private-key-file"))
+        }
+    }
+
+    /// - Throws: ``SettingError`` if there is a certificate without a key, or a key without one.
+    package init(certificate: String?, key: String?, clientCAs: String?, proxyCAs: String? = nil) throws(SettingError) {
+        switch (certificate, key) {
+        case (nil, nil): serving = nil
+        case (let certificate?, let key?): serving = Serving(certificate: certificate, key: key)
+        default:
+            throw SettingError("--tls-cert-file", "and --tls-private-key-file go together")
+        }
+        (self.clientCAs, self.proxyCAs) = (clientCAs, proxyCAs)
+    }
+
+    /// Returns the current contents of the files.
+    ///
+    /// - Throws: ``SettingError`` that names the unusable file.
+    package func read() throws(SettingError) -> Contents {
+        var contents = Contents()
+        if let clientCAs { contents.clientCAsPEM = try Self.authorities(clientCAs, "--client-ca-file") }
+        if let proxyCAs { contents.proxyCAsPEM = try Self.authorities(proxyCAs, "--requestheader-client-ca-file") }
+        if let serving { contents.serving = try serving.read() }
+        return contents
+    }
+}
+
+extension CertificateFiles {
+    private static func authorities(_ path: String, _ flag: String) throws(SettingError) -> [UInt8] {
+        try SettingFile.read(path, flag) { (pem) throws(PKIError) in
+            // There must be at least one certificate, and none may be damaged.
+            _ = (try Certificate(pem: pem), try Certificate.all(pem: pem))
+        }
+    }
+}
+
+/// Reads files that flags name.
+package enum SettingFile {
+    /// Returns the contents of a certificate's file and of its key's.
+    package static func readPair(
+        _ certificate: (path: String, flag: String), _ key: (path: String, flag: String)
+    ) throws(SettingError) -> (certificatePEM: [UInt8], keyPEM: [UInt8]) {
+        var found: (certificate: Certificate?, key: PrivateKey?)
+        let certificatePEM = try read(certificate.path, certificate.flag) {
+            (pem) throws(PKIError) in found.certificate = try Certificate(pem: pem)
+        }
+        let keyPEM = try read(key.path, key.flag) {
+            (pem) throws(PKIError) in found.key = try PrivateKey(pem: pem)
+        }
+        guard let own = found.certificate, let ownKey = found.key, own.belongs(to: ownKey) else {
+            throw SettingError(key.flag, "is not the key of \(certificate.flag)")
+        }
+        return (certificatePEM, keyPEM)
+    }
+
+    /// Returns the contents of a file after `check` has accepted them.
+    package static func read(
+        _ path: String, _ flag: String, check: ([UInt8]) throws(PKIError) -> Void
+    ) throws(SettingError) -> [UInt8] {
+        let bytes: [UInt8]
+        do throws(FileError) { bytes = try Files.read(path) } catch {
+            throw SettingError(flag, "\(error)")
+        }
+        do throws(PKIError) {
+            try check(bytes)
+            return bytes
+        } catch {
+            throw SettingError(flag, "\(path): \(error)")
+        }
+    }
+}

@@ -1,0 +1,66 @@
+import API
+import Forwarding
+import Logging
+import PKI
+
+/// The client certificates that this server shows to kubelets and to aggregated API servers.
+package struct OutgoingIdentities {
+    private(set) var identities: [RemoteServer.Identity: HTTPForwarder.Identity] = [:]
+    /// The CA by which aggregated API servers recognize this server. They believe it who a request's user is.
+    let frontProxyAuthorityPEM: [UInt8]
+
+    private static let yearSeconds: Int64 = 365 * 24 * 3600
+    /// The common name that aggregated API servers expect.
+    package static let frontProxyName = "front-proxy-client"
+
+    /// Reads the files `front-proxy-ca.*`, and creates missing ones. The certificates are issued at each start.
+    ///
+    /// - Throws: ``KeyFileError``, ``FileError``.
+    init(
+        _ identity: ClusterIdentity, directory: String, kubelets: KubeletFiles, frontProxy: FrontProxyFiles?,
+        nowSeconds: Int64
+    ) throws {
+        if let frontProxy, let own = frontProxy.identity {
+            (frontProxyAuthorityPEM, identities[.frontProxy]) = (frontProxy.authorityPEM, own)
+        } else {
+            // A CA of its own: whoever has a certificate of the cluster's CA must not be believed.
+            let authority = try KeyFiles(directory: directory).authority(
+                named: "front-proxy-ca", nowSeconds: nowSeconds, validSeconds: 10 * Self.yearSeconds)
+            // Proxies in front of this server may be in front of extension API servers, too.
+            frontProxyAuthorityPEM =
+                try authority.certificate.pem() + [UInt8(ascii: "\n")] + (frontProxy?.authorityPEM ?? [])
+            identities[.frontProxy] = try Self.client(Self.frontProxyName, [], of: authority, nowSeconds)
+        }
+        if let client = kubelets.client {
+            identities[.kubeletClient] = HTTPForwarder.Identity(
+                certificateChainPEM: client.certificatePEM, privateKeyPEM: client.keyPEM)
+        } else if identity.canSign {
+            let (certificatePEM, keyPEM) = try identity.client(
+                named: "kube-apiserver-kubelet-client", organizations: ["system:masters"], nowSeconds: nowSeconds,
+                validSeconds: 10 * Self.yearSeconds)
+            identities[.kubeletClient] = HTTPForwarder.Identity(
+                certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM)
+        } else {
+            Logger(label: "certificates").warning(
+                "there is no client certificate for kubelets, which refuse logs and commands without")
+        }
+    }
+
+    /// Returns the settings for requests to kubelets and other servers.
+    func forwarding(_ kubelets: KubeletFiles) -> ForwardingSettings {
+        let forwarder = HTTPForwarder(identities: identities, kubeletAuthoritiesPEM: kubelets.authoritiesPEM)
+        var forwarding = ForwardingSettings(forwarder: forwarder)
+        forwarding.kubeletAddressTypes = kubelets.addressTypes
+        return forwarding
+    }
+
+    private static func client(
+        _ name: String, _ groups: [String], of authority: CertificateAuthority, _ nowSeconds: Int64
+    ) throws -> HTTPForwarder.Identity {
+        let key = try PrivateKey.makeP256()
+        let certificate = try authority.issueClient(
+            commonName: name, organizations: groups, key: key.publicKey, nowSeconds: nowSeconds,
+            validSeconds: 10 * yearSeconds)
+        return HTTPForwarder.Identity(certificateChainPEM: try certificate.pem(), privateKeyPEM: try key.pem())
+    }
+}

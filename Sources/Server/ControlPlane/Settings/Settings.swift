@@ -1,0 +1,167 @@
+import AuditBackends
+import Authentication
+import Authorization
+import Controllers
+import Glibc
+import Joining
+import KubeClient
+import Kubernetes
+import Logging
+import OpenIDConnect
+import PKI
+import Posix
+import Registry
+import Scheduler
+import SimulatedNodes
+import Store
+import Transport
+import Wire
+
+/// The validated settings of `martlet serve`.
+package struct Settings {
+    package struct Log: Sendable {
+        package var isJSON = false
+        package var verbosity = 0
+        /// Whether only warnings and errors are logged, if `verbosity` is 0.
+        package var isQuiet = false
+
+        package init(isJSON: Bool = false, verbosity: Int = 0) {
+            self.isJSON = isJSON
+            self.verbosity = verbosity
+        }
+
+        var level: Logger.Level { verbosity >= 4 ? .debug : verbosity == 0 && isQuiet ? .warning : .info }
+    }
+
+    package var dataDirectory: String
+    package var host = "127.0.0.1"
+    package var port = 0
+    /// The other members, if any.
+    package var cluster: ClusterPlan
+    package var simulatedNodes = 0
+    package var nodeTemplate = NodeTemplate()
+    package var pluginDirectory = Self.pluginDirectory(ofProgramIn: Files.programDirectory)
+    package var runsControllers = true
+    package var runsScheduler = true
+    package var scheduler = SchedulerConfiguration()
+    /// The settings of the controllers that flags determine.
+    package var controllers = ControllerSettings()
+    /// Whether clients can authenticate with bootstrap tokens.
+    package var acceptsBootstrapTokens = false
+    package var tokens: StaticTokens?
+    /// Nil without `--authentication-config`.
+    package var authentication: AuthenticationFile?
+    /// The issuers of users' tokens.
+    package var foreignIssuers: ForeignIssuers
+    package var certificates: CertificateFiles
+    /// Where nodes reach the cluster, whichever members run; nil for an address of this server.
+    package var endpoint: ServerURL?
+    package var extraServingNames: [String] = []
+    package var kubelets: KubeletFiles
+    /// Nil for certificates of a CA of its own.
+    package var frontProxy: FrontProxyFiles?
+    /// Proxies whose word about a request's user counts.
+    package var frontProxies: FrontProxies
+    /// Nil for one of the machine's addresses.
+    package var advertisedHost: String?
+    package var serviceAccountKeys: [UInt8] = []
+    /// Nil if the cluster's own key signs tokens.
+    package var serviceAccountSigningKey: PrivateKey?
+    /// New tokens have the first one.
+    package var serviceAccountIssuers: [String]
+    /// The audiences of tokens for this server.
+    package var audiences: [String]
+    /// Where the keys for service account tokens are published; nil for this server.
+    package var serviceAccountKeysURL: String?
+    /// Of service account tokens.
+    package var tokenLifetime = TokenLifetime()
+    /// Nil if the flag is absent. A cluster that has a range keeps it in any case.
+    package var services: ServiceRange?
+    package var nodePorts = NodePortRange.standard
+    package var tlsPolicy = TLSPolicy()
+    package var authorization: AuthorizationSettings
+    package var allowsAnonymous = false
+    /// The only paths of anonymous requests; empty for any.
+    package var anonymousPaths: Set<String> = []
+    package var admission = AdmissionSettings()
+    /// Requested admission plugins that this version does not support.
+    package var missingAdmissionPlugins: [String] = []
+    /// Concurrent requests without mutating ones, which have a limit of their own; 0 for no limit.
+    package var requestsMax = 0
+    package var mutatingRequestsMax = 0
+    /// Whether clients share the server by priority.
+    package var hasPriorities = true
+    /// Age at which history is compacted; nil for never.
+    package var compactionInterval: Duration?
+    package var storeQuota = StoreQuota(flag: 0)
+    /// Nil for the store's own log.
+    package var etcd: EtcdBackend.Settings?
+    /// Nil stores objects as they are.
+    package var encryption: EncryptionFile?
+    /// The disk of the data directory.
+    package var disk: any Disk = PosixDisk()
+    /// Nil if requests are not logged.
+    package var audit: AuditSettings?
+    /// The feature gates as they were set.
+    package var features = Features()
+    /// The parts of the API that are switched on.
+    package var optionalAPIs = OptionalAPIs()
+    /// Nil if events do not expire.
+    package var eventTTL: Duration?
+    package var log = Log()
+    /// Settings that have no effect or exclude each other, with the label of the logger that reports them.
+    package var warnings: [(label: String, text: String)] = []
+    /// The flags of the process with their values, for /flagz. They must have no secrets.
+    package var flags: [String: String] = [:]
+
+    /// Takes the settings that have no default.
+    package init(
+        dataDirectory: String, cluster: ClusterPlan, certificates: CertificateFiles, kubelets: KubeletFiles,
+        frontProxies: FrontProxies, serviceAccountIssuers: [String], foreignIssuers: ForeignIssuers,
+        authorization: AuthorizationSettings
+    ) {
+        self.dataDirectory = dataDirectory
+        self.cluster = cluster
+        self.certificates = certificates
+        self.kubelets = kubelets
+        self.frontProxies = frontProxies
+        self.serviceAccountIssuers = serviceAccountIssuers
+        self.foreignIssuers = foreignIssuers
+        self.authorization = authorization
+        audiences = serviceAccountIssuers
+    }
+
+    package var name: String { cluster.name }
+
+    /// Directs log lines to standard error, and warns of settings that exclude each other.
+    package func startLogging() {
+        LoggingSystem.bootstrap { [log] label in LineLogHandler(label: label, settings: log) }
+        for (label, text) in warnings { Logger(label: label).warning("\(text)") }
+    }
+
+    /// Whether the scheduler places the pods of a group together.
+    var placesGangs: Bool { optionalAPIs.features.has(.gangScheduling) && optionalAPIs.hasPodGroups }
+
+    /// Names and addresses for the serving certificate, in addition to the default ones.
+    var servingNames: [String] {
+        let isEverywhere = ["0.0.0.0", "::"].contains(host)
+        return [name, (services ?? .standard).kubernetesService]
+            + (isEverywhere ? Files.hostAddresses : [host]) + [endpoint?.host].compactMap { $0 } + extraServingNames
+    }
+
+    /// Where strategies are: beside a program that was just built, or in the prefix that it was installed under.
+    package static func pluginDirectory(ofProgramIn directory: String) -> String {
+        let beside = directory + "/lib/martlet/plugins"
+        let parent = directory.lastIndex(of: "/").map { String(directory[..<$0]) } ?? directory + "/.."
+        return Files.exists(beside) ? beside : parent + "/lib/martlet/plugins"
+    }
+
+    package static var hostName: String {
+        var buffer = [UInt8](repeating: 0, count: 256)
+        let failed = unsafe buffer.withUnsafeMutableBytes {
+            unsafe gethostname($0.baseAddress!.assumingMemoryBound(to: CChar.self), $0.count - 1)
+        }
+        guard failed == 0 else { return "martlet" }
+        return String(decoding: buffer.prefix { $0 != 0 }, as: UTF8.self)
+    }
+}
