@@ -96,3 +96,8 @@ test("the browser's shortcuts and modifier keys send nothing", () => {
   assert.equal(textOfKey({ key: "V", ctrlKey: true, shiftKey: true }), null);
   assert.equal(textOfKey({ key: "Shift", shiftKey: true }), null);
 });
+
+test("a private sequence that ends in m is not SGR", () => {
+  // Vim sets xterm's modifyOtherKeys with this sequence when it starts.
+  assert.deepEqual(styleAfter("\x1b[>4;2m"), {});
+});

@@ -154,6 +154,7 @@ export class Screen {
       if (first === 1049 || first === 47) this.#swap(final === "h");
       return;
     }
+    if (prefix) return;
     switch (final) {
       case "A": return goTo(this.x, this.y - count);
       case "B": case "e": return goTo(this.x, this.y + count);
