@@ -59,3 +59,12 @@ test("each group version is fetched once", async () => {
     ["/cluster/openapi/v3/api/v1", "/cluster/openapi/v3/apis/apps/v1"],
   );
 });
+
+test("a failure is not cached", async () => {
+  const { page, fieldsAt, respond } = await open();
+  const failed = fieldsAt(kind, []);
+  page.takeRequest().respondStatus(503);
+  await assert.rejects(failed, { code: 503 });
+  const [found] = await Promise.all([fieldsAt(kind, []), respond()]);
+  assert.deepEqual(found.map(({ name }) => name), ["spec"]);
+});

@@ -5,7 +5,12 @@ const documents = new Map();
 
 function documentOf(group, version) {
   const path = group ? `apis/${group}/${version}` : `api/${version}`;
-  if (!documents.has(path)) documents.set(path, get(`/openapi/v3/${path}`));
+  if (!documents.has(path)) {
+    documents.set(path, get(`/openapi/v3/${path}`).catch((error) => {
+      documents.delete(path);
+      throw error;
+    }));
+  }
   return documents.get(path);
 }
 
