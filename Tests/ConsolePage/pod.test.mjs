@@ -87,3 +87,7 @@ test("pods with equal requests share one frozen object", () => {
   assert.equal(podOf(pod("b", { cpu: "0.5" })).requests, shared);
   assert.ok(Object.isFrozen(shared));
 });
+
+test("a word at the end of a ReplicaSet's name is not a pod template hash", () => {
+  assert.equal(ownerOf(metadataOf("p", { owner: "ReplicaSet/web-canary" })), "ReplicaSet/web-canary");
+});

@@ -54,7 +54,8 @@ export function makerOf(metadata) {
 /** The workload that a pod belongs to: "Deployment/web" for a pod of its ReplicaSet. */
 export function ownerOf(metadata) {
   const maker = makerOf(metadata);
-  const hash = /^ReplicaSet\/(.+)-[a-z0-9]{5,10}$/.exec(maker);
+  // A pod template hash has no vowels, so that it forms no words.
+  const hash = /^ReplicaSet\/(.+)-[bcdfghjklmnpqrstvwxz2456789]{5,10}$/.exec(maker);
   return hash ? `Deployment/${hash[1]}` : maker;
 }
 
