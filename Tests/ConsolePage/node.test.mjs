@@ -47,3 +47,8 @@ test("fullness is requested divided by allocatable", () => {
   assert.deepEqual([full.requested("cpu"), full.requested("memory"), full.requested("pods")], [6, 0, 2]);
   assert.deepEqual([full.fullness("cpu"), full.fullness("nvidia.com/gpu")], [1.5, 0]);
 });
+
+test("finished pods do not count toward the node's pod limit", () => {
+  const pods = ["Pending", "Running", "Succeeded", "Failed"].map((phase) => pod(phase, { status: { phase } }));
+  assert.equal(nodeOf({}, pods).requested("pods"), 2);
+});

@@ -54,12 +54,13 @@ export class ClusterNode {
   /** The sum of the pods' requests of a resource. */
   requested(resource) {
     if (!this.sums) {
-      this.sums = {};
+      this.sums = { pods: 0 };
       for (const pod of this.pods.values()) {
+        if (!["Succeeded", "Failed"].includes(pod.phase)) this.sums.pods += 1;
         for (const [name, value] of Object.entries(pod.requests)) this.sums[name] = (this.sums[name] ?? 0) + value;
       }
     }
-    return resource === "pods" ? this.pods.size : this.sums[resource] ?? 0;
+    return this.sums[resource] ?? 0;
   }
 
   /** The requested part of a resource, from 0 to 1, or more if the node has shrunk. */
