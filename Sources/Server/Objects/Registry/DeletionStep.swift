@@ -13,18 +13,13 @@ enum DeletionStep: Equatable {
 
     /// - Parameter now: In whole seconds.
     init(of object: Message, _ options: DeletionParameters, now: Timestamp) {
-        if let namespace = CoreV1.Namespace(object), !namespace.spec.finalizers.isEmpty {
-            self = Self.emptying(namespace, options, now)
-            return
-        }
-        if let definition = ApiextensionsV1.CustomResourceDefinition(object),
-            definition.metadata.deletionTimestamp == nil
-        {
-            self = .mark(definition.terminating(now).tree)
+        let hooks = object.type.hooks
+        if let own = hooks?.deletion(of: object, options, now: now) {
+            self = own
             return
         }
         var marked = object
-        let grace = GracePeriod(of: object, options.gracePeriodSeconds, now)
+        let grace = hooks?.gracePeriod(of: object, asked: options.gracePeriodSeconds, now: now) ?? .none
         if grace == .pending {
             self = .wait
             return
@@ -46,21 +41,9 @@ enum DeletionStep: Equatable {
         }
     }
 
-    /// A namespace is removed when it is empty: a controller then removes its finalizer.
-    private static func emptying(
-        _ namespace: CoreV1.Namespace, _ options: DeletionParameters, _ now: Timestamp
-    ) -> DeletionStep {
-        guard namespace.metadata.deletionTimestamp == nil else { return .wait }
-        var marked = namespace
-        marked.metadata.deletionTimestamp = now
-        marked.metadata.finalizers = finalizers(of: namespace.tree, options.propagation)
-        marked.status.phase = "Terminating"
-        return .mark(marked.tree)
-    }
-
     /// Returns the finalizers of an object during its deletion. Those of the garbage collector depend on the
     /// propagation policy: the client's, else that of an earlier deletion, else the default of the kind.
-    private static func finalizers(
+    static func finalizers(
         of object: Message, _ propagation: DeletionParameters.Propagation?
     ) -> [String] {
         let (orphan, foreground) = ("orphan", "foregroundDeletion")
@@ -79,47 +62,11 @@ enum DeletionStep: Equatable {
 }
 
 /// The time that a node has to stop a pod. Other kinds have none.
-private enum GracePeriod: Equatable {
+enum GracePeriod: Equatable {
     case none
     /// The pod already has a period that is not longer than the requested one.
     case pending
     case given(seconds: Int, end: Timestamp)
-
-    init(of object: Message, _ asked: Int?, _ now: Timestamp) {
-        guard let pod = CoreV1.Pod(object) else {
-            self = .none
-            return
-        }
-        let wanted = asked.map(Self.atLeastOneSecondIfNegative)
-        guard let end = pod.metadata.deletionTimestamp else {
-            let isRunning =
-                !pod.spec.nodeName.isEmpty
-                && !["Succeeded", "Failed"].contains(pod.status.phase)
-            let own = wanted ?? pod.spec.terminationGracePeriodSeconds ?? 0
-            let seconds = isRunning ? Self.atLeastOneSecondIfNegative(own) : 0
-            self = .given(seconds: seconds, end: now.adding(seconds: seconds))
-            return
-        }
-        let left = Self.atLeastOneSecondIfNegative(pod.metadata.deletionGracePeriodSeconds ?? 0)
-        guard left > 0 else {
-            self = .none
-            return
-        }
-        guard let seconds = wanted, seconds < left else {
-            self = .pending
-            return
-        }
-        // The period starts at the first deletion. That time is unknown if the end was limited to `latest`.
-        let start = end < .latest ? end.adding(seconds: -left) : now
-        let newEnd = start.adding(seconds: seconds)
-        self =
-            newEnd < now
-            ? .given(seconds: min(seconds, 1), end: now) : .given(seconds: seconds, end: newEnd)
-    }
-
-    private static func atLeastOneSecondIfNegative(_ seconds: Int) -> Int {
-        seconds < 0 ? 1 : seconds
-    }
 }
 
 extension Message {

@@ -12,17 +12,19 @@ extension Registry {
     ///
     /// - Parameter old: Nil for a new object.
     func companions(
-        of new: Message, replacing old: Message?, _ allocation: ServiceAddresses.Allocation, _ operation: Operation
+        of new: Message, replacing old: Message?, _ reservation: Reservation?, _ operation: Operation
     ) -> ObjectStorage.Companions {
         ObjectStorage.Companions(
-            claims: allocation.names.map { layout.claim(of: $0) }, claimsSeen: allocation.seen,
+            claims: reservation?.claims.map { layout.claim(of: $0) } ?? [], claimsSeen: reservation?.seen ?? .none,
             released: released(from: old, to: new), usage: usage(from: old, to: new, operation))
     }
 
-    /// Returns the claims of a service that its next state does not need.
+    /// Returns the claims of an object that its next state does not need.
     private func released(from old: Message?, to new: Message?) -> [[UInt8]] {
-        guard let old, old.type === CoreV1.Service.messageType else { return [] }
-        let kept = new.map { Set(ServiceAddresses.Allocation(of: $0).names) } ?? []
-        return ServiceAddresses.Allocation(of: old).names.filter { !kept.contains($0) }.map { layout.claim(of: $0) }
+        guard let old, let hooks = old.type.hooks else { return [] }
+        let held = hooks.claims(of: old)
+        guard !held.isEmpty else { return [] }
+        let kept = new.map { Set(hooks.claims(of: $0)) } ?? []
+        return held.filter { !kept.contains($0) }.map { layout.claim(of: $0) }
     }
 }

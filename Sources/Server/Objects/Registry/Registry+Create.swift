@@ -1,6 +1,5 @@
 import APIErrors
 import Kubernetes
-import PKI
 import StoreCore
 import Validation
 import Wire
@@ -63,8 +62,9 @@ extension Registry {
         let subresource = operation.subresource?.name
         let seen = conversion?.validated(tree) ?? tree
         let seenBefore = old.map { conversion?.validated($0) ?? $0 }
+        let hooks = tree.type.hooks
         let errors =
-            try DeviceClaimAccess(registry: self, operation: operation).errors(in: tree, replacing: old)
+            try (hooks?.errors(in: tree, replacing: old, operation, self) ?? [])
             + ObjectRules.validate(seen, old: seenBefore, subresource: subresource, context)
         guard errors.isEmpty else {
             let (kind, group) = ObjectRules.qualifiedKind(of: seen.type)
@@ -76,18 +76,6 @@ extension Registry {
         for text in ObjectRules.warnings(for: seen, old: seenBefore, subresource: subresource) {
             operation.warnings.add(text)
         }
-        if let problem = Self.keyPairProblem(of: seen) { operation.warnings.add("tls: \(problem)") }
-    }
-
-    /// Returns why servers cannot use a TLS secret; nil if they can. The rules have reported a certificate or a key
-    /// that is missing.
-    private static func keyPairProblem(of object: Message) -> String? {
-        guard let secret = CoreV1.Secret(object), secret.type == "kubernetes.io/tls" else { return nil }
-        do throws(PKIError) {
-            let certificate = try Certificate(pem: secret.data["tls.crt"] ?? [])
-            return try certificate.problem(withKey: secret.data["tls.key"] ?? [])
-        } catch {
-            return nil
-        }
+        for text in hooks?.warnings(about: tree) ?? [] { operation.warnings.add(text) }
     }
 }

@@ -26,21 +26,15 @@ extension Registry {
             if let current, object.isSame(as: current.tree), try !isOutdated(name, operation) { return current.stored }
             object = try await storageForm(of: object, operation)
         }
-        if current == nil, operation.write.isDryRun || object.type === CoreV1.Service.messageType,
-            try find(operation, name: name) != nil
-        {
-            // Checked before the allocation, in which the existing service's own address would be a conflict.
-            throw try alreadyExists(operation, name)
-        }
+        if current == nil, operation.write.isDryRun { try checkIsFree(name, operation) }
+        let hooks = object.type.hooks
         for _ in 0...Self.retriesMax {
             var given = object
-            let allocation = try addresses.allocate(&given, old: current?.tree)
-            defer {
-                if !allocation.names.isEmpty { storage.whenSettled { [addresses] in addresses.release(allocation) } }
-            }
+            let reservation = try hooks?.reserve(for: &given, replacing: current?.tree, operation, self)
+            defer { if let reservation { storage.whenSettled(reservation.release) } }
             let result: StoreResult
             do throws(StoreError) {
-                result = try await store(given, over: current, claiming: allocation, operation)
+                result = try await store(given, over: current, claiming: reservation, operation)
             } catch {
                 guard case .conflict = error else { throw APIError(store: error) }
                 guard current == nil else { throw .conflict(operation.qualified, name) }
@@ -53,6 +47,11 @@ extension Registry {
             }
         }
         throw .conflict(operation.qualified, name)
+    }
+
+    /// - Throws: 409 if an object has the name.
+    func checkIsFree(_ name: String, _ operation: Operation) throws(APIError) {
+        guard try find(operation, name: name) == nil else { throw try alreadyExists(operation, name) }
     }
 
     /// 409 for a new object whose name is taken. Says so if the other object is being deleted, as a client may wait then.
@@ -85,7 +84,7 @@ extension Registry {
     }
 
     private func store(
-        _ new: Message, over current: CurrentObject?, claiming allocation: ServiceAddresses.Allocation,
+        _ new: Message, over current: CurrentObject?, claiming reservation: Reservation?,
         _ operation: Operation
     ) async throws(StoreError) -> StoreResult {
         let key = key(operation, name: new.metadata.name)
@@ -111,7 +110,7 @@ extension Registry {
         // Text that JSON escapes can be longer in the store than in the body. Reads have the same limit.
         guard object.bytes.count <= InputLimits.objectBytesMax else { throw .tooLarge }
         try checkQuota(key, object.bytes)
-        let companions = companions(of: new, replacing: current?.tree, allocation, operation)
+        let companions = companions(of: new, replacing: current?.tree, reservation, operation)
         let result = try await hub.writing(object, at: key) { () async throws(StoreError) in
             try await storage.put(key, object.bytes, expecting: revision, with: companions)
         }
@@ -134,8 +133,7 @@ extension Message {
     fileprivate func canBeRemoved(after old: Message) -> Bool {
         let meta = metadata
         guard meta.deletionTimestamp != nil, meta.finalizers.isEmpty else { return false }
-        // A namespace also has finalizers in its spec.
-        if let namespace = CoreV1.Namespace(self) { return namespace.spec.finalizers.isEmpty }
+        if let isFinalized = type.hooks?.isFinalized(self) { return isFinalized }
         return (meta.deletionGracePeriodSeconds ?? 0) == 0 && !old.metadata.finalizers.isEmpty
     }
 }

@@ -53,10 +53,12 @@ extension Registry {
     func write(
         _ proposal: Message, over current: CurrentObject?, _ operation: Operation
     ) async throws(APIError) -> EncodedObject {
-        // A binding has its own checks and skips admission.
-        if operation.subresource?.name == "binding" { return try await store(proposal, over: current, operation) }
-        if let current, let renewed = try await renew(proposal, over: current, operation) { return renewed }
         let old = current?.tree
+        if let old, let hooks = proposal.type.hooks,
+            let complete = try await hooks.shortcut(for: proposal, replacing: old, operation, self)
+        {
+            return try await store(complete, over: current, operation)
+        }
         var admitted = proposal
         ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
         await recordOwners(of: &admitted, replacing: old, operation)

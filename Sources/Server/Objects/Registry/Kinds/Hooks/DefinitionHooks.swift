@@ -1,6 +1,13 @@
 import Kubernetes
 import Wire
 
+struct DefinitionHooks: KindHooks {
+    func deletion(of object: Message, _ options: DeletionParameters, now: Timestamp) -> DeletionStep? {
+        let definition = ApiextensionsV1.CustomResourceDefinition(unchecked: object)
+        return definition.metadata.deletionTimestamp == nil ? .mark(definition.terminating(now).tree) : nil
+    }
+}
+
 extension ApiextensionsV1.CustomResourceDefinition {
     /// Returns the definition at the start of its deletion. It is removed after a controller has deleted its objects.
     func terminating(_ now: Timestamp) -> ApiextensionsV1.CustomResourceDefinition {

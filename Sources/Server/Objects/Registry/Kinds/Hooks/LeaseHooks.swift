@@ -2,26 +2,24 @@ import APIErrors
 import Kubernetes
 import Wire
 
-extension Registry {
-    /// Writes a Lease of which only the time of its renewal changes, as most writes in a large cluster do.
+struct LeaseHooks: KindHooks {
+    /// Renews a Lease of which only the time of its renewal changes, as most writes in a large cluster do.
     ///
     /// What else is written is there already, so that it has its defaults, is valid and has an owner. The result is
-    /// that of ``write(_:over:_:)``, for less.
-    ///
-    /// - Returns: nil if the write needs all steps.
-    func renew(
-        _ proposal: Message, over current: CurrentObject, _ operation: Operation
-    ) async throws(APIError) -> EncodedObject? {
+    /// that of ``Registry/write(_:over:_:)``, for less.
+    func shortcut(
+        for proposal: Message, replacing old: Message, _ operation: Operation, _ registry: Registry
+    ) async throws(APIError) -> Message? {
         // Policies and webhooks can change the object in any way.
-        guard proposal.type === CoordinationV1.Lease.messageType, !admission.hasExpressions,
-            let manager = operation.fieldManager(.update), !operation.write.hasOwners,
-            let renewed = LeaseRenewal(of: current.tree, by: manager)?
-                .renewed(as: proposal, at: environment.now().wholeSeconds)
+        guard !registry.admission.hasExpressions, let manager = operation.fieldManager(.update),
+            !operation.write.hasOwners,
+            let renewed = LeaseRenewal(of: old, by: manager)?
+                .renewed(as: proposal, at: registry.environment.now().wholeSeconds)
         else { return nil }
-        var request = admissionRequest(renewed, replacing: current.tree, operation)
+        var request = registry.admissionRequest(renewed, replacing: old, operation)
         try await Admission.mutate(&request)
         try await Admission.validate(request)
-        return try await store(request.object, over: current, operation)
+        return request.object
     }
 }
 
