@@ -282,7 +282,7 @@ targets += group(
             "ControlPlane",
             uses: """
                 API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks
-                BuiltInObjects CEL Controllers Encodings Etcd EtcdStorage Forwarding GRPC HTTPAdapter InProcess Joining
+                BuiltInObjects CEL Controllers Encodings Etcd EtcdStorage Forwarding HTTPAdapter InProcess Joining
                 KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers PKI Posix Registry Scheduler
                 SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
                 """, onCallersExecutor),

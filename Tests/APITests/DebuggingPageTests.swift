@@ -8,8 +8,7 @@ struct DebuggingPageTests {
 
     @Test("are text for people", arguments: ["", "*/*", "application/json, */*", "text/plain"])
     func text(accept: String) async throws {
-        let world = try await World()
-        world.server.publish(flags: ["v": "2", "data-dir": "/d"])
+        let world = try await World(flags: ["v": "2", "data-dir": "/d"])
         let flags = try await world.must(.get("/flagz").with("accept", accept))
         #expect(flags.contentType == "text/plain; charset=utf-8")
         #expect(flags.text.hasPrefix("\nkube-apiserver flagz\nWarning: This endpoint is not meant to be machine "))
@@ -21,8 +20,7 @@ struct DebuggingPageTests {
 
     @Test("are objects for clients that name their kind and version")
     func objects() async throws {
-        let world = try await World()
-        world.server.publish(flags: ["v": "2"])
+        let world = try await World(flags: ["v": "2"])
         let flags = try await world.must(.get("/flagz").with("accept", object + "Flagz"))
         #expect(
             flags.text == #"{"kind":"Flagz","apiVersion":"config.k8s.io/v1beta1","#

@@ -68,11 +68,10 @@ struct HealthTests {
 
     @Test("the keys of tokens are at the server, or where the administrator says")
     func tokenKeys() async throws {
-        let world = try await World()
         for (url, expected) in [
             (nil, "https://192.0.2.1:6443/openid/v1/jwks"), ("https://keys.test/all", "https://keys.test/all"),
         ] {
-            world.server.publishTokenKeys(at: url, server: "https://192.0.2.1:6443")
+            let world = try await World(keysURL: url)
             let document = try await world.must(.get("/.well-known/openid-configuration"))
             #expect(document["jwks_uri"] == expected && document["issuer"] == "tests")
         }

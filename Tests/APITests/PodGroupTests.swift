@@ -9,9 +9,7 @@ struct PodGroupTests {
     private let groups = "/apis/scheduling.k8s.io/v1alpha2/namespaces/a/podgroups"
 
     private func world() async throws -> World {
-        let world = try await World()
-        world.server.serve(OptionalAPIs(hasPodGroups: true))
-        return world
+        try await World(optionalAPIs: OptionalAPIs(hasPodGroups: true))
     }
 
     private func group(_ name: String, _ policy: String, owner uid: String? = nil) -> Call {

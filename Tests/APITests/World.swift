@@ -25,7 +25,8 @@ final class World: Sendable {
         time: ManualTime = ManualTime(), collectionDeletionMax: Duration = .seconds(34),
         options: StoreOptions = StoreOptions(), admission: AdmissionSettings = AdmissionSettings(),
         forwarder: (any RequestForwarder)? = nil, audit: AuditLog? = nil, longRequests: (any TaskExecutor)? = nil,
-        limits: RequestLimits = RequestLimits(), tokenLifetime: TokenLifetime = TokenLifetime()
+        limits: RequestLimits = RequestLimits(), tokenLifetime: TokenLifetime = TokenLifetime(),
+        optionalAPIs: OptionalAPIs = OptionalAPIs(), flags: [String: String] = [:], keysURL: String? = nil
     ) async throws {
         directory = FileManager.default.temporaryDirectory
             .appendingPathComponent("martlet-api-\(UUID().uuidString)")
@@ -37,8 +38,7 @@ final class World: Sendable {
         self.time = time
         server = try Self.server(
             over: store, services, counter, time, collectionDeletionMax, admission, forwarder, audit, longRequests,
-            limits, tokenLifetime)
-        server.recordBuiltInObjects()
+            limits, tokenLifetime, optionalAPIs, flags, keysURL)
         for name in namespaces {
             try await must(.post("/api/v1/namespaces", #"{"metadata":{"name":"\#(name)"}}"#))
             try await must(
@@ -49,14 +49,16 @@ final class World: Sendable {
 
     /// Another server over the same store, as another member has one. To be stopped.
     func anotherServer() throws -> APIServer {
-        try Self.server(over: store, services, counter, time, .seconds(34))
+        try Self.server(over: store, services, counter, time, .seconds(34), hasBuiltInObjects: false)
     }
 
     private static func server(
         over store: Store, _ services: String, _ counter: Counter, _ time: ManualTime,
         _ collectionDeletionMax: Duration, _ admission: AdmissionSettings = AdmissionSettings(),
         _ forwarder: (any RequestForwarder)? = nil, _ audit: AuditLog? = nil, _ longRequests: (any TaskExecutor)? = nil,
-        _ limits: RequestLimits = RequestLimits(), _ tokenLifetime: TokenLifetime = TokenLifetime()
+        _ limits: RequestLimits = RequestLimits(), _ tokenLifetime: TokenLifetime = TokenLifetime(),
+        _ optionalAPIs: OptionalAPIs = OptionalAPIs(), _ flags: [String: String] = [:], _ keysURL: String? = nil,
+        hasBuiltInObjects: Bool = true
     ) throws -> APIServer {
         guard let range = ServiceRange(services) else { throw WorldError(what: services) }
         var environment = Registry.Environment(
@@ -67,7 +69,7 @@ final class World: Sendable {
             store: store, environment: environment,
             serviceRange: range, authorizer: Authorizer(),
             tokens: TokenRequests(issuer: "tests", audiences: ["tests"], lifetime: tokenLifetime) { _ in "a.b.c" },
-            admission: admission)
+            admission: admission, optionalAPIs: optionalAPIs)
         var tokens = StaticTokens()
         tokens.add("admin", UserInfo(name: "admin", groups: ["system:masters"]))
         tokens.add("alice", UserInfo(name: "alice", groups: ["devs"]))
@@ -76,15 +78,16 @@ final class World: Sendable {
         }
         return APIServer(
             authenticator: Authenticator(tokens: tokens),
-            nonResourceEndpoints: NonResourceEndpoints(jsonWebKeys: "{}", issuer: "tests") {
-                Timestamp(seconds: 0)
-            },
+            nonResourceEndpoints: NonResourceEndpoints(
+                jsonWebKeys: "{}", issuer: "tests", jsonWebKeysURL: keysURL, now: { Timestamp(seconds: 0) },
+                serverURL: { "https://192.0.2.1:6443" }),
             registry: registry,
             metrics: Metrics(
                 process: { Metrics.ProcessUsage(cpuSeconds: 0, residentBytes: 0) },
                 families: { registry.families + limits.families }),
             limits: limits, longRequests: longRequests,
-            forwarding: ForwardingSettings(forwarder: forwarder), audit: audit)
+            forwarding: ForwardingSettings(forwarder: forwarder), audit: audit, flags: flags,
+            hasBuiltInObjects: { hasBuiltInObjects })
     }
 
     deinit {

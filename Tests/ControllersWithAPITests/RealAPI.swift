@@ -47,7 +47,7 @@ final class RealAPI: Sendable {
                 now: { [time] in time.now }, makeUID: { UUID().uuidString.lowercased() },
                 random: { UInt64.random(in: .min ... .max) }, isTimeZone: { $0 == "UTC" }),
             serviceRange: range, authorizer: Authorizer(),
-            tokens: TokenRequests(issuer: "tests", audiences: ["tests"]) { _ in "a.b.c" })
+            tokens: TokenRequests(issuer: "tests", audiences: ["tests"]) { _ in "a.b.c" }, optionalAPIs: optionalAPIs)
         server = APIServer(
             authenticator: Authenticator(tokens: StaticTokens()),
             nonResourceEndpoints: NonResourceEndpoints(jsonWebKeys: "{}", issuer: "tests") {
@@ -55,7 +55,6 @@ final class RealAPI: Sendable {
             },
             registry: registry,
             metrics: Metrics { Metrics.ProcessUsage(cpuSeconds: 0, residentBytes: 0) })
-        server.serve(optionalAPIs)
         for object in BootstrapPolicy.objects(for: optionalAPIs) {
             let namespace = object.objectMeta.namespace
             if !namespace.isEmpty { try await ensure(namespace) }

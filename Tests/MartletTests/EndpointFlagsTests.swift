@@ -1,6 +1,7 @@
 import ArgumentParser
-import ControlPlane
+@testable import ControlPlane
 import KubeClient
+import Kubernetes
 import Testing
 
 @testable import martlet
@@ -19,7 +20,7 @@ struct EndpointFlagsTests {
     func endpoint(text: String, expected: String) throws {
         let settings = try settings("--control-plane-endpoint=\(text)")
         #expect(settings.endpoint?.authority == expected)
-        #expect(settings.servingNames.contains(try #require(settings.endpoint).host))
+        #expect(settings.servingNames(.standard).contains(try #require(settings.endpoint).host))
     }
 
     @Test(
@@ -33,7 +34,7 @@ struct EndpointFlagsTests {
     @Test("can have further names in the certificate")
     func names() throws {
         #expect(
-            try settings("--apiserver-cert-extra-sans=a.example.com,192.0.2.9").servingNames.suffix(2) == [
+            try settings("--apiserver-cert-extra-sans=a.example.com,192.0.2.9").servingNames(.standard).suffix(2) == [
                 "a.example.com", "192.0.2.9",
             ])
         let error = #expect(throws: SettingError.self) { try settings("--apiserver-cert-extra-sans=a,b/c") }

@@ -19,8 +19,7 @@ struct PlacementAdvisorTests {
 
     init() {
         api = FakeAPI(time: time)
-        advisor = PlacementAdvisor(
-            client: api, time: time, pluginDirectory: "/nowhere", logger: Logger(label: "test"))
+        advisor = PlacementAdvisor(time: time, pluginDirectory: "/nowhere", logger: Logger(label: "test"))
     }
 
     func node(_ name: String, zone: String = "a", cpu: String = "2", pods: Int = 10) throws -> CoreV1.Node {
@@ -55,7 +54,7 @@ struct PlacementAdvisorTests {
 
     func explain(_ pod: CoreV1.Pod) async throws -> MartletSchedulingV1.PodPlacementStatus {
         let created = try await api.create(pod)
-        let task = Task { await advisor.run() }
+        let task = Task { await advisor.run(api) }
         defer { task.cancel() }
         return try await advisor.explain(created).status
     }
@@ -81,7 +80,7 @@ struct PlacementAdvisorTests {
 
     @Test("are refused after the advisor has stopped")
     func stopped() async throws {
-        let task = Task { await advisor.run() }
+        let task = Task { await advisor.run(api) }
         task.cancel()
         await task.value
         let pod = try pod("p")
@@ -141,7 +140,7 @@ struct PlacementAdvisorTests {
     func drains() async throws {
         for name in ["n1", "n2"] { _ = try await api.create(try node(name, cpu: "1")) }
         for number in 1...3 { _ = try await api.create(try pod("web-\(number)", cpu: "400m", on: "n1")) }
-        let task = Task { await advisor.run() }
+        let task = Task { await advisor.run(api) }
         defer { task.cancel() }
         var simulation = MartletSchedulingV1.SchedulingSimulation { $0.spec.drain = ["n1"] }
         let status = try await advisor.simulate(simulation, pods: []).status
@@ -164,7 +163,7 @@ struct PlacementAdvisorTests {
     @Test("place new pods with the request's strategy")
     func newPods() async throws {
         _ = try await api.create(try node("n1", cpu: "1"))
-        let task = Task { await advisor.run() }
+        let task = Task { await advisor.run(api) }
         defer { task.cancel() }
         var simulation = MartletSchedulingV1.SchedulingSimulation {
             $0.spec.pods = [MartletSchedulingV1.SimulatedPods { $0.count = 3 }]
@@ -180,11 +179,10 @@ struct PlacementAdvisorTests {
     func slowSimulation() async throws {
         let directory = try HangTests().pluginDirectory()
         defer { try? FileManager.default.removeItem(atPath: directory) }
-        let advisor = PlacementAdvisor(
-            client: api, time: time, pluginDirectory: directory, logger: Logger(label: "test"))
+        let advisor = PlacementAdvisor(time: time, pluginDirectory: directory, logger: Logger(label: "test"))
         _ = try await api.create(try node("n1"))
         let created = try await api.create(try pod("web"))
-        let task = Task { await advisor.run() }
+        let task = Task { await advisor.run(api) }
         defer { task.cancel() }
         var hanging = MartletSchedulingV1.SchedulingSimulation { $0.spec.strategy = "misbehaving" }
         hanging.spec.config = RawJSON(bytes: Array(#"{"do":"hang"}"#.utf8))

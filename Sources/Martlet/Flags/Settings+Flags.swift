@@ -1,4 +1,5 @@
 import Audit
+import AuditBackends
 import Authentication
 import Controllers
 import ControlPlane
@@ -148,12 +149,12 @@ extension Settings {
         eventTTL = try Self.interval(serve.eventTtl, flag: "--event-ttl")
     }
 
-    private static func etcd(_ serve: Serve) throws(SettingError) -> EtcdBackend.Settings? {
+    private static func etcd(_ serve: Serve) throws(SettingError) -> EtcdSettings? {
         guard let servers = serve.etcdServers else { return nil }
         guard serve.peerListen == nil, serve.join == nil, serve.initialCluster == nil else {
             throw SettingError("--etcd-servers", "replaces the store, which then has no members: leave out their flags")
         }
-        return EtcdBackend.Settings(
+        return EtcdSettings(
             configuration: try serve.etcd.configuration(servers, flag: "--etcd-servers"), prefix: serve.etcd.etcdPrefix)
     }
 

@@ -1,21 +1,19 @@
 import API
 import APIClient
 import Audit
+import AuditBackends
 import Authentication
 import Authorization
-import CEL
-import Glibc
-import Joining
 import Logging
 import Monitoring
 import OpenIDConnect
-import Peers
 import PKI
+import Posix
 import Registry
+import Scheduler
 import Store
-import Synchronization
+import StoreCore
 import Transport
-import Webhooks
 import Wire
 
 extension APIServer {
@@ -23,11 +21,13 @@ extension APIServer {
     /// of connections.
     private static let longRequestsMax = 16
 
-    /// Creates the API server with a store and the settings.
+    /// Creates the API server with a registry and the settings.
     convenience init(
-        _ settings: Settings, _ identity: ClusterIdentity, _ store: Store, _ time: SystemTime,
-        joinServer: JoinServer?, forwarding: ForwardingSettings, families: @escaping @Sendable () -> [MetricFamily]
+        _ settings: Settings, _ identity: ClusterIdentity, _ registry: Registry, _ backend: any StorageBackend,
+        _ time: SystemTime, _ startup: Startup, forwarding: ForwardingSettings, advisor: PlacementAdvisor,
+        measurements: Measurements
     ) throws {
+        let store = backend.store
         let key = settings.tokenKey(identity)
         let (issuers, audiences) = (settings.serviceAccountIssuers, settings.audiences)
         var keys = [try TokenKey(key.publicKey)]
@@ -39,22 +39,6 @@ extension APIServer {
             keys += try PublicKey.all(pem: settings.serviceAccountKeys).map(TokenKey.init)
         }
         let tokenKeys = keys
-        for plugin in settings.missingAdmissionPlugins {
-            Logger(label: "serve").warning(
-                "--enable-admission-plugins: \(plugin) is not there yet, and does nothing")
-        }
-        TimeZoneDatabase.use(TimeZones.find)
-        var admission = settings.admission
-        admission.webhookClient = HTTPWebhookClient()
-        let registry = try Registry(
-            store: store, environment: .system(time), serviceRange: settings.services ?? .standard,
-            nodePorts: settings.nodePorts,
-            authorizer: Authorizer(settings.authorization.chain),
-            tokens: TokenRequests(issuer: issuers[0], audiences: audiences, lifetime: settings.tokenLifetime) {
-                claims in
-                try JSONWebToken.sign(claims: claims.json, key: key)
-            }, admission: admission)
-        registry.onUnreadable { Logger(label: "store").error("\($0)") }
         let accounts = ServiceAccountTokens(
             issuers: issuers, audiences: audiences,
             verify: { token in
@@ -75,23 +59,26 @@ extension APIServer {
                 anonymousPaths: settings.anonymousPaths, audiences: audiences),
             nonResourceEndpoints: NonResourceEndpoints(
                 jsonWebKeys: try PublicKey.jsonWebKeySet(tokenKeys.map(\.key)), issuer: issuers[0],
-                now: { time.now }, isLogBlocked: LogOutput.isBlocked),
+                jsonWebKeysURL: settings.serviceAccountKeysURL, now: { time.now }, serverURL: { startup.serverURL },
+                isLogBlocked: LogOutput.isBlocked),
             registry: registry,
             metrics: Metrics(
                 process: ProcessUsage.current, gauges: { store.gauges + registry.gauges },
-                families: { [authorization = settings.authorization] in
-                    families() + registry.families + registry.authorizer.families + authorization.families
-                        + limits.families + (audit?.families ?? [])
+                families: { [authorization = settings.authorization, encryption = settings.encryption] in
+                    var families = measurements.families + (encryption?.families ?? [])
+                    families += registry.families + registry.authorizer.families + authorization.families
+                    return families + limits.families + (audit?.families ?? [])
                 }),
             limits: limits,
             longRequests: WorkerThreads(count: Self.longRequestsMax),
             operatorPaths: StoreOperations(
-                store: store, plan: settings.cluster, joinServer: joinServer, now: { time.now.seconds }),
+                store: store, plan: settings.cluster, joinServer: backend.joinServer, now: { time.now.seconds }),
             forwarding: forwarding,
-            audit: audit)
-        publish(flags: settings.flags)
+            audit: audit, advisor: advisor, flags: settings.flags, hasBuiltInObjects: { startup.hasBuiltInObjects })
     }
 }
+
+extension PlacementAdvisor: SchedulingAdvisor {}
 
 extension AuditLog {
     fileprivate convenience init(_ settings: AuditSettings, _ time: SystemTime) throws(SettingError) {
@@ -122,14 +109,6 @@ extension Settings {
     /// The key that signs service account tokens.
     func tokenKey(_ identity: ClusterIdentity) -> PrivateKey {
         serviceAccountSigningKey ?? identity.serviceAccountKey
-    }
-}
-
-extension Registry.Environment {
-    static func system(_ time: SystemTime) -> Registry.Environment {
-        Registry.Environment(
-            now: { time.now }, makeUID: SecureRandom.uuid, random: SecureRandom.number,
-            isTimeZone: { TimeZones.find($0) != nil })
     }
 }
 

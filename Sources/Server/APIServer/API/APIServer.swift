@@ -1,9 +1,8 @@
 import APIErrors
 public import Audit
-public import Authentication
-public import Kubernetes
+import Authentication
+import Kubernetes
 public import Registry
-import Synchronization
 import Wire
 
 /// The API server without sockets.
@@ -20,19 +19,27 @@ public final class APIServer: Sendable {
     /// Nil if requests are not logged.
     let audit: AuditLog?
     let isStopping = Latch()
-    let hasBuiltInObjects = Latch()
+    let hasBuiltInObjects: @Sendable () -> Bool
     let healthStatistics = HealthStatistics()
     /// The flags of the process with their values, for /flagz.
-    let flags = Mutex<[String: String]>([:])
-    let advisor = Mutex<(any SchedulingAdvisor)?>(nil)
+    let flags: [String: String]
+    let advisor: (any SchedulingAdvisor)?
 
-    /// - Parameter longRequests: Executes requests that may take long; nil to execute all where they are received.
+    /// - Parameters:
+    ///   - longRequests: Executes requests that may take long; nil to execute all where they are received.
+    ///   - advisor: Answers the requests for PodPlacements and SchedulingSimulations.
+    ///   - flags: The flags of the process with their values, for /flagz. They must have no secrets.
+    ///   - hasBuiltInObjects: Whether the objects of every cluster exist. /readyz fails until they do.
     public init(
         authenticator: Authenticator, nonResourceEndpoints: NonResourceEndpoints, registry: Registry,
         metrics: Metrics, limits: RequestLimits = RequestLimits(), longRequests: (any TaskExecutor)? = nil,
         operatorPaths: (any OperatorPaths)? = nil, forwarding: ForwardingSettings = ForwardingSettings(),
-        audit: AuditLog? = nil
+        audit: AuditLog? = nil, advisor: (any SchedulingAdvisor)? = nil, flags: [String: String] = [:],
+        hasBuiltInObjects: @escaping @Sendable () -> Bool = { true }
     ) {
+        self.advisor = advisor
+        self.flags = flags
+        self.hasBuiltInObjects = hasBuiltInObjects
         self.audit = audit
         self.forwarding = forwarding
         self.operatorPaths = operatorPaths
@@ -45,36 +52,11 @@ public final class APIServer: Sendable {
         followFlowControl()
     }
 
-    /// Shows the flags of the process with their values at /flagz. They must have no secrets.
-    public func publish(flags: [String: String]) { self.flags.withLock { $0 = flags } }
-
     /// Makes /readyz fail from now on, so that load balancers send requests to other members.
     public func beginShutdown() { isStopping.set() }
 
-    /// The uses of long-lived service account tokens, for whoever records them.
-    public var tokenUses: TokenUses { registry.tokenUses }
-
     /// Ends every watch when the server stops.
     public func stop() { registry.hub.endAll() }
-
-    /// Allocates the addresses of new services from `range`, which the cluster's ServiceCIDR contains.
-    public func useServiceRange(_ range: ServiceRange) { registry.addresses.use(range) }
-
-    /// Leaves the API metrics.k8s.io out of discovery, as there is none where only the API runs.
-    public func hideMetrics() {
-        _ = registry.resources.change { catalog in
-            catalog.showsMetrics = false
-            return true
-        }
-    }
-
-    /// Serves parts of the API that are off by default.
-    public func serve(_ optionalAPIs: OptionalAPIs) {
-        _ = registry.resources.change { catalog in
-            catalog.setOptionalAPIs(optionalAPIs)
-            return true
-        }
-    }
 }
 
 // Requests come in through three functions: ``respond(to:)-(APIRequest)`` over HTTP, ``respond(to:)-(ObjectRequest)``

@@ -1,8 +1,11 @@
 import APIClient
+import BuiltInObjects
 import Etcd
 import EtcdStorage
+import Joining
 import Kubernetes
 import Logging
+import Peers
 import PKI
 import Registry
 import Store
@@ -10,20 +13,11 @@ import Transport
 import Wire
 
 /// The etcd of a cluster, which takes the place of the store's own log.
-package struct EtcdBackend: Sendable {
-    /// What `--etcd-servers` and its companions say.
-    package struct Settings {
-        package var configuration: EtcdConfiguration
-        package var prefix: String
-
-        package init(configuration: EtcdConfiguration, prefix: String) {
-            self.configuration = configuration
-            self.prefix = prefix
-        }
-    }
-
+struct EtcdBackend: Sendable {
     /// A copy of what etcd has.
     let store: Store
+    /// The copy has one member, which always leads.
+    let leads = AsyncStream<Bool> { $0.yield(true) }
     private let follower: EtcdFollower
     private let following: Task<Void, Never>
 
@@ -31,7 +25,7 @@ package struct EtcdBackend: Sendable {
     ///
     /// - Parameter options: Of the copy. It may be made anew at any time, and so need not be synced.
     static func open(
-        _ settings: Settings, in directory: String, options: StoreOptions, encryption: EncryptionAtRest?,
+        _ settings: EtcdSettings, in directory: String, options: StoreOptions, encryption: EncryptionAtRest?,
         eventTTL: Duration?, nodePorts: NodePortRange, _ time: SystemTime
     ) async throws -> EtcdBackend {
         let logger = Logger(label: "etcd")
@@ -55,7 +49,7 @@ package struct EtcdBackend: Sendable {
     }
 
     /// The hosts of all API servers of the cluster that pods can reach.
-    var hosts: [String] {
+    private var hosts: [String] {
         do throws(StoreError) {
             return try APIServerAddresses(of: follower).current().filter(AdvertisedAddress.isReachable)
         } catch {
@@ -64,7 +58,7 @@ package struct EtcdBackend: Sendable {
     }
 
     /// Tells other API servers where this one is, until the task is cancelled.
-    func keepAddress(_ address: String, _ time: SystemTime) async {
+    private func keepAddress(_ address: String, _ time: SystemTime) async {
         let addresses = APIServerAddresses(of: follower)
         while !Task.isCancelled {
             // A failure is shown by /readyz.
@@ -76,14 +70,8 @@ package struct EtcdBackend: Sendable {
 
     private static let addressInterval = Duration.seconds(10)
 
-    /// Stops following. The store can be closed afterwards.
-    func stop() async {
-        following.cancel()
-        await following.value
-    }
-
     /// Gives up history that is older than an interval, in etcd and in the copy, until the task is cancelled.
-    func compactHistory(every interval: Duration, _ time: SystemTime) async {
+    private func compactHistory(every interval: Duration, _ time: SystemTime) async {
         let logger = Logger(label: "etcd")
         var (there, here) = (EtcdCompaction(of: follower), HistoryCompaction(of: store))
         while true {
@@ -95,5 +83,31 @@ package struct EtcdBackend: Sendable {
                 logger.warning("the copy's history cannot be given up: \(error.text)")
             }
         }
+    }
+}
+
+extension EtcdBackend: StorageBackend {
+    var isShared: Bool { true }
+    var joinServer: JoinServer? { nil }
+    var apiServerHosts: (@Sendable () -> [String])? { { hosts } }
+
+    /// etcd removes old events itself.
+    func services(_ settings: Settings, address: APIAddress?, _ time: SystemTime) -> [Service] {
+        var services: [Service] = []
+        if let interval = settings.compactionInterval {
+            services.append(Service(on: .everyMember) { await compactHistory(every: interval, time) })
+        }
+        if let address { services.append(Service(on: .everyMember) { await keepAddress(address.host, time) }) }
+        return services
+    }
+
+    func exclusive(_ work: LeasedTask) -> Service { Service(on: .leader) { await work.run() } }
+
+    func transferLeadership() async {}
+
+    func close() async {
+        following.cancel()
+        await following.value
+        store.close()
     }
 }

@@ -1,7 +1,7 @@
 import Forwarding
 
 /// The files of `--requestheader-client-ca-file` and `--proxy-client-cert-file`.
-package struct FrontProxyFiles {
+package struct FrontProxyFiles: Sendable {
     /// Nil if the server makes a certificate of its own.
     var identity: HTTPForwarder.Identity?
     var authorityPEM: [UInt8]

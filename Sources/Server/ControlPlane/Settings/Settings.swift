@@ -18,7 +18,7 @@ import Transport
 import Wire
 
 /// The validated settings of `martlet serve`.
-package struct Settings {
+package struct Settings: Sendable {
     package struct Log: Sendable {
         package var isJSON = false
         package var verbosity = 0
@@ -95,7 +95,7 @@ package struct Settings {
     package var compactionInterval: Duration?
     package var storeQuota = StoreQuota(flag: 0)
     /// Nil for the store's own log.
-    package var etcd: EtcdBackend.Settings?
+    package var etcd: EtcdSettings?
     /// Nil stores objects as they are.
     package var encryption: EncryptionFile?
     /// The disk of the data directory.
@@ -143,9 +143,9 @@ package struct Settings {
     var placesGangs: Bool { optionalAPIs.features.has(.gangScheduling) && optionalAPIs.hasPodGroups }
 
     /// Names and addresses for the serving certificate, in addition to the default ones.
-    var servingNames: [String] {
+    func servingNames(_ services: ServiceRange) -> [String] {
         let isEverywhere = ["0.0.0.0", "::"].contains(host)
-        return [name, (services ?? .standard).kubernetesService]
+        return [name, services.kubernetesService]
             + (isEverywhere ? Files.hostAddresses : [host]) + [endpoint?.host].compactMap { $0 } + extraServingNames
     }
 

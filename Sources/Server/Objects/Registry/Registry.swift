@@ -1,7 +1,7 @@
 package import APIErrors
 public import Authentication
 public import Authorization
-import Kubernetes
+public import Kubernetes
 import PKI
 public import Store
 import StoreCore
@@ -67,15 +67,18 @@ public final class Registry: Sendable {
         }
     }
 
+    /// - Parameter showsMetrics: Whether the API metrics.k8s.io is in discovery before kubelets have answered.
     /// - Throws: If the addresses of the existing services cannot be read.
     public init(
         store: Store, cluster: String = "default", environment: Environment,
         serviceRange: ServiceRange, nodePorts: NodePortRange = .standard, authorizer: Authorizer, tokens: TokenRequests,
-        admission: AdmissionSettings = AdmissionSettings()
+        admission: AdmissionSettings = AdmissionSettings(), optionalAPIs: OptionalAPIs = OptionalAPIs(),
+        showsMetrics: Bool = true
     ) throws {
         storage = .store(store)
         self.environment = environment
-        (resources, remoteChange, converter, tokenUses) = (ServedResources(), Bell(), CurrentConverter(), TokenUses())
+        resources = ServedResources(optionalAPIs, showsMetrics: showsMetrics)
+        (remoteChange, converter, tokenUses) = (Bell(), CurrentConverter(), TokenUses())
         (policy, decodedObjects) = (RBACPolicyCache(), DecodedObjects())
         (priorityClasses, limitRanges, quotas) = (ObservedObjects(), ObservedObjects(), ObservedObjects())
         (flowSchemas, priorityLevels) = (ObservedObjects(), ObservedObjects())

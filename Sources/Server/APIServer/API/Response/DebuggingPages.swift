@@ -98,7 +98,6 @@ extension APIServer {
     ) throws(APIError) -> APIResponse {
         guard ["get", "head"].contains(target.verb) else { throw .methodNotAllowed }
         let facts = page == .statusz ? ProcessStatus(self) : nil
-        let flags = flags.withLock { $0 }
         switch page.format(accept: request.header("accept")) {
         case nil: throw .notAcceptable(accepted: ["application/json", "application/yaml", "text/plain"])
         case .text:

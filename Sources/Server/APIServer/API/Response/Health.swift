@@ -185,7 +185,7 @@ extension APIServer {
         case .storageSpace: registry.storage.spaceProblem
         case .keyServices: registry.storage.keyServiceProblem
         case .caches: registry.hub.problem
-        case .builtInObjects: hasBuiltInObjects.isSet ? nil : "not finished"
+        case .builtInObjects: hasBuiltInObjects() ? nil : "not finished"
         case .shutdown: isStopping.isSet ? "process is shutting down" : nil
         }
     }
@@ -194,9 +194,6 @@ extension APIServer {
     private var healthChecks: [HealthCheck] {
         registry.storage.hasKeyService ? HealthCheck.all : HealthCheck.all.filter { $0.subject != .keyServices }
     }
-
-    /// Records that the objects that every cluster has are there. Before this, the server is not ready.
-    public func recordBuiltInObjects() { hasBuiltInObjects.set() }
 
     /// Whether all checks of /readyz pass.
     public var isReady: Bool {

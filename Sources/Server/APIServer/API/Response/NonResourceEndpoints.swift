@@ -1,26 +1,14 @@
 import APIErrors
 public import Discovery
 import Registry
-import Synchronization
 public import Wire
-
-/// A URL that other documents name, which is known when the server listens.
-final class PublishedURL: Sendable {
-    private let url: Mutex<String>
-
-    init(_ url: String) { self.url = Mutex(url) }
-
-    var text: String {
-        get { url.withLock { $0 } }
-        set { url.withLock { $0 = newValue } }
-    }
-}
 
 /// The endpoints at non-resource paths.
 public struct NonResourceEndpoints: Sendable {
     private let jsonWebKeys: String
     private let issuer: String
-    let jsonWebKeysURL: PublishedURL
+    private let jsonWebKeysURL: String?
+    private let serverURL: @Sendable () -> String?
     private let now: @Sendable () -> Timestamp
     let hashes = DocumentHashes()
     let version: VersionInfo
@@ -30,18 +18,21 @@ public struct NonResourceEndpoints: Sendable {
     /// - Parameters:
     ///   - jsonWebKeys: The JWK set for the verification of service account tokens.
     ///   - issuer: The issuer of those tokens.
+    ///   - jsonWebKeysURL: Where the keys are published; nil if this server serves them.
+    ///   - serverURL: This server's URL for clients on other machines; nil until it listens.
     ///   - version: The response of /version.
     ///   - isLogBlocked: Whether the reader of the process's log output has stopped reading.
     public init(
-        jsonWebKeys: String, issuer: String, version: VersionInfo = VersionInfo(),
-        now: @escaping @Sendable () -> Timestamp,
+        jsonWebKeys: String, issuer: String, jsonWebKeysURL: String? = nil, version: VersionInfo = VersionInfo(),
+        now: @escaping @Sendable () -> Timestamp, serverURL: @escaping @Sendable () -> String? = { nil },
         isLogBlocked: @escaping @Sendable () -> Bool = { false }
     ) {
         self.isLogBlocked = isLogBlocked
         self.version = version
         self.jsonWebKeys = jsonWebKeys
         self.issuer = issuer
-        jsonWebKeysURL = PublishedURL("\(issuer)\(Self.jsonWebKeysPath)")
+        self.jsonWebKeysURL = jsonWebKeysURL
+        self.serverURL = serverURL
         self.now = now
     }
 
@@ -108,21 +99,11 @@ public struct NonResourceEndpoints: Sendable {
     static let jsonWebKeysPath = "/openid/v1/jwks"
 
     private var openIDConfiguration: String {
-        """
-        {"issuer":"\(issuer)","jwks_uri":"\(jsonWebKeysURL.text)","response_types_supported":\
-        ["id_token"],"subject_types_supported":["public"],\
-        "id_token_signing_alg_values_supported":["ES256","RS256"]}
-        """
-    }
-}
-
-extension APIServer {
-    /// Publishes where the keys for service account tokens are found.
-    ///
-    /// - Parameters:
-    ///   - url: Nil if this server serves them.
-    ///   - server: This server's URL for clients on other machines.
-    public func publishTokenKeys(at url: String?, server: String) {
-        nonResourceEndpoints.jsonWebKeysURL.text = url ?? server + NonResourceEndpoints.jsonWebKeysPath
+        let keysURL = jsonWebKeysURL ?? (serverURL() ?? issuer) + Self.jsonWebKeysPath
+        return """
+            {"issuer":"\(issuer)","jwks_uri":"\(keysURL)","response_types_supported":\
+            ["id_token"],"subject_types_supported":["public"],\
+            "id_token_signing_alg_values_supported":["ES256","RS256"]}
+            """
     }
 }

@@ -2,7 +2,6 @@ public import APIErrors
 import Authentication
 public import Kubernetes
 import Registry
-import Synchronization
 import Wire
 
 /// Answers questions about where pods may run.
@@ -19,9 +18,6 @@ public protocol SchedulingAdvisor: Sendable {
 }
 
 extension APIServer {
-    /// Answers the requests for PodPlacements and SchedulingSimulations from now on.
-    public func use(_ advisor: any SchedulingAdvisor) { self.advisor.withLock { $0 = advisor } }
-
     /// Returns a PodPlacement.
     func placement(_ operation: Operation) async throws(APIError) -> Outcome {
         try await registry.confirmNewest()
@@ -41,8 +37,8 @@ extension APIServer {
     }
 
     private func currentAdvisor() throws(APIError) -> any SchedulingAdvisor {
-        guard let advisor = advisor.withLock({ $0 }) else {
-            throw .serviceUnavailable("the scheduler does not answer questions yet")
+        guard let advisor else {
+            throw .serviceUnavailable("the scheduler does not answer questions here")
         }
         return advisor
     }

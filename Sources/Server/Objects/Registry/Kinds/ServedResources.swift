@@ -6,7 +6,14 @@ import Wire
 
 /// The current catalog, synchronized with the CustomResourceDefinitions in the store.
 package final class ServedResources: Sendable {
-    private let catalog = Mutex(ResourceCatalog())
+    private let catalog: Mutex<ResourceCatalog>
+
+    init(_ optionalAPIs: OptionalAPIs = OptionalAPIs(), showsMetrics: Bool = true) {
+        var first = ResourceCatalog()
+        first.setOptionalAPIs(optionalAPIs)
+        first.showsMetrics = showsMetrics
+        catalog = Mutex(first)
+    }
 
     package var current: ResourceCatalog { catalog.withLock { $0 } }
 

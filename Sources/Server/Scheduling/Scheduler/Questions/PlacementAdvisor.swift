@@ -36,7 +36,6 @@ public final class PlacementAdvisor: Sendable {
         var hasStopped = false
     }
 
-    private let client: any APIClient
     private let time: any TimeSource
     private let plugins: PluginLoader
     private let simulations: SimulationQueue
@@ -46,14 +45,10 @@ public final class PlacementAdvisor: Sendable {
     private let notifier: AsyncStream<Void>.Continuation
 
     /// - Parameters:
-    ///   - client: Has the scheduler's identity.
     ///   - pluginDirectory: Directory of the strategies' libraries.
     ///   - worker: Runs the strategies of simulations that did not come with Martlet; nil to run them in this process.
-    public init(
-        client: any APIClient, time: any TimeSource, pluginDirectory: String, worker: WorkerProgram? = nil,
-        logger: Logger
-    ) {
-        (self.client, self.time, self.logger) = (client, time, logger)
+    public init(time: any TimeSource, pluginDirectory: String, worker: WorkerProgram? = nil, logger: Logger) {
+        (self.time, self.logger) = (time, logger)
         plugins = PluginLoader(directory: pluginDirectory, worker: worker)
         simulations = SimulationQueue(SimulatedStrategies(plugins: plugins, time: time))
         (notifications, notifier) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -118,16 +113,18 @@ public final class PlacementAdvisor: Sendable {
     // MARK: Answers
 
     /// Answers questions until the task is cancelled.
-    public func run() async {
+    ///
+    /// - Parameter client: Has the scheduler's identity.
+    public func run(_ client: any APIClient) async {
         for await _ in notifications {
-            while !Task.isCancelled, state.withLock({ !$0.questions.isEmpty }) { await follow() }
+            while !Task.isCancelled, state.withLock({ !$0.questions.isEmpty }) { await follow(client) }
         }
         state.withLock { $0.hasStopped = true }
         for question in takeQuestions() { question.refuse(nil) }
     }
 
     /// Follows the cluster until no question has come for a while, or a strategy does not return.
-    private func follow() async {
+    private func follow(_ client: any APIClient) async {
         let (feeds, calls) = (ClusterFeeds(readsTemplates: true), StrategyCalls())
         let mayLoad = state.withLock { $0.hungThreads < Self.hungThreadsMax }
         let thread = WatchedThread { [time, plugins] in

@@ -1,0 +1,100 @@
+import API
+import APIClient
+import BuiltInObjects
+import HTTPAdapter
+import Joining
+import KubeClient
+import Kubernetes
+import Logging
+import Posix
+import Transport
+import Wire
+
+/// The API server's HTTPS port, with its certificates and the administrator's kubeconfig.
+struct APIListener: Sendable {
+    let http: HTTPServer
+    let address: HTTPServer.Address
+    let kubeconfig: AdminKubeconfig
+    private let renewal: CertificateRenewal
+    private let tls: TLSConfiguration
+
+    /// Listens, and writes the kubeconfig.
+    init(_ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity, _ time: SystemTime) async throws {
+        renewal = CertificateRenewal(
+            identity: identity, files: settings.certificates, policy: settings.tlsPolicy, time: time,
+            logger: Logger(label: "certificates"))
+        tls = try renewal.configuration()
+        http = try HTTPServer(
+            ServerConfiguration(
+                host: settings.host, port: settings.port, tls: tls, limits: OpenFiles.serverLimits(),
+                onNotice: { Logger(label: "api").warning("\($0)") }),
+            handler: try RequestRouter(server: server, frontProxies: settings.frontProxies))
+        do throws(ListenError) { address = try await http.start() } catch {
+            throw SettingError(
+                "--listen", "\(settings.host):\(settings.port) cannot be had: \(error.reason)")
+        }
+        var kubeconfig = AdminKubeconfig(
+            path: settings.dataDirectory + "/admin.kubeconfig", server: Self.url(of: address))
+        do { try kubeconfig.renew(identity, nowSeconds: time.now.seconds) } catch let error as FileError {
+            // An existing kubeconfig remains valid while address and CA are unchanged.
+            guard error.isDiskFull, Files.exists(kubeconfig.path) else { throw error }
+            Logger(label: "serve").warning("\(error): the one of an earlier start stays")
+        } catch let error as KeyFileError {
+            Logger(label: "serve").warning("\(error)")
+        }
+        self.kubeconfig = kubeconfig
+    }
+
+    /// The server's URL for clients on this machine.
+    var url: String { kubeconfig.server }
+
+    /// Renews the certificates and the kubeconfig.
+    ///
+    /// - Parameter rereads: Each element requests a reload of the certificate files.
+    func renewing(rereads: AsyncStream<Void>) -> Service {
+        Service(on: .everyMember) {
+            await renewal.run(server: http, shown: tls, kubeconfig: kubeconfig, requests: rereads)
+        }
+    }
+
+    /// Returns where pods and nodes find this server.
+    func publication(
+        _ settings: Settings, _ range: ServiceRange, _ backend: any StorageBackend
+    ) -> BuiltInObjects.Publication {
+        let reachable =
+            settings.advertisedHost.map { APIAddress(host: $0, port: address.port) } ?? Self.advertised(address)
+        var publication = BuiltInObjects.Publication(
+            range: range, port: address.port, address: reachable,
+            nodeURL: AdvertisedAddress.isOpenToOthers(listeningAt: address.host) ? reachable?.url ?? url : url,
+            endpointURL: settings.endpoint.map { "https://\($0.authority)" }, hasOthers: settings.cluster.opensPeerPort)
+        publication.hostsOfAll = backend.apiServerHosts
+        return publication
+    }
+
+    /// The server's address for clients on other machines; nil if they cannot reach it.
+    private static func advertised(_ address: HTTPServer.Address) -> APIAddress? {
+        var routes = ""
+        do throws(FileError) {
+            routes = String(decoding: try Files.read("/proc/net/route"), as: UTF8.self)
+        } catch {
+            Logger(label: "serve").warning("the default route is not known: \(error)")
+        }
+        let host = AdvertisedAddress.choose(
+            host: address.host, addresses: Files.hostAddresses, routes: routes)
+        guard let host else {
+            Logger(label: "serve").info(
+                """
+                this machine has no address that others can reach, so the service kubernetes has no \
+                endpoint here
+                """)
+            return nil
+        }
+        return APIAddress(host: host, port: address.port)
+    }
+
+    /// The server's URL for clients on this machine. Replaces a wildcard address by loopback.
+    private static func url(of address: HTTPServer.Address) -> String {
+        let host = ["0.0.0.0": "127.0.0.1", "::": "::1"][address.host] ?? address.host
+        return "https://\(host.contains(":") ? "[\(host)]" : host):\(address.port)"
+    }
+}

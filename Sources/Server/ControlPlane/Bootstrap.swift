@@ -1,0 +1,80 @@
+import API
+import APIClient
+import APIErrors
+import Authentication
+import BuiltInObjects
+import Controllers
+import InProcess
+import Joining
+import Kubernetes
+import Logging
+import Registry
+import SimulatedNodes
+
+/// Creates the built-in objects of every cluster at the start.
+struct Bootstrap {
+    let builtIn: BuiltInObjects
+    private let settings: Settings
+
+    init(
+        _ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity, _ outgoing: OutgoingIdentities,
+        _ time: SystemTime
+    ) throws {
+        self.settings = settings
+        builtIn = BuiltInObjects(
+            client: InProcessClient(server: server, as: .system), time: time,
+            logger: Logger(label: "built-in objects"),
+            settings: try Self.builtInSettings(settings, identity, outgoing))
+    }
+
+    /// Creates the objects that don't depend on the server's address. Returns the Service CIDR, which the registry uses
+    /// from now on.
+    func createObjects(_ registry: Registry) async throws -> ServiceRange {
+        try await untilWritable { () throws(APIError) in
+            let range = try await builtIn.serviceRange(asked: settings.services)
+            registry.addresses.use(range)
+            try await builtIn.create()
+            return range
+        }
+    }
+
+    /// Creates the service `kubernetes`.
+    func createService(_ publication: BuiltInObjects.Publication) async throws {
+        try await untilWritable { () throws(APIError) in try await builtIn.createService(publication) }
+    }
+
+    private static func builtInSettings(
+        _ settings: Settings, _ identity: ClusterIdentity, _ outgoing: OutgoingIdentities
+    ) throws -> BuiltInObjects.Settings {
+        var builtIn = BuiltInObjects.Settings()
+        let clientCAsPEM = try settings.certificates.read().clientCAsPEM
+        builtIn.clientAuthorities = String(
+            decoding: identity.authorityPEM + clientCAsPEM, as: UTF8.self)
+        builtIn.frontProxies = settings.frontProxies
+        builtIn.frontProxyAuthorities = String(decoding: outgoing.frontProxyAuthorityPEM, as: UTF8.self)
+        builtIn.simulatedNodesUser = SimulatedNodes.watcher.user
+        if settings.simulatedNodes > 0 { builtIn.volumeProvisioner = HostPathProvisioner.name }
+        builtIn.servingAuthority = String(decoding: identity.authorityPEM, as: UTF8.self)
+        builtIn.podRange = settings.controllers.nodeNetworks?.description
+        builtIn.runsControllers = settings.runsControllers
+        builtIn.runsScheduler = settings.runsScheduler
+        builtIn.optionalAPIs = settings.optionalAPIs
+        return builtIn
+    }
+
+    /// Repeats `step` until a majority of the cluster's members accepts its writes. A single member tries once.
+    private func untilWritable<Value>(
+        _ step: () async throws(APIError) -> Value
+    ) async throws -> Value {
+        let progress = Progress(interval: .seconds(5)) { Logger(label: "serve").notice("\($0)") }
+        while true {
+            do throws(APIError) {
+                let value = try await step()
+                return value
+            } catch {
+                guard settings.cluster.opensPeerPort, error.code >= 500 else { throw error }
+                progress.report("waiting for a majority of the cluster's members")
+            }
+        }
+    }
+}

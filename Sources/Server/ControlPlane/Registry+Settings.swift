@@ -1,0 +1,47 @@
+import APIClient
+import Authentication
+import Authorization
+import CEL
+import Kubernetes
+import Logging
+import PKI
+import Registry
+import Store
+import Transport
+import Webhooks
+import Wire
+
+extension Registry {
+    convenience init(_ settings: Settings, _ identity: ClusterIdentity, _ store: Store, _ time: SystemTime) throws {
+        for plugin in settings.missingAdmissionPlugins {
+            Logger(label: "serve").warning(
+                "--enable-admission-plugins: \(plugin) is not there yet, and does nothing")
+        }
+        TimeZoneDatabase.use(TimeZones.find)
+        var admission = settings.admission
+        admission.webhookClient = HTTPWebhookClient()
+        let key = settings.tokenKey(identity)
+        try self.init(
+            store: store, environment: .system(time), serviceRange: settings.services ?? .standard,
+            nodePorts: settings.nodePorts,
+            authorizer: Authorizer(settings.authorization.chain),
+            tokens: TokenRequests(
+                issuer: settings.serviceAccountIssuers[0], audiences: settings.audiences,
+                lifetime: settings.tokenLifetime
+            ) {
+                claims in
+                try JSONWebToken.sign(claims: claims.json, key: key)
+            }, admission: admission, optionalAPIs: settings.optionalAPIs,
+            // Those of simulated nodes are there at once; kubelets are asked later.
+            showsMetrics: settings.runsControllers && settings.simulatedNodes > 0)
+        onUnreadable { Logger(label: "store").error("\($0)") }
+    }
+}
+
+extension Registry.Environment {
+    static func system(_ time: SystemTime) -> Registry.Environment {
+        Registry.Environment(
+            now: { time.now }, makeUID: SecureRandom.uuid, random: SecureRandom.number,
+            isTimeZone: { TimeZones.find($0) != nil })
+    }
+}

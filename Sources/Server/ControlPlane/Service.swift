@@ -1,0 +1,33 @@
+/// Work that runs in the background of a control plane until its task is cancelled.
+struct Service: Sendable {
+    enum Scope {
+        case everyMember
+        /// Begins again each time that this member becomes the leader.
+        case leader
+    }
+
+    let scope: Scope
+    let run: @Sendable () async -> Void
+
+    init(on scope: Scope, _ run: @escaping @Sendable () async -> Void) {
+        self.scope = scope
+        self.run = run
+    }
+}
+
+extension [Service] {
+    /// Runs the services until cancelled. Returns after all have ended.
+    ///
+    /// - Parameter leads: Whether this member is the leader. Has an element for each change.
+    func run(leads: AsyncStream<Bool>) async {
+        async let leading: Void = LeaderTask(leads: leads) { await run(in: .leader) }.run()
+        await run(in: .everyMember)
+        await leading
+    }
+
+    private func run(in scope: Service.Scope) async {
+        await withDiscardingTaskGroup { group in
+            for service in self where service.scope == scope { group.addTask { await service.run() } }
+        }
+    }
+}
