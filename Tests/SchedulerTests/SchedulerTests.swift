@@ -61,7 +61,7 @@ struct SchedulerTests {
 
     @Test("tells every pod that it fits nowhere, and binds it once it does")
     func rejectsAndBinds() async throws {
-        let many = SchedulingSession.bindingsMax + 50
+        let many = SchedulingProgress.bindingsMax + 50
         for number in 0..<many { _ = try await api.create(pod("p\(number)")) }
         try await running {
             #expect(await eventually { count(\.isToldToWait) == many })
@@ -83,7 +83,7 @@ struct SchedulerTests {
 
     @Test("binds pods while others still have to be told why they fit nowhere")
     func reportsHoldUpNobody() async throws {
-        let many = SchedulingSession.bindingsMax + SchedulingSession.reportsMax + 50
+        let many = SchedulingProgress.bindingsMax + SchedulingProgress.reportsMax + 50
         for number in 0..<many {
             var greedy = pod("greedy-\(number)")
             greedy.spec.containers[0].resources.requests = ["example.com/gpu": Quantity(1)]
@@ -109,7 +109,7 @@ struct SchedulerTests {
 
     @Test("places a group of pods larger than the bindings at a time, once all of it fits, and tells the group")
     func placesGroups() async throws {
-        let many = SchedulingSession.bindingsMax + 50
+        let many = SchedulingProgress.bindingsMax + 50
         let name = "train"
         _ = try await api.create(
             SchedulingV1alpha2.PodGroup {

@@ -1,0 +1,201 @@
+import Kubernetes
+import SchedulerEngine
+import StrategyHost
+import Wire
+
+/// The writes of a scheduling session that wait or are in progress, and which of them to start. Has no client, task or
+/// clock.
+struct SchedulingProgress {
+    /// Largest number of concurrent bindings.
+    static let bindingsMax = 128
+    /// Largest number of concurrent writes of rejections.
+    static let reportsMax = 32
+    /// Largest number of pods for which room is made at a time.
+    static let preemptionsMax = 32
+
+    /// What the session runs as a task. All but ``promote(_:)`` end with a ``Completion``.
+    enum Work: Sendable {
+        case prepareVolumes(Placement, [VolumeBindings.Step])
+        case allocate(Placement)
+        case bind(Placement)
+        case preempt(Preemption)
+        case report(Rejection)
+        case deallocate(claim: PodName, usedBy: String)
+        case reportGroup(GroupReport)
+        case publish(PolicyStatus)
+        case load(StrategyPreparation.Request)
+        case promote(ShadowPromotion)
+        case wake(at: Duration)
+    }
+
+    enum Completion: Sendable {
+        case bound(Placement, succeeded: Bool)
+        /// Whether the steps for the pod's volumes were written.
+        case prepared(Placement, succeeded: Bool)
+        case allocated(Placement, SchedulingWriter.ClaimsResult)
+        case deallocated
+        /// Whether all victims were deleted.
+        case preempted(Preemption, succeeded: Bool)
+        case reported
+        case reportedGroup(PodName)
+        case published
+        case loaded(PreparedStrategies)
+        case timer
+    }
+
+    private let profiles: [String: SchedulerProfile]
+    private(set) var bindings = 0
+    /// Completed bindings, for the engine.
+    private var results: [(Placement, Bool)] = []
+    var volumes = VolumeBindings()
+    private var devices = DeviceBindings()
+    private var nodes: [String: NodeDescription] = [:]
+    /// Pods that have a node and all their volumes. If they name claims for devices, these are written first.
+    private var ready: [Placement] = []
+    /// Claims whose devices are taken back, and the UIDs of the only pods that may use them.
+    private var idleClaims: [PodName: String] = [:]
+    private var preemptions = 0
+    private var pendingPreemptions: [Preemption] = []
+    private var failedPreemptions: [Preemption] = []
+    private var reports = 0
+    private var pendingReports = PendingRejections()
+    private var groupReports = GroupReports()
+    private var isPublishing = false
+    private var pendingPolicyReport: PolicyStatus?
+    private var isPreparing = false
+    private var pendingRequest: StrategyPreparation.Request?
+    /// Strategies for the engine.
+    private var strategies: PreparedStrategies?
+    /// Time of the next step if no notification arrives.
+    private var wakeAt: Duration?
+    /// The strategies that the engine has.
+    private(set) var requested = RequestedStrategies(nil)
+
+    init(profiles: [String: SchedulerProfile]) { self.profiles = profiles }
+
+    /// Adds the results of finished work to the engine's next input.
+    ///
+    /// - Parameter isListed: Whether the first lists have arrived, without which no pod is placed.
+    mutating func complete(_ input: inout EngineDriver.Input, isListed: Bool, now: Duration) {
+        let finished = volumes.removeFinished()
+        devices.apply(input.devices.claims)
+        input.writtenClaims = devices.removeKnown(at: input.devices.claimsRevision)
+        let prepared = devices.removeFinished(now: now)
+        ready += finished.ready + prepared.ready.map(\.withoutClaims)
+        input.bindings = results + (finished.failed + prepared.failed).map { ($0, false) }
+        for placement in prepared.failed {
+            for claim in placement.claims { idleClaims[claim.name] = placement.uid }
+        }
+        input.failedPreemptions = failedPreemptions
+        input.strategies = strategies
+        (results, failedPreemptions, strategies) = ([], [], nil)
+        for node in input.nodes { nodes[node.name] = node.description }
+        if let strategies = input.strategies { requested = strategies.requested }
+        if isListed { input.placementsMax = max(0, Self.bindingsMax - bindings - ready.count) }
+    }
+
+    mutating func apply(_ completion: Completion, now: Duration) {
+        switch completion {
+        case .bound(let placement, let succeeded):
+            bindings -= 1
+            results.append((placement, succeeded))
+        case .prepared(let placement, let succeeded):
+            bindings -= 1
+            guard !succeeded else { return }
+            volumes.remove(placement)
+            results.append((placement, false))
+        case .allocated(let placement, let result):
+            bindings -= 1
+            devices.end(placement.claims, at: result.revision)
+            if !result.isWritten {
+                results.append((placement, false))
+            } else if result.awaitsDrivers {
+                let profile = profiles[placement.schedulerName] ?? SchedulerProfile()
+                devices.wait(placement, until: now + profile.devicePreparationMax)
+            } else {
+                ready.append(placement.withoutClaims)
+            }
+        case .deallocated: reports -= 1
+        case .preempted(let preemption, let succeeded):
+            preemptions -= 1
+            if !succeeded { failedPreemptions.append(preemption) }
+        case .reported: reports -= 1
+        case .reportedGroup(let name): groupReports.end(name)
+        case .published: isPublishing = false
+        case .loaded(let loaded):
+            isPreparing = false
+            strategies = loaded
+        case .timer: wakeAt = nil
+        }
+    }
+
+    /// Takes the engine's decisions, and returns the work that may start now. The rest waits for a later call.
+    mutating func work(for output: EngineDriver.Output) -> [Work] {
+        var work: [Work] = []
+        startBindings(output.placements, &work)
+        startRejections(output.rejections, &work)
+        for result in output.groups { groupReports.add(GroupReport(result)) }
+        while let report = groupReports.begin() { work.append(.reportGroup(report)) }
+        startPolicy(output, &work)
+        let next = [output.wakeAt, devices.deadline].compactMap { $0 }.min()
+        if let next, wakeAt.map({ next < $0 }) ?? true {
+            wakeAt = next
+            work.append(.wake(at: next))
+        }
+        return work
+    }
+
+    private mutating func startBindings(_ placements: [Placement], _ work: inout [Work]) {
+        for placement in placements {
+            pendingReports.revoke(placement.pod)
+            guard let steps = volumes.prepare(placement, on: nodes[placement.node]) else {
+                ready.append(placement)
+                continue
+            }
+            bindings += 1
+            work.append(.prepareVolumes(placement, steps))
+        }
+        // A group may have more pods than can be bound at a time.
+        let count = min(ready.count, max(0, Self.bindingsMax - bindings))
+        for placement in ready[..<count] {
+            work.append(placement.claims.isEmpty ? .bind(placement) : .allocate(placement))
+        }
+        ready.removeFirst(count)
+        bindings += count
+    }
+
+    private mutating func startRejections(_ rejections: [Rejection], _ work: inout [Work]) {
+        for rejection in rejections {
+            pendingReports.add(rejection)
+            if let claim = rejection.idleClaim { idleClaims[claim] = rejection.uid }
+            if let preemption = rejection.preemption { pendingPreemptions.append(preemption) }
+        }
+        while preemptions < Self.preemptionsMax, !pendingPreemptions.isEmpty {
+            preemptions += 1
+            work.append(.preempt(pendingPreemptions.removeFirst()))
+        }
+        while reports < Self.reportsMax, let rejection = pendingReports.popFirst() {
+            reports += 1
+            work.append(.report(rejection))
+        }
+        for (claim, uid) in idleClaims {
+            reports += 1
+            work.append(.deallocate(claim: claim, usedBy: uid))
+        }
+        idleClaims = [:]
+    }
+
+    private mutating func startPolicy(_ output: EngineDriver.Output, _ work: inout [Work]) {
+        pendingPolicyReport = output.report ?? pendingPolicyReport
+        if !isPublishing, let report = pendingPolicyReport.take() {
+            isPublishing = true
+            work.append(.publish(report))
+        }
+        pendingRequest = output.request ?? pendingRequest
+        if !isPreparing, let request = pendingRequest.take() {
+            isPreparing = true
+            work.append(.load(request))
+        }
+        if let promotion = output.promotion { work.append(.promote(promotion)) }
+    }
+}
