@@ -162,9 +162,10 @@ targets += group(
     [
         systemLibrary("CNghttp2", pkgConfig: "libnghttp2", apt: "libnghttp2-dev"),
         systemLibrary("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
+        systemLibrary("CSodium", pkgConfig: "libsodium", apt: "libsodium-dev"),
         systemLibrary("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
         module("Monitoring"),
-        module("PKI", uses: "COpenSSL Encodings"),
+        module("PKI", uses: "COpenSSL CSodium Encodings"),
         module("RegularExpressions"),
         module("CEL", uses: "Encodings RegularExpressions Wire"),
         module("Timeouts", onCallersExecutor),

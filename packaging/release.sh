@@ -19,11 +19,11 @@ build_release() {
     need_build_packages
     say "building the release (the first time takes some minutes)"
     mkdir -p "$static"
-    for library in ssl crypto nghttp2 z yaml protobuf-c stdc++; do
+    for library in ssl crypto nghttp2 sodium z yaml protobuf-c stdc++; do
         ln -sfn "$(clang -print-file-name="lib$library.a")" "$static/lib$library.a"
     done
     # SwiftPM asks pkg-config's files for the folder of each library, and the linker takes what it finds there.
-    for module in openssl libssl libcrypto libnghttp2 zlib yaml-0.1 libprotobuf-c; do
+    for module in openssl libssl libcrypto libnghttp2 libsodium zlib yaml-0.1 libprotobuf-c; do
         sed -E "s|^(shared)?libdir=.*|\1libdir=$static|" \
             "$(pkg-config --variable=pcfiledir "$module")/$module.pc" >"$static/$module.pc"
     done

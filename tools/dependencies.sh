@@ -30,7 +30,7 @@ need_swift() {
 }
 
 need_build_packages() {
-    need_packages libprotobuf-c-dev libyaml-dev libssl-dev zlib1g-dev libnghttp2-dev pkg-config
+    need_packages libprotobuf-c-dev libyaml-dev libssl-dev zlib1g-dev libnghttp2-dev libsodium-dev pkg-config
 }
 
 # Prints the comment at the beginning of a script.

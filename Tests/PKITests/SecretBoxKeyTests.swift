@@ -9,24 +9,6 @@ struct SecretBoxKeyTests {
 
     private func bytes(_ hexadecimal: String) throws -> [UInt8] { try #require(Hexadecimal.decode(hexadecimal[...])) }
 
-    @Test("permutes as the example in section 8 of the Salsa20 specification")
-    func permutation() {
-        let input: [UInt8] = [
-            211, 159, 13, 115, 76, 55, 82, 183, 3, 117, 222, 37, 191, 187, 234, 136, 49, 237, 179, 48, 1, 106, 178, 219,
-            175, 199, 166, 48, 86, 16, 179, 207, 31, 240, 32, 63, 15, 83, 93, 161, 116, 147, 48, 113, 238, 55, 204, 36,
-            79, 201, 235, 79, 3, 81, 156, 47, 203, 26, 244, 243, 88, 118, 104, 54,
-        ]
-        let output: [UInt8] = [
-            109, 42, 178, 168, 156, 240, 248, 238, 168, 196, 190, 203, 26, 110, 170, 154, 29, 29, 150, 26, 150, 30, 235,
-            249, 190, 163, 251, 48, 69, 144, 51, 57, 118, 40, 152, 157, 180, 57, 27, 94, 107, 42, 236, 35, 27, 111, 114,
-            114, 219, 236, 232, 135, 111, 155, 110, 18, 24, 232, 95, 158, 179, 19, 48, 202,
-        ]
-        func words(_ bytes: [UInt8]) -> SIMD16<UInt32> {
-            SIMD16((0..<16).map { word in (0..<4).reduce(0) { $0 | UInt32(bytes[4 * word + $1]) << UInt32(8 * $1) } })
-        }
-        #expect(Salsa20.permuted(words(input)) &+ words(input) == words(output))
-    }
-
     @Test("seals as NaCl's own test")
     func known() throws {
         let key = try #require(SecretBoxKey(bytes(Self.key)))

@@ -1,4 +1,4 @@
-internal import COpenSSL
+internal import CSodium
 
 /// A key of NaCl's secretbox, which encrypts with XSalsa20 and authenticates with Poly1305.
 public struct SecretBoxKey: Sendable, Hashable {
@@ -6,6 +6,7 @@ public struct SecretBoxKey: Sendable, Hashable {
 
     private static let nonceBytes = 24
     private static let tagBytes = 16
+    private static let isLibraryReady: Bool = sodium_init() >= 0
 
     private let bytes: [UInt8]
 
@@ -21,41 +22,21 @@ public struct SecretBoxKey: Sendable, Hashable {
     }
 
     func sealed(_ plain: [UInt8], nonce: [UInt8]) -> [UInt8] {
-        // The first bytes of the stream are the key of the tag.
-        let noBytes = [UInt8](repeating: 0, count: Self.byteCount)
-        let stream = Salsa20.xsalsa20(noBytes + plain, key: bytes, nonce: nonce)
-        let encrypted = Array(stream[Self.byteCount...])
-        return nonce + Self.tag(of: encrypted, key: Array(stream[..<Self.byteCount])) + encrypted
+        precondition(Self.isLibraryReady && nonce.count == Self.nonceBytes, "libsodium cannot be used")
+        var box = [UInt8](repeating: 0, count: Self.tagBytes + plain.count)
+        let status = unsafe crypto_secretbox_easy(&box, plain, UInt64(plain.count), nonce, bytes)
+        precondition(status == 0, "every array is short enough to be encrypted")
+        return nonce + box
     }
 
     /// Decrypts the result of ``sealed(_:)``; nil if key or bytes are others.
     public func opened(_ sealed: [UInt8]) -> [UInt8]? {
+        precondition(Self.isLibraryReady, "libsodium cannot be used")
         guard sealed.count >= Self.nonceBytes + Self.tagBytes else { return nil }
-        let nonce = Array(sealed[..<Self.nonceBytes])
-        let tag = Array(sealed[Self.nonceBytes..<Self.nonceBytes + Self.tagBytes])
-        let encrypted = Array(sealed[(Self.nonceBytes + Self.tagBytes)...])
-        let noBytes = [UInt8](repeating: 0, count: Self.byteCount)
-        let stream = Salsa20.xsalsa20(noBytes + encrypted, key: bytes, nonce: nonce)
-        let expected = Self.tag(of: encrypted, key: Array(stream[..<Self.byteCount]))
-        guard unsafe CRYPTO_memcmp(tag, expected, Self.tagBytes) == 0 else { return nil }
-        return Array(stream[Self.byteCount...])
-    }
-
-    /// Returns the code of Poly1305 for a key that is used once.
-    private static func tag(of bytes: [UInt8], key: [UInt8]) -> [UInt8] {
-        var tag = [UInt8](repeating: 0, count: tagBytes)
-        var count = 0
-        let algorithm = unsafe EVP_MAC_fetch(nil, "POLY1305", nil)
-        let state = unsafe EVP_MAC_CTX_new(algorithm)
-        defer {
-            unsafe EVP_MAC_CTX_free(state)
-            unsafe EVP_MAC_free(algorithm)
-        }
-        let isDone =
-            unsafe EVP_MAC_init(state, key, key.count, nil) == 1
-            && EVP_MAC_update(state, bytes, bytes.count) == 1
-            && EVP_MAC_final(state, &tag, &count, tag.count) == 1
-        precondition(isDone && count == tagBytes, "Poly1305 is not there")
-        return tag
+        let box = Array(sealed[Self.nonceBytes...])
+        var plain = [UInt8](repeating: 0, count: box.count - Self.tagBytes)
+        // The library reads the nonce from the first bytes.
+        guard unsafe crypto_secretbox_open_easy(&plain, box, UInt64(box.count), sealed, bytes) == 0 else { return nil }
+        return plain
     }
 }
