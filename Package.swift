@@ -138,7 +138,7 @@ targets += group(
         cModule("CSchema", uses: "CProtobufC", [.headerSearchPath("Generated")]),
         systemLibrary("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
         module("Encodings"),
-        module("Wire", uses: "CSchema CYAML"),
+        module("Wire", uses: "CSchema CYAML Encodings"),
         module("KubernetesViews", uses: "Wire", unoptimized),
         module("Kubernetes", uses: "KubernetesViews Wire"),
         module("APIErrors", uses: "Encodings Kubernetes Wire"),
@@ -168,13 +168,14 @@ targets += group(
         module("PKI", uses: "COpenSSL CSodium Encodings"),
         module("RegularExpressions"),
         module("CEL", uses: "Encodings RegularExpressions Wire"),
+        module("SPDY"),
         module("Timeouts", onCallersExecutor),
         module(
             "Transport",
             uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI", lifetimes),
         module("GRPC", uses: "Encodings Transport"),
         module("Posix", uses: "Logging Store StoreCore Transport", onCallersExecutor),
-        module("WebSockets", uses: "PKI"),
+        module("WebSockets", uses: "Encodings PKI"),
     ])
 
 // MARK: Clients
@@ -199,7 +200,7 @@ targets += group(
             "AuthorizationWebhooks",
             uses: "APIErrors Authentication Authorization CEL KubeClient Monitoring Timeouts Transport Wire"),
         module("FlowControl", uses: "Monitoring", onCallersExecutor),
-        module("OpenIDConnect", uses: "APIErrors Authentication CEL Logging PKI Timeouts Transport Wire"),
+        module("OpenIDConnect", uses: "APIErrors Authentication CEL Encodings Logging PKI Timeouts Transport Wire"),
     ])
 
 // MARK: Storage
@@ -237,13 +238,15 @@ targets += group(
 targets += group(
     "Sources/Server/APIServer",
     [
-        module("BuiltInObjects", uses: "APIClient APIErrors Authentication Authorization Kubernetes Logging PKI Wire"),
+        module(
+            "BuiltInObjects",
+            uses: "APIClient APIErrors Authentication Authorization Encodings Kubernetes Logging PKI Wire"),
         module("OpenAPI", uses: "Encodings Kubernetes Wire"),
         module(
             "API",
             uses: """
                 APIErrors Audit Authentication Authorization CEL Discovery Encodings FlowControl Kubernetes Monitoring
-                OpenAPI PKI Registry StoreCore Tables Timeouts Validation WebSockets Wire
+                OpenAPI Registry SPDY StoreCore Tables Timeouts Validation WebSockets Wire
                 """, onCallersExecutor),
         module(
             "Bulk",
@@ -313,9 +316,9 @@ targets += directory(
         "martlet",
         uses: """
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
-            AuthorizationWebhooks Console Controllers ControlPlane Etcd Forwarding Joining KubeClient Kubernetes Logging
-            NodesProgram OpenIDConnect PKI Posix Registry Scheduler SchedulerEngine SimulatedNodes Store StoreCore
-            StrategyHost Transport Validation Wire WireProgram
+            AuthorizationWebhooks Console Controllers ControlPlane Encodings Etcd Forwarding Joining KubeClient
+            Kubernetes Logging NodesProgram OpenIDConnect PKI Posix Registry Scheduler SchedulerEngine SimulatedNodes
+            Store StoreCore StrategyHost Transport Validation Wire WireProgram
             """, onCallersExecutor, linker: standalone + quickLink))
 
 // MARK: Test support and benchmarks
@@ -349,7 +352,9 @@ targets += group(
     "Tests/Programs",
     [
         program("enumerate-crash-points", uses: "CrashPoints Store StoreCore"),
-        program("record-history", uses: "ArgumentParser PKI SeededRandomness StoreCore StoreHistory Transport Wire"),
+        program(
+            "record-history",
+            uses: "ArgumentParser Encodings PKI SeededRandomness StoreCore StoreHistory Transport Wire"),
         program("simulate-cluster", uses: "ReferenceStore StoreHistory StoreSimulation StoreSimulator"),
     ])
 targets += group(
@@ -370,8 +375,8 @@ targets += group(
         tests(
             "API",
             uses: """
-                API APIClient APIErrors Audit Authentication Authorization FlowControl InProcess Kubernetes Monitoring
-                PKI Registry Store StoreCore Validation WebSockets Wire
+                API APIClient APIErrors Audit Authentication Authorization Encodings FlowControl InProcess Kubernetes
+                Monitoring PKI Registry SPDY Store StoreCore Validation WebSockets Wire
                 """),
         tests("AccessControl", uses: "APIErrors Authentication Authorization Kubernetes Monitoring Wire"),
         tests(
@@ -421,8 +426,8 @@ targets += group(
         tests(
             "Martlet",
             uses: """
-                API ArgumentParser Authentication Controllers ControlPlane Joining KubeClient Kubernetes martlet PKI
-                Registry Scheduler SchedulerEngine SimulatedNodes StrategyHost Wire
+                API ArgumentParser Authentication Controllers ControlPlane Encodings Joining KubeClient Kubernetes
+                martlet PKI Registry Scheduler SchedulerEngine SimulatedNodes StrategyHost Wire
                 """),
         tests("OpenAPI", uses: "OpenAPI Wire"),
         tests("OpenIDConnect", uses: "Authentication CaseFiles OpenIDConnect PKI Wire", data: ["Cases"]),

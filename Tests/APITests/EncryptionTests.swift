@@ -1,5 +1,6 @@
 @testable import API
 import APIErrors
+import Encodings
 import PKI
 @testable import Registry
 import Store

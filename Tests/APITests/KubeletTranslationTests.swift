@@ -1,4 +1,5 @@
 @testable import Registry
+import SPDY
 import Testing
 import WebSockets
 
@@ -34,7 +35,7 @@ struct KubeletTranslationTests {
             }
         }
         #expect(messages == [[0, 1, 2], long])
-        #expect(others == [.ping([9]), .close])
+        #expect(others == [.ping([9]), .close([3, 0xE8])])
         var other = WebSocketInput()
         #expect(throws: WebSocketInput.Malformed.self) { try other.parts(of: [0x82, 1, 0]) }
     }

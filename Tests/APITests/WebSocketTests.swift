@@ -24,25 +24,30 @@ struct WebSocketTests {
 
     @Test("read frames that arrive in pieces")
     func pieces() throws {
-        var reader = WebSocketFrameReader()
-        for byte in masked(9, [104, 105, 33, 33, 33]) {
-            #expect(try reader.next() == nil)
-            reader.append([byte])
-        }
-        reader.append(masked(8, []))
-        #expect(try reader.next() == WebSocketFrame(kind: .ping, payload: [104, 105, 33, 33, 33]))
-        #expect(try reader.next() == WebSocketFrame(kind: .close, payload: []))
-        #expect(try reader.next() == nil)
+        var reader = WebSocketInput()
+        let ping = masked(9, [104, 105, 33, 33, 33])
+        for byte in ping.dropLast() { #expect(try reader.parts(of: [byte]).isEmpty) }
+        #expect(
+            try reader.parts(of: ping.suffix(1) + masked(8, [3, 232])) == [
+                .ping([104, 105, 33, 33, 33]), .close([3, 232]),
+            ])
+        #expect(try reader.parts(of: []).isEmpty)
     }
 
-    @Test("refuse frames that are large, without a mask or of an unknown kind")
+    @Test("refuse control frames that are large, and frames without a mask or of an unknown kind")
     func refused() {
-        let large: [UInt8] = [0x82, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0, 0, 0, 0]
+        let large: [UInt8] = [0x89, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0, 0, 0, 0]
         for bytes in [large, [0x82, 0x01, 0x00], [0x83, 0x80, 0, 0, 0, 0]] {
-            var reader = WebSocketFrameReader()
-            reader.append(bytes)
-            #expect(throws: WebSocketFrameReader.Problem.self) { try reader.next() }
+            var reader = WebSocketInput()
+            #expect(throws: WebSocketInput.Malformed.self) { try reader.parts(of: bytes) }
         }
+    }
+
+    @Test("pass on the bytes of a message of any size as they arrive")
+    func large() throws {
+        var reader = WebSocketInput()
+        let head: [UInt8] = [0x82, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0, 0, 0, 0]
+        #expect(try reader.parts(of: head + [7]) == [.data([7], isFirst: true)])
     }
 
     @Test("have a token among their protocols")

@@ -1,4 +1,5 @@
 import Authentication
+import Encodings
 import Kubernetes
 import PKI
 import Testing

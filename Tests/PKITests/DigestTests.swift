@@ -1,3 +1,4 @@
+import Encodings
 import PKI
 import Testing
 
@@ -19,27 +20,6 @@ struct DigestTests {
             Array("what do ya want for nothing?".utf8),
             key: Array("Jefe".utf8))
         #expect(Base64.encode(code) == "W9zBRr9gdU5qBCQmCJV1x1oAPwidJzmDnexYuWTsOEM=")
-    }
-
-    @Test(
-        "Base64 is what RFC 4648 says",
-        arguments: [
-            ("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg=="),
-            ("fooba", "Zm9vYmE="), ("foobar", "Zm9vYmFy"),
-        ])
-    func base64(text: String, encoded: String) {
-        #expect(Base64.encode(Array(text.utf8)) == encoded)
-        #expect(Base64.decode(encoded) == Array(text.utf8))
-        let unpadded = String(encoded.prefix { $0 != "=" })
-        #expect(Base64.encodeForURL(Array(text.utf8)) == unpadded)
-        #expect(Base64.decodeFromURL(unpadded) == Array(text.utf8))
-    }
-
-    @Test(
-        "Base64 that is not canonical is refused",
-        arguments: ["Zg", "Zh==", "Zg=", "Z===", "====", "Zg==Zg==", "Z-8=", "Zm9v ", "=Zg="])
-    func notCanonical(text: String) {
-        #expect(Base64.decode(text) == nil)
     }
 
     @Test("UUIDs are of version 4 and never the same")

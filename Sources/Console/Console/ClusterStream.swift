@@ -40,10 +40,9 @@ struct ClusterStream: Sendable {
 
     /// Returns when the page closes the WebSocket or is gone.
     private static func waitForClose(_ input: RequestBody) async throws {
-        var (frames, chunks) = (WebSocketFrameReader(), input.chunks())
+        var (frames, chunks) = (WebSocketInput(), input.chunks())
         while let bytes = try await chunks.next() {
-            frames.append(bytes)
-            while let frame = try frames.next() { if frame.kind == .close { return } }
+            for case .close in try frames.parts(of: bytes) { return }
         }
     }
 

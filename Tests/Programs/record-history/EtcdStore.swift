@@ -1,3 +1,4 @@
+import Encodings
 import PKI
 import StoreCore
 import StoreHistory

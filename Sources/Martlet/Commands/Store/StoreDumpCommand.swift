@@ -1,6 +1,9 @@
 import API
 import ArgumentParser
+import ControlPlane
+import Encodings
 import PKI
+import Posix
 import Registry
 import Store
 import StoreCore

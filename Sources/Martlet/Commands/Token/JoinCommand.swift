@@ -1,3 +1,5 @@
+import ControlPlane
+import Encodings
 import KubeClient
 import Kubernetes
 import PKI

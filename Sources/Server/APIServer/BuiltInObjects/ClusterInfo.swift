@@ -1,3 +1,4 @@
+import Encodings
 import Kubernetes
 import PKI
 import Wire

@@ -1,3 +1,4 @@
+import Encodings
 import PKI
 import Wire
 

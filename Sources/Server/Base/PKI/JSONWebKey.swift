@@ -1,4 +1,5 @@
 internal import COpenSSL
+import Encodings
 
 extension PublicKey {
     /// Returns the key as a JSON object (RFC 7517), with its members in go-jose's order.

@@ -1,3 +1,5 @@
+import Encodings
+
 /// Signed tokens (RFC 7519 in the compact form of RFC 7515), as used by service accounts.
 public enum JSONWebToken {
     /// Longest token that is parsed: as long as all headers of a request together. An ID token can have hundreds of

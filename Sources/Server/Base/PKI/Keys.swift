@@ -1,4 +1,5 @@
 internal import COpenSSL
+import Encodings
 
 /// Signature algorithms.
 public enum SignatureAlgorithm: String, Sendable {

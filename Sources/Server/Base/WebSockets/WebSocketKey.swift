@@ -1,3 +1,4 @@
+import Encodings
 import PKI
 
 /// The key of a client's request for a WebSocket (RFC 6455, 4.2.2).

@@ -1,3 +1,4 @@
+import Encodings
 import Joining
 import KubeClient
 import Logging

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import Authentication
+import Encodings
 import Kubernetes
 import PKI
 import Wire

@@ -1,4 +1,5 @@
 import APIErrors
+import Encodings
 import PKI
 import StoreCore
 import Wire

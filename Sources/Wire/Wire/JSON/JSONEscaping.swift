@@ -1,3 +1,5 @@
+import Encodings
+
 /// JSON's primitives, as Go's encoding/json writes them.
 extension ByteWriter {
     /// Writes a string with quotes; `<`, `>`, `&`, U+2028 and U+2029 are escaped, and bytes that
@@ -61,18 +63,7 @@ extension ByteWriter {
     mutating func appendBase64(_ cursor: ByteCursor, _ range: Range<Int>) {
         reserve((range.count + 2) / 3 * 4 + 2)
         append(UInt8(ascii: "\""))
-        var index = range.lowerBound
-        while index < range.upperBound {
-            let left = range.upperBound - index
-            let a = cursor[index]
-            let b = left > 1 ? cursor[index + 1] : 0
-            let c = left > 2 ? cursor[index + 2] : 0
-            append(Base64.digit(a >> 2))
-            append(Base64.digit((a & 0x3) << 4 | b >> 4))
-            append(left > 1 ? Base64.digit((b & 0xf) << 2 | c >> 6) : UInt8(ascii: "="))
-            append(left > 2 ? Base64.digit(c & 0x3f) : UInt8(ascii: "="))
-            index += 3
-        }
+        Base64.encode(range, byte: { cursor[$0] }, write: { append($0) })
         append(UInt8(ascii: "\""))
     }
 
@@ -146,74 +137,6 @@ enum JSONEscapes {
     static func hex(_ nibble: UInt8) -> UInt8 {
         nibble < 10 ? UInt8(ascii: "0") + nibble : UInt8(ascii: "a") + nibble - 10
     }
-}
-
-enum Base64 {
-    static func digit(_ value: UInt8) -> UInt8 {
-        switch value {
-        case 0..<26: UInt8(ascii: "A") + value
-        case 26..<52: UInt8(ascii: "a") + value - 26
-        case 52..<62: UInt8(ascii: "0") + value - 52
-        case 62: UInt8(ascii: "+")
-        default: UInt8(ascii: "/")
-        }
-    }
-
-    static func value(_ digit: UInt8) -> UInt8? {
-        switch digit {
-        case UInt8(ascii: "A")...UInt8(ascii: "Z"): digit - UInt8(ascii: "A")
-        case UInt8(ascii: "a")...UInt8(ascii: "z"): digit - UInt8(ascii: "a") + 26
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): digit - UInt8(ascii: "0") + 52
-        case UInt8(ascii: "+"): 62
-        case UInt8(ascii: "/"): 63
-        default: nil
-        }
-    }
-
-    /// The decoded bytes, or the offset of the invalid byte, as Go's base64 counts it. Line ends are skipped.
-    static func decode(_ text: some Sequence<UInt8>) -> Result<[UInt8], Corrupt> {
-        var out: [UInt8] = []
-        var bits: UInt32 = 0
-        var digits = 0
-        var padding = Padding.none
-        var offset = 0
-        for byte in text {
-            defer { offset += 1 }
-            if byte == 0x0a || byte == 0x0d { continue }
-            let isPadding = byte == UInt8(ascii: "=")
-            switch padding {
-            case .none where isPadding && digits >= 2:
-                padding = digits == 2 ? .half : .complete
-                continue
-            case .half where isPadding:
-                padding = .complete
-                continue
-            case .half: return .failure(Corrupt(offset: offset - 1))
-            case .none, .complete: break
-            }
-            guard padding == .none, let value = value(byte) else {
-                return .failure(Corrupt(offset: offset))
-            }
-            bits = bits << 6 | UInt32(value)
-            digits += 1
-            guard digits == 4 else { continue }
-            out += [UInt8(bits >> 16 & 0xff), UInt8(bits >> 8 & 0xff), UInt8(bits & 0xff)]
-            (bits, digits) = (0, 0)
-        }
-        switch padding {
-        case .none where digits > 0: return .failure(Corrupt(offset: offset - digits))
-        case .half: return .failure(Corrupt(offset: offset))
-        case .none, .complete: break
-        }
-        if digits == 2 { out.append(UInt8(bits >> 4 & 0xff)) }
-        if digits == 3 { out += [UInt8(bits >> 10 & 0xff), UInt8(bits >> 2 & 0xff)] }
-        return .success(out)
-    }
-
-    struct Corrupt: Error { let offset: Int }
-
-    /// Whether `=` or `==` has been read; half is the first of two.
-    private enum Padding { case none, half, complete }
 }
 
 enum GoNumber {

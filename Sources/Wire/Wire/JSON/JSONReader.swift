@@ -1,3 +1,5 @@
+import Encodings
+
 /// Reads JSON into a tree, by the schema and as strictly as kube-apiserver.
 ///
 /// Names are case-sensitive, and `null` means absent. Unknown and duplicate fields are not errors: they are collected
@@ -362,7 +364,7 @@ extension JSONReader {
     private mutating func base64() throws(JSONError) -> [UInt8] {
         let start = syntax.cursor.position
         let text = try string()
-        switch Base64.decode(text.utf8) {
+        switch Base64.decode(utf8: text.utf8) {
         case .success(let bytes): return bytes
         case .failure(let corrupt):
             throw .mismatch("illegal base64 data at input byte \(corrupt.offset)", offset: start)

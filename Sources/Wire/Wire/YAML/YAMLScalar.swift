@@ -1,3 +1,5 @@
+import Encodings
+
 /// The value of a scalar in YAML 1.1, as Kubernetes' tools read it.
 enum YAMLScalar: Equatable {
     case null
@@ -20,7 +22,7 @@ enum YAMLScalar: Equatable {
         case let name where ["!!null", "!!bool", "!!int", "!!float"].contains(name):
             self = try YAMLScalar(plain: text).converted(to: name, text)
         case "!!binary":
-            guard case .success(let bytes) = Base64.decode(text.utf8) else {
+            guard case .success(let bytes) = Base64.decode(utf8: text.utf8) else {
                 throw YAMLScalarError(description: "!!binary value contains invalid base64 data")
             }
             self = .string(String(decoding: bytes, as: UTF8.self))

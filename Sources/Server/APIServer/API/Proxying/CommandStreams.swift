@@ -1,6 +1,7 @@
 import APIErrors
 import Kubernetes
 import Registry
+import SPDY
 import WebSockets
 import Wire
 

@@ -1,4 +1,4 @@
-import PKI
+import Encodings
 import WebSockets
 
 /// Sends whole frames, one after the other, for the tasks that share a WebSocket.
@@ -33,17 +33,14 @@ actor WebSocketWriter {
 
     /// Answers the client's pings until it closes the connection.
     func answer(_ client: ClientStream) async {
-        var reader = WebSocketFrameReader()
+        var reader = WebSocketInput()
         do {
             while let bytes = try await client.next() {
-                reader.append(bytes)
-                while let frame = try reader.next() {
-                    switch frame.kind {
-                    case .ping: try await send(WebSocketFrame(kind: .pong, payload: frame.payload))
-                    case .close:
-                        try await send(frame)
-                        return
-                    default: break
+                for part in try reader.parts(of: bytes) {
+                    switch part {
+                    case .ping(let payload): try await send(WebSocketFrame(kind: .pong, payload: payload))
+                    case .close(let payload): return try await send(WebSocketFrame(kind: .close, payload: payload))
+                    case .data: break
                     }
                 }
             }

@@ -1,7 +1,6 @@
 internal import COpenSSL
 import Encodings
 import Glibc
-import PKI
 
 /// The HTTP proxies that an environment names with `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`, as Go's clients use them.
 ///

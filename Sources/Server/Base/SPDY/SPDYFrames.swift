@@ -1,11 +1,11 @@
 /// The frames of SPDY/3.1 that the client of a command needs. It opens all streams; the server opens none.
-enum SPDYFrames {
+public enum SPDYFrames {
     private static let synStream: UInt8 = 1
     private static let ping: UInt8 = 6
     private static let dataBytesMax = (1 << 24) - 1
 
     /// Opens the streams 1, 3, 5, ... with a header field for the purpose of each.
-    static func opening(_ types: [String]) -> [UInt8] {
+    public static func opening(_ types: [String]) -> [UInt8] {
         var bytes: [UInt8] = []
         for (index, type) in types.enumerated() {
             // All header blocks are one zlib stream. Blocks without compression need no dictionary.
@@ -19,7 +19,7 @@ enum SPDYFrames {
         return bytes
     }
 
-    static func data(_ bytes: [UInt8], stream: UInt32, isLast: Bool = false) -> [UInt8] {
+    public static func data(_ bytes: [UInt8], stream: UInt32, isLast: Bool = false) -> [UInt8] {
         var frames: [UInt8] = []
         var rest = bytes[...]
         repeat {
@@ -34,7 +34,7 @@ enum SPDYFrames {
     }
 
     /// Answers a ping with its own payload.
-    static func pong(_ payload: [UInt8]) -> [UInt8] { control(ping, payload) }
+    public static func pong(_ payload: [UInt8]) -> [UInt8] { control(ping, payload) }
 
     private static func control(_ kind: UInt8, _ payload: [UInt8]) -> [UInt8] {
         var frame: [UInt8] = [0x80, 3, 0, kind, 0]
@@ -66,8 +66,8 @@ enum SPDYFrames {
 }
 
 /// Reads the frames of a SPDY server. Data is passed on as it arrives.
-struct SPDYFrameReader {
-    enum Part: Equatable {
+public struct SPDYFrameReader {
+    public enum Part: Equatable, Sendable {
         case data([UInt8], stream: UInt32)
         /// The server sends no more on the stream.
         case end(stream: UInt32)
@@ -75,7 +75,7 @@ struct SPDYFrameReader {
     }
 
     /// A control frame that no server sends.
-    struct TooLarge: Error {}
+    public struct TooLarge: Error {}
 
     private static let controlBytesMax = 65_536
 
@@ -83,8 +83,10 @@ struct SPDYFrameReader {
     /// Of a data frame that has begun.
     private var data: (stream: UInt32, bytesLeft: Int, isLast: Bool)?
 
+    public init() {}
+
     /// Returns what is complete with `bytes`.
-    mutating func parts(of bytes: [UInt8]) throws(TooLarge) -> [Part] {
+    public mutating func parts(of bytes: [UInt8]) throws(TooLarge) -> [Part] {
         pending += bytes
         var rest = pending[...]
         var parts: [Part] = []

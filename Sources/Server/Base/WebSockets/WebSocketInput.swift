@@ -1,17 +1,16 @@
-import WebSockets
-
 /// Reads what a client sends over a WebSocket (RFC 6455, 5.2). Data is passed on as it arrives, whatever the size of its
 /// frame.
-struct WebSocketInput {
-    enum Part: Equatable {
+public struct WebSocketInput {
+    public enum Part: Equatable, Sendable {
         /// Some bytes of a message, of which there may be more.
         case data([UInt8], isFirst: Bool)
         case ping([UInt8])
-        case close
+        /// With the status code and the reason, if there are any.
+        case close([UInt8])
     }
 
     /// The bytes are no frames.
-    struct Malformed: Error {}
+    public struct Malformed: Error {}
 
     private struct Frame {
         var kind: WebSocketFrame.Kind
@@ -29,8 +28,10 @@ struct WebSocketInput {
     private var frame: Frame?
     private var isMessageBegun = false
 
+    public init() {}
+
     /// Returns what is complete with `bytes`.
-    mutating func parts(of bytes: [UInt8]) throws(Malformed) -> [Part] {
+    public mutating func parts(of bytes: [UInt8]) throws(Malformed) -> [Part] {
         pending += bytes
         var rest = pending[...]
         var parts: [Part] = []
@@ -56,7 +57,7 @@ struct WebSocketInput {
         switch current.kind {
         case .ping: return .some(.ping(payload))
         case .pong: return .some(nil)
-        case .close: return .some(.close)
+        case .close: return .some(.close(payload))
         case .text, .binary, .continuation:
             let isFirst = !isMessageBegun
             if !payload.isEmpty { isMessageBegun = true }
