@@ -417,8 +417,10 @@ targets += group(
         // The entry points for libFuzzer, which tools/fuzz links. Built with the rest, so that they keep compiling.
         module(
             "Fuzzing",
-            uses: "CEL Checksum GRPC LogTape RegularExpressions Replica SeededRandomness StoreCore Transport Wire",
-            exclude: ["Seeds"]),
+            uses: """
+                CEL Checksum Etcd GRPC LogTape RegularExpressions Replica SeededRandomness SPDY StoreCore Transport
+                WebSockets Wire
+                """, exclude: ["Seeds"]),
         tests("GRPC", uses: "GRPC PKI Transport"),
         tests("Joining", uses: "Joining"),
         tests("KeyManagement", uses: "KeyManagement PKI"),

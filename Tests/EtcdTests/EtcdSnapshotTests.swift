@@ -63,6 +63,26 @@ struct EtcdSnapshotTests {
         }
     }
 
+    /// Forty branch pages that each name the next one twice lead to 2^40 leaves.
+    @Test func isRefusedIfPagesAreShared() throws {
+        func little(_ number: Int, bytes: Int) -> [UInt8] { (0..<bytes).map { UInt8(number >> (8 * $0) & 0xff) } }
+        func page(_ flags: Int, count: Int, _ body: [UInt8]) -> [UInt8] {
+            let used = little(0, bytes: 8) + little(flags, bytes: 2) + little(count, bytes: 6) + body
+            return used + [UInt8](repeating: 0, count: 512 - used.count)
+        }
+        var meta =
+            [0xED0C_DAED, 2, 512, 0].flatMap { little($0, bytes: 4) }
+            + [1, 0, 0, 0, 1].flatMap { little($0, bytes: 8) }
+        let sum = meta.reduce(UInt64(0xcbf2_9ce4_8422_2325)) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+        meta += little(Int(truncatingIfNeeded: sum), bytes: 8)
+        let branches = (2...41).flatMap { next in
+            page(1, count: 2, [0, next, 0, next].flatMap { little($0, bytes: 8) })
+        }
+        let file = page(4, count: 0, meta) + branches + page(2, count: 0, [])
+        let error = #expect(throws: SnapshotError.self) { try EtcdSnapshot(bytes: file) }
+        #expect(error?.description.hasPrefix("it is damaged at byte") == true)
+    }
+
     @Test func isToldFromOtherFiles() {
         #expect(throws: SnapshotError("it is no file of etcd's")) { try Self.read(#filePath) }
         #expect(throws: SnapshotError.self) { try Self.read("/nothing") }

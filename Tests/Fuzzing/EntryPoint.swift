@@ -9,6 +9,7 @@ import Wire
 /// What reads bytes that nobody vouches for. `MARTLET_FUZZ_TARGET` names the one to be fed.
 enum Target: String, CaseIterable {
     case json, yaml, protobuf, stored, patch, apply, selector, log, frame, schema, path, expression, request, message
+    case websocket, spdy, snapshot
 
     static let chosen: Target = {
         let name = unsafe getenv("MARTLET_FUZZ_TARGET").map { unsafe String(cString: $0) }
@@ -36,6 +37,9 @@ enum Target: String, CaseIterable {
         case .expression: feedExpression(input)
         case .request: feedRequests(input)
         case .message: feedMessages(input)
+        case .websocket: feedWebSocket(input)
+        case .spdy: feedSPDY(input)
+        case .snapshot: feedSnapshot(input)
         }
     }
 }

@@ -82,6 +82,8 @@ struct BoltDatabase {
     ) throws(SnapshotError) {
         /// Pages to read, the next one last, with their distance from the beginning.
         var waiting = [(offset: start, depth: 0)]
+        // In a whole file, no two elements or entries overlap. Shared ones could take exponential time.
+        var bytesLeft = file.count
         while let page = waiting.popLast() {
             try check(page.offset..<page.offset + Self.headerBytes, of: page.offset)
             let flags = file.number(at: page.offset + 8, as: UInt16.self)
@@ -91,6 +93,8 @@ struct BoltDatabase {
             }
             let elements = page.offset + Self.headerBytes
             try check(elements..<elements + count * 16, of: page.offset)
+            bytesLeft -= count * 16
+            guard bytesLeft >= 0 else { throw .damaged(at: page.offset) }
             for index in 0..<count {
                 // A tree's pages are read from the left, so that the last one is added first.
                 let element = elements + (flags == Self.leafFlag ? index : count - 1 - index) * 16
@@ -103,6 +107,8 @@ struct BoltDatabase {
                 let value = key + Int(file.number(at: element + 8, as: UInt32.self))
                 let end = value + Int(file.number(at: element + 12, as: UInt32.self))
                 try check(key..<end, of: page.offset)
+                bytesLeft -= end - key
+                guard bytesLeft >= 0 else { throw .damaged(at: page.offset) }
                 try body(key..<value, value..<end)
             }
         }

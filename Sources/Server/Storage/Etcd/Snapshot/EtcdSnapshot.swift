@@ -14,11 +14,20 @@ public struct EtcdSnapshot {
 
     /// - Parameter path: A file that `etcdctl snapshot save` has written.
     public init(contentsOf path: String) throws(SnapshotError) {
+        let file: Data
         do { file = try Data(contentsOf: URL(filePath: path), options: .alwaysMapped) } catch {
             throw SnapshotError("it cannot be read: \(error)")
         }
+        try self.init(file)
+    }
+
+    /// - Parameter bytes: The contents of a snapshot file.
+    public init(bytes: [UInt8]) throws(SnapshotError) { try self.init(Data(bytes)) }
+
+    private init(_ file: Data) throws(SnapshotError) {
+        self.file = file
         try Self.checkDigest(of: file)
-        let (file, database) = (file, try BoltDatabase(file))
+        let database = try BoltDatabase(file)
         var revision: Int64 = 1
         var living: [[UInt8]: Range<Int>] = [:]
         // A key is the revision, the number within its transaction, and `t` if the entry is a deletion.
