@@ -90,8 +90,8 @@ func systemLibrary(_ name: String, pkgConfig: String, apt: String) -> Target {
 }
 
 /// A strategy that ships: the C table that it exports, and its Swift.
-func strategy(_ name: String) -> [Target] {
-    let library = module(name, uses: "CSchedulerABI C\(name)Table StrategyKit", embedded)
+func strategy(_ name: String, uses: String) -> [Target] {
+    let library = module(name, uses: "C\(name)Table \(uses)", embedded)
     let exports = Context.packageDirectory + "/Sources/SchedulerPlugins/plugin.exports"
     library.linkerSettings = [
         .unsafeFlags([
@@ -153,7 +153,10 @@ targets += group(
         cModule("CPluginTable", uses: "CSchedulerABI"),
         module("StrategyKit", uses: "CSchedulerABI", embedded),
     ])
-targets += group("Sources/SchedulerPlugins", ["Spread", "BinPacking", "Affinity"].flatMap(strategy))
+targets += group(
+    "Sources/SchedulerPlugins",
+    strategy("Spread", uses: "CSchedulerABI StrategyKit") + strategy("BinPacking", uses: "StrategyKit")
+        + strategy("Affinity", uses: "StrategyKit"))
 
 // MARK: Base
 
@@ -347,6 +350,7 @@ targets += group(
             uses: "Raft RaftChecks Replica SeededRandomness StoreCore StoreHistory StoreSimulator",
             lifetimes + simulating + faultInjection),
         module("TemporaryFiles"),
+        module("Waiting"),
     ])
 targets += group(
     "Tests/Programs",
@@ -376,12 +380,12 @@ targets += group(
             "API",
             uses: """
                 API APIClient APIErrors Audit Authentication Authorization Encodings FlowControl InProcess Kubernetes
-                Monitoring PKI Registry SPDY Store StoreCore Validation WebSockets Wire
+                Monitoring PKI Registry SPDY Store StoreCore Validation Waiting WebSockets Wire
                 """),
         tests("AccessControl", uses: "APIErrors Authentication Authorization Kubernetes Monitoring Wire"),
         tests(
             "AuditBackends",
-            uses: "Audit AuditBackends Authentication Authorization KubeClient TemporaryFiles Transport Wire"),
+            uses: "Audit AuditBackends Authentication Authorization KubeClient Posix TemporaryFiles Transport Wire"),
         tests("Audit", uses: "Audit Authentication Authorization CaseFiles Wire", data: ["Cases"]),
         tests("AuthorizationWebhooks", uses: "Authentication Authorization AuthorizationWebhooks Wire"),
         tests(
@@ -412,7 +416,7 @@ targets += group(
         tests("Encodings", uses: "Encodings"),
         tests("EtcdStorage", uses: "EtcdStorage Kubernetes Wire"),
         tests("Etcd", uses: "Etcd Kubernetes SeededRandomness Wire", data: ["Cases"]),
-        tests("FlowControl", uses: "CaseFiles FlowControl Monitoring SeededRandomness", data: ["Cases"]),
+        tests("FlowControl", uses: "CaseFiles FlowControl Monitoring SeededRandomness Waiting", data: ["Cases"]),
         tests("Forwarding", uses: "API Forwarding PKI Transport"),
         // The entry points for libFuzzer, which tools/fuzz links. Built with the rest, so that they keep compiling.
         module(
@@ -447,7 +451,8 @@ targets += group(
         tests(
             "Scheduler",
             uses: """
-                APIClient APIErrors FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine StrategyHost Wire
+                APIClient APIErrors FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine StrategyHost Waiting
+                Wire
                 """),
         tests(
             "SimulatedNodes",
@@ -456,14 +461,16 @@ targets += group(
         tests("StoreHistory", uses: "StoreCore StoreHistory"),
         tests("StoreSimulation", uses: "SeededRandomness StoreCore StoreHistory StoreSimulation StoreSimulator"),
         tests("StoreSimulator", uses: "ReferenceStore SeededRandomness StoreHistory StoreSimulator"),
-        tests("Store", uses: "Checksum CrashPoints martlet-store-bench Raft Replica SeededRandomness Store StoreCore"),
+        tests(
+            "Store",
+            uses: "Checksum CrashPoints martlet-store-bench Raft Replica SeededRandomness Store StoreCore Waiting"),
         tests("Tables", uses: "APIErrors CaseFiles Examples Kubernetes Tables Wire", data: ["Cases"]),
         tests(
             "Transport",
-            uses: "COpenSSL NIOCore NIOEmbedded NIOPosix PKI SeededRandomness Transport", data: ["Cases"]),
+            uses: "COpenSSL NIOCore NIOEmbedded NIOPosix PKI SeededRandomness Transport Waiting", data: ["Cases"]),
         tests("Validation", uses: "APIErrors CaseFiles Examples Kubernetes Validation Wire", data: ["Cases"]),
         tests("Webhooks", uses: "API PKI Registry Transport Webhooks"),
-        tests("Wire", uses: "CaseFiles CSchema Kubernetes SeededRandomness Wire", data: ["Cases"]),
+        tests("Wire", uses: "CaseFiles CSchema Examples Kubernetes SeededRandomness Wire", data: ["Cases"]),
     ])
 
 // MARK: Products

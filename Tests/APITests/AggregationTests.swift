@@ -2,6 +2,7 @@ import API
 import Kubernetes
 import Registry
 import Testing
+import Waiting
 import Wire
 
 @Suite("An aggregated API")
@@ -130,8 +131,9 @@ struct AggregationTests {
         defer { reading.cancel() }
         let accept = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
         var all = try await world.must(Call.get("/apis").with("accept", accept))
+        let patience = Patience()
         while !all.text.contains("frogs") {
-            await Task.yield()
+            try await patience.pause()
             all = try await world.must(Call.get("/apis").with("accept", accept))
         }
         let names = all.each("metadata.name")

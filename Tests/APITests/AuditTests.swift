@@ -9,6 +9,7 @@ import Kubernetes
 import Registry
 import Synchronization
 import Testing
+import Waiting
 import Wire
 
 @Suite("The audit log")
@@ -118,7 +119,7 @@ struct AuditTests {
     func watches() async throws {
         let (world, events) = try await world("{level: Metadata, verbs: [watch]}")
         try await world.must(.get("\(maps)?watch=true&timeoutSeconds=1"))
-        while events.all.count < 3 { await Task.yield() }
+        try await wait(while: { events.all.count < 3 })
         #expect(events.all.map { $0["stage"] } == ["RequestReceived", "ResponseStarted", "ResponseComplete"])
     }
 

@@ -3,6 +3,7 @@ import FlowControl
 import Registry
 import Store
 import Testing
+import Waiting
 
 @testable import API
 
@@ -52,7 +53,7 @@ struct FlowControlTests {
         // Its time in the queue is a quarter of the request's.
         #expect(try await world.ask(.get("/api/v1/pods?timeout=1ms").by("alice")).status == 429)
         let waiting = Task { try await world.ask(.get("/api/v1/pods").by("alice")).status }
-        while try level(world).waitingCount == 0 { await Task.yield() }
+        try await wait(while: { try level(world).waitingCount == 0 })
         let refused = await world.respond(.get("/api/v1/pods").by("alice"))
         #expect(refused.status == 429 && refused.headers.contains { $0 == ("retry-after", "1") })
         try await world.must(.get("/api/v1/pods"))
@@ -125,7 +126,7 @@ struct FlowControlTests {
         let waiting = (0..<5).map { _ in
             Task { try await world.server.read("/api/v1/namespaces/a", as: component) }
         }
-        while try level(world).waitingCount < 5 { await Task.yield() }
+        try await wait(while: { try level(world).waitingCount < 5 })
         busy = nil
         for task in waiting { _ = try await task.value }
         #expect(try level(world).isIdle)

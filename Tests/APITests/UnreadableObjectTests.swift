@@ -7,6 +7,7 @@ import Store
 import StoreCore
 import Synchronization
 import Testing
+import Waiting
 import Wire
 
 @Suite("A stored object that cannot be decoded")
@@ -159,7 +160,7 @@ struct UnreadableObjectTests {
         second.registry.onUnreadable { told.add($0) }
         #expect(try await names(world, of: second) == ["good"])
         #expect(try await world.ask(.get("/api/v1/services"), of: second).count("items") == 0)
-        while told.all.count < keys.count { await Task.yield() }
+        try await wait(while: { told.all.count < keys.count })
         #expect(second.registry.unreadableCount == keys.count)
         for key in keys { _ = try await world.store.delete(key) }
         #expect(second.registry.unreadableCount == 0)

@@ -1,5 +1,6 @@
 import Monitoring
 import Testing
+import Waiting
 
 @testable import FlowControl
 
@@ -93,10 +94,10 @@ struct FlowControllerTests {
         // Too late at once.
         #expect(await seats(0) == nil)
         let waiting = Task { await seats() != nil }
-        while controller.pages[0].waitingCount < 1 { await Task.yield() }
+        try await wait(while: { controller.pages[0].waitingCount < 1 })
         #expect(await seats() == nil)
         let cancelled = Task { await seats(nil) != nil }
-        while controller.pages[0].waitingCount < 2 { await Task.yield() }
+        try await wait(while: { controller.pages[0].waitingCount < 2 })
         cancelled.cancel()
         #expect(await cancelled.value == false)
         held = []

@@ -7,6 +7,7 @@ import Logging
 import StrategyHost
 import Synchronization
 import Testing
+import Waiting
 import Wire
 
 @Suite("A strategy that does not answer")
@@ -39,7 +40,7 @@ struct HangTests {
     }
 
     @Test("is left behind, and its thread ends when it returns after all")
-    func thread() async {
+    func thread() async throws {
         let thread = WatchedThread { Guest() }
         #expect(await thread.perform({ _ in 7 }, unless: { false }) == 7)
         let mayReturn = Mutex(false)
@@ -55,7 +56,7 @@ struct HangTests {
         #expect(Guest.count.load(ordering: .relaxed) == 1)
         thread.end()
         mayReturn.withLock { $0 = true }
-        while Guest.count.load(ordering: .relaxed) > 0 { await Task.yield() }
+        try await wait(while: { Guest.count.load(ordering: .relaxed) > 0 })
     }
 
     /// A directory with the strategy that misbehaves, as it was just built.
@@ -100,6 +101,12 @@ struct HangTests {
                 $0.metadata.name = "n1"
                 $0.status.allocatable = ["cpu": Quantity(4), "pods": Quantity(10)]
             })
+        let task = Task { await scheduler.run() }
+        // Time stands still until the strategy is loaded, which has a time limit too.
+        #expect(
+            await eventually {
+                api.all(MartletSchedulingV1.SchedulingPolicy.self).allSatisfy { $0.status.active?.id == "misbehaving" }
+            })
         for number in 1...PluginHost.failuresMax {
             _ = try await api.create(
                 CoreV1.Pod {
@@ -107,7 +114,6 @@ struct HangTests {
                     $0.metadata.namespace = "default"
                 })
         }
-        let task = Task { await scheduler.run() }
         #expect(
             await eventually {
                 // Who answers must not be taken for silent because a test's time flies.

@@ -2,6 +2,7 @@ import Store
 import StoreCore
 import Synchronization
 import Testing
+import Waiting
 
 /// Several members in one process. Frames between them are delivered immediately or dropped. The recipient is the
 /// current member at the address.
@@ -104,10 +105,11 @@ final class Cluster: Sendable {
     }
 
     /// The place of a member that was removed, once it knows.
-    func placeOfTheRemoved() async -> Int {
+    func placeOfTheRemoved() async throws -> Int {
+        let patience = Patience()
         while true {
             if let place = state.withLock({ $0.removed.first }) { return place }
-            await Task.yield()
+            try await patience.pause()
         }
     }
 
@@ -119,9 +121,10 @@ final class Cluster: Sendable {
 
     /// Opens a member again once a snapshot is to take its log's place.
     func reopenWithSnapshot(_ place: Int) async throws -> Store {
+        let patience = Patience()
         while true {
             if let store = try reopenIfWanted(place) { return store }
-            await Task.yield()
+            try await patience.pause()
         }
     }
 
@@ -137,9 +140,10 @@ final class Cluster: Sendable {
     /// when they want it.
     func becomeWhole(without missing: Set<Int> = []) async throws {
         let places = initialMembers.indices.filter { !missing.contains($0) }
+        let patience = Patience()
         while true {
             for place in places { try reopenIfWanted(place) }
-            await Task.yield()
+            try await patience.pause()
             let all = places.compactMap { store($0) }
             guard all.count == places.count,
                 let leader = all.first(where: { $0.isDeciding }), let status = leader.memberStatus
@@ -195,6 +199,7 @@ final class Cluster: Sendable {
 
     /// The member that leads among those that are not cut off.
     func leader() async throws -> Store {
+        let patience = Patience()
         while true {
             let cut = state.withLock { $0.cutOff }
             for store in stores {
@@ -203,7 +208,7 @@ final class Cluster: Sendable {
                     return store
                 }
             }
-            await Task.yield()
+            try await patience.pause()
         }
     }
 }

@@ -1,6 +1,7 @@
 import Store
 import StoreCore
 import Testing
+import Waiting
 
 #if canImport(Glibc)
     import Glibc
@@ -135,7 +136,7 @@ struct DamageTests {
             let store = try #require(cluster.store(2))
             // Twice round: the first may have begun before this life of the log.
             let enough = store.scrubbedBytes + 3 * store.logBytes
-            while isRead, store.scrubbedBytes < enough { await Task.yield() }
+            try await wait(while: { isRead && store.scrubbedBytes < enough })
             cluster.stop(store)
             for name in try LogFilesOnDisk(cluster.scratches[2]).names {
                 try cluster.scratches[2].remove(name)
@@ -225,13 +226,14 @@ struct DamageTests {
             let record = try #require(files.records.first { $0.kind == .transaction })
             #expect(cluster.damage.count == place)
             try cluster.scratches[place].flip(record.file, at: record.end - 1)
-            while cluster.damage.count == place { await Task.yield() }
+            try await wait(while: { cluster.damage.count == place })
             #expect(cluster.damage.last?.file.hasSuffix(record.file) ?? false)
             let expected = LogDamage(offset: record.offset, reason: .record)
             #expect(cluster.damage.last?.damage == expected)
+            let patience = Patience()
             while cluster.store(place)?.memberStatus?.me == number {
                 try cluster.reopenIfWanted(place)
-                await Task.yield()
+                try await patience.pause()
             }
         }
         try await cluster.becomeWhole()
@@ -260,13 +262,14 @@ struct DamageTests {
         try cluster.scratches[place].flip(record.file, at: record.end - 9)
         #expect(throws: StoreError.self) { try store.get(.text("late5")) }
         var answers: Set<String> = []
+        let patience = Patience()
         while cluster.store(place)?.memberStatus?.me == number {
             // No wrong answer is given in the meantime, though there may be none.
             do throws(StoreError) {
                 if let text = try cluster.store(place)?.text("late5") { answers.insert(text) }
             } catch {}
             try cluster.reopenIfWanted(place)
-            await Task.yield()
+            try await patience.pause()
         }
         try await cluster.becomeWhole()
         #expect(answers.isSubset(of: [wanted]))

@@ -2,6 +2,7 @@ import Checksum
 import Store
 import StoreCore
 import Testing
+import Waiting
 
 @Suite("When members hold different things", .serialized, .timeLimit(.minutes(10)))
 struct DifferenceTests {
@@ -46,9 +47,10 @@ struct DifferenceTests {
 
     /// Waits until the member at `place` has given `number` up, and has the others' log.
     private func hasRejoined(_ place: Int, _ number: UInt64, in cluster: Cluster) async throws {
+        let patience = Patience()
         while cluster.store(place)?.memberStatus?.me == number {
             try cluster.reopenIfWanted(place)
-            await Task.yield()
+            try await patience.pause()
         }
         try await cluster.becomeWhole()
     }
@@ -107,7 +109,7 @@ struct DifferenceTests {
         try await cluster.becomeWhole()
         let numbers = cluster.stores.compactMap { $0.memberStatus?.me }
         try alter("k7", at: 0, of: cluster)
-        while cluster.differences.isEmpty { await Task.yield() }
+        try await wait(while: { cluster.differences.isEmpty })
         let sums = try #require(cluster.differences.first?.sums)
         #expect(Set(sums.keys) == Set(numbers) && Set(sums.values).count == 2)
         try await cluster.put("goes", "on")
@@ -157,9 +159,7 @@ struct DifferenceTests {
     /// Waits until whoever leads has compared what there is now.
     private func isCompared(_ cluster: Cluster) async throws {
         let revision = try await cluster.leader().revision
-        while !cluster.stores.contains(where: {
-            ($0.memberStatus?.comparedRevision ?? .none) >= revision
-        }) { await Task.yield() }
+        try await wait(while: { !cluster.stores.contains { ($0.memberStatus?.comparedRevision ?? .none) >= revision } })
     }
 
     @Test func theLeaderKnowsUpToWhereAMajorityHoldsTheSame() async throws {

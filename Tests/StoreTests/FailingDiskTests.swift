@@ -1,6 +1,7 @@
 import Store
 import Synchronization
 import Testing
+import Waiting
 
 #if canImport(Glibc)
     import Glibc
@@ -140,13 +141,14 @@ struct FailingDiskTests {
 
     /// Puts as soon as there is space again, which the store finds out by itself.
     private func putAgain(_ store: Store) async throws {
+        let patience = Patience()
         while true {
             do throws(StoreError) {
                 try await store.put("again", "1")
                 return
             } catch {
                 try #require(error == .noSpace)
-                await Task.yield()
+                try await patience.pause()
             }
         }
     }

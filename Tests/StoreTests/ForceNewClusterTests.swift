@@ -1,6 +1,7 @@
 import Store
 import StoreCore
 import Testing
+import Waiting
 
 extension Store {
     /// Puts a key, however often the cluster changes its leader: the machine may be busy.
@@ -120,7 +121,7 @@ struct ForceNewClusterTests {
         let removed = try #require(cluster.stores.first { $0 !== leader })
         let removedNumber = try #require(removed.memberStatus?.me)
         try await leader.change(.remove(removedNumber))
-        while leader.memberStatus?.members.count != 2 { await Task.yield() }
+        try await wait(while: { leader.memberStatus?.members.count != 2 })
         cluster.stop(removed)
         for number in 0..<100 { try await leader.putPatiently("k\(number)", "\(number)") }
         let name = try #require(
@@ -147,7 +148,7 @@ struct ForceNewClusterTests {
         let joined = try await cluster.reopenWithSnapshot(other)
         try await joined.confirmPatiently()
         #expect(try joined.contents() == survivor.contents())
-        while (try? await survivor.change(.promote(77))) == nil { await Task.yield() }
+        try await wait(while: { (try? await survivor.change(.promote(77))) == nil })
         let revision = try await joined.putPatiently("joined", "x")
         try await survivor.confirmPatiently()
         #expect(survivor.revision >= revision)

@@ -1,6 +1,7 @@
 import Store
 import StoreCore
 import Testing
+import Waiting
 
 @Suite("When the disk of one of three members", .serialized)
 struct FailingMemberTests {
@@ -44,7 +45,7 @@ struct FailingMemberTests {
         let cluster = try cluster()
         let (leader, before) = try await fill(cluster, "before", count: 5)
         let follower = try #require(cluster.stores.first { $0 !== leader })
-        while follower.revision < before { await Task.yield() }
+        try await wait(while: { follower.revision < before })
         let disk = disks[try place(of: follower, in: cluster)]
         disk.fail(.full)
         let (_, revision) = try await fill(cluster, "while", count: 80)
@@ -53,7 +54,7 @@ struct FailingMemberTests {
         #expect(try follower.get(.text("before-0"))?.value == value)
         await #expect(throws: StoreError.noSpace) { try await follower.put("a", "1") }
         disk.fail(.none)
-        while follower.revision < revision { await Task.yield() }
+        try await wait(while: { follower.revision < revision })
         #expect(try follower.get(.text("while-4"))?.value == value)
     }
 
@@ -66,7 +67,7 @@ struct FailingMemberTests {
         var last = try await fill(cluster, "more", count: 20)
         while last.leader === first { last = try await fill(cluster, "more", count: 1) }
         disk.fail(.none)
-        while first.revision < last.revision { await Task.yield() }
+        try await wait(while: { first.revision < last.revision })
     }
 
     /// Puts at the one that leads, while its disk stalls. A busy machine may have another one
@@ -91,8 +92,9 @@ struct FailingMemberTests {
     private func put(
         _ key: String, at stores: [Store]
     ) async throws -> (leader: Store, revision: Revision) {
+        let patience = Patience()
         while true {
-            await Task.yield()
+            try await patience.pause()
             guard let leader = stores.first(where: { $0.isDeciding }) else { continue }
             do throws(StoreError) { return (leader, try await leader.put(key, "1")) } catch {
                 guard [.outcomeUnknown, .noLeader].contains(error) else { throw error }
@@ -112,7 +114,7 @@ struct FailingMemberTests {
         // It has nothing of that in its log yet, and says so in time.
         await #expect(throws: StoreError.noLeader) { try await first.confirmNewest() }
         disk.endStall()
-        while first.revision < after { await Task.yield() }
+        try await wait(while: { first.revision < after })
         try await first.confirmNewest()
     }
 
@@ -129,7 +131,7 @@ struct FailingMemberTests {
         await #expect(throws: StoreError.closed) { try await failing.put("a", "1") }
         cluster.stop(failing)
         for store in cluster.stores {
-            while store.revision < revision { await Task.yield() }
+            try await wait(while: { store.revision < revision })
             #expect(try store.get(.text("before-4"))?.value == value)
             #expect(try store.get(.text("after-4"))?.value == value)
         }

@@ -1,5 +1,6 @@
 import Store
 import Testing
+import Waiting
 
 @Suite("An initial member without a log", .timeLimit(.minutes(10)))
 struct LostInitialMemberTests {
@@ -60,7 +61,7 @@ struct LostInitialMemberTests {
         }
         // Both learn from the third that they are lost, as long as it leads: after that they wait. It has
         // no majority to let them in.
-        while cluster.damage.count < 2, leader.memberStatus?.leader != nil { await Task.yield() }
+        try await wait(while: { cluster.damage.count < 2 && leader.memberStatus?.leader != nil })
         for place in places {
             #expect(cluster.store(place)?.memberStatus?.leader == nil)
         }

@@ -2,6 +2,7 @@ import Store
 import StoreCore
 import Synchronization
 import Testing
+import Waiting
 
 #if canImport(Glibc)
     import Glibc
@@ -82,14 +83,14 @@ struct ManyWatchesTests {
             while !mayGo.load(ordering: .acquiring) { sched_yield() }
         }
         let put = Task { try await store.put("second", "1") }
-        while !isHeld.load(ordering: .acquiring) { await Task.yield() }
+        try await wait(while: { !isHeld.load(ordering: .acquiring) })
         for _ in 0..<Self.count { _ = try store.watch(.all, from: start) { tally.note($0) } }
         let more = Task { try await store.put("third", "1") }
         let compacted = Task { try await store.compact(at: start.next.next) }
         mayGo.store(true, ordering: .releasing)
         _ = try await (put.value, more.value)
         try await compacted.value
-        while tally.failureCount + tally.eventCount / 2 < Self.count { await Task.yield() }
+        try await wait(while: { tally.failureCount + tally.eventCount / 2 < Self.count })
         try await store.put("fourth", "1")
     }
 }

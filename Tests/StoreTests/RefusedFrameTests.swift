@@ -3,6 +3,7 @@ import Replica
 import Store
 import Synchronization
 import Testing
+import Waiting
 
 @Suite("A frame of somebody else")
 struct RefusedFrameTests {
@@ -34,16 +35,17 @@ struct RefusedFrameTests {
         deinit { store.close() }
 
         /// A frame that it has sent, sooner or later: it wants to be elected.
-        func frame() async -> [UInt8] {
+        func frame() async throws -> [UInt8] {
+            let patience = Patience()
             while true {
                 if let frame = sent.frames.withLock({ $0.first }) { return frame }
-                await Task.yield()
+                try await patience.pause()
             }
         }
 
         /// Returns once it has refused so many frames.
-        func hasCounted(_ count: Int) async -> Int {
-            while (store.memberStatus?.faultCount ?? 0) < count { await Task.yield() }
+        func hasCounted(_ count: Int) async throws -> Int {
+            try await wait(while: { (store.memberStatus?.faultCount ?? 0) < count })
             return store.memberStatus?.faultCount ?? 0
         }
     }
@@ -58,9 +60,9 @@ struct RefusedFrameTests {
         let (ours, theirs) = (Refused(), Refused())
         let member = try Member(initialMembers: ["n0", "n1"], refused: ours)
         let stranger = try Member(initialMembers: ["n0", "n1", "n2"], refused: theirs)
-        let frame = await stranger.frame()
+        let frame = try await stranger.frame()
         for _ in 0..<5 { member.store.receive(frame: frame, from: "n2") }
-        #expect(await member.hasCounted(5) == 5)
+        #expect(try await member.hasCounted(5) == 5)
         // Each is counted; the operator is told once.
         #expect(ours.told.count == 1)
         #expect(ours.told.first?.hasPrefix("member n2 is of another cluster (number ") == true)
@@ -82,7 +84,7 @@ struct RefusedFrameTests {
         bytes[tag + 1] = 100
         member.store.receive(frame: bytes, from: "n1")
         member.store.receive(frame: [1, 2, 3], from: "n1")
-        #expect(await member.hasCounted(2) == 2)
+        #expect(try await member.hasCounted(2) == 2)
         #expect(refused.told.count == 2)
         #expect(
             refused.told.first?.hasPrefix("member n1 sends frames of kind 100, which this version")

@@ -1,6 +1,7 @@
 import Store
 import Synchronization
 import Testing
+import Waiting
 
 @Suite("A store that takes no more")
 struct WritabilityTests {
@@ -51,13 +52,14 @@ struct WritabilityTests {
         #expect(refusal == .noSpace && store.writability == .diskFull && count > 50)
         for number in 0..<count { try await store.delete("k\(number)") }
         for number in 0..<count / 2 {
+            let patience = Patience()
             while true {
                 do throws(StoreError) {
                     _ = try await store.put(.text("again-\(number)"), value)
                     break
                 } catch {
                     try #require(error == .noSpace)
-                    await Task.yield()
+                    try await patience.pause()
                 }
             }
         }

@@ -3,6 +3,7 @@ import NIOPosix
 import PKI
 import Synchronization
 import Testing
+import Waiting
 @testable import Transport
 
 @Suite("Server and client over TLS")
@@ -233,7 +234,7 @@ struct ServerTests {
         let answer = try await client.send(HTTPClientRequest(.get, "/"))
         #expect(try await answer.body.collect(upTo: 1) == Array("x".utf8))
         await server.shutdown(grace: .seconds(60))
-        while client.idleConnectionCount > 0 { await Task.yield() }
+        try await wait(while: { client.idleConnectionCount > 0 })
         await client.shutdown()
     }
 
@@ -268,7 +269,9 @@ struct ServerTests {
         let (ends, end) = (Flag(), HTTPClientRequest(.get, "/end"))
         let handler: @Sendable (HTTPRequest) async -> HTTPResponse = { request in
             if request.target == "/end" { ends.isSet.store(true, ordering: .relaxed) }
-            while !ends.isSet.load(ordering: .relaxed) { await Task.yield() }
+            let patience = Patience()
+            while !ends.isSet.load(ordering: .relaxed), !patience.isExhausted { await Task.yield() }
+            #expect(!patience.isExhausted)
             return .text("")
         }
         try await withServer(handler) { client in

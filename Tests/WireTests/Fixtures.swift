@@ -1,3 +1,4 @@
+import Examples
 import Foundation
 import Wire
 
@@ -5,9 +6,7 @@ import Wire
 struct Fixture: CustomStringConvertible, Sendable {
     let name: String
 
-    static let folder = URL(filePath: #filePath)
-        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().appending(path: "shared/kubernetes/roundtrip")
+    static let folder = Recordings.shared?.appending(path: "kubernetes/roundtrip") ?? URL(filePath: "/nonexistent")
 
     static let all: [Fixture] = {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []

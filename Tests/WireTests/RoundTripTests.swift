@@ -3,7 +3,7 @@ import Wire
 
 @Suite(
     "An object of every kind, between JSON, YAML and protobuf",
-    .enabled(if: Fixture.areThere, "../shared/kubernetes/roundtrip is not here"))
+    .enabled(if: Fixture.areThere, "MARTLET_SHARED has no kubernetes/roundtrip"))
 struct RoundTripTests {
     @Test("are 91 kinds in three encodings")
     func count() throws {
