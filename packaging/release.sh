@@ -1,16 +1,14 @@
 # Builds the programs so that they run on other machines, and lays out what is installed. Sourced by tools/package and
-# tools/install, after tools/dependencies.sh; `here` is the checkout.
+# tools/install, after tools/dependencies.sh and tools/build.sh; `here` is the checkout.
 
 # A failed build ends the script, although its output is captured.
 shopt -s inherit_errexit
 
 # One file, which acts as the program by whose name it is called.
 programs=(martlet martlet-wire martlet-nodes)
-strategies=(spread bin-packing affinity)
 
 # Builds a release that needs no library but glibc, and prints its folder. MARTLET_RELEASE names one that is there already.
 build_release() {
-    local static=$here/.build/static library module product
     if [ -n "${MARTLET_RELEASE:-}" ]; then
         printf '%s\n' "$MARTLET_RELEASE"
         return
@@ -18,6 +16,13 @@ build_release() {
     need_swift
     need_build_packages
     say "building the release (the first time takes some minutes)"
+    open_cache
+    in_cache release build_static
+    printf '%s\n' "$here/.build/release"
+}
+
+build_static() {
+    local static=$PWD/static library module
     mkdir -p "$static"
     for library in ssl crypto nghttp2 sodium z yaml protobuf-c stdc++; do
         ln -sfn "$(clang -print-file-name="lib$library.a")" "$static/lib$library.a"
@@ -27,10 +32,7 @@ build_release() {
         sed -E "s|^(shared)?libdir=.*|\1libdir=$static|" \
             "$(pkg-config --variable=pcfiledir "$module")/$module.pc" >"$static/$module.pc"
     done
-    for product in martlet "${strategies[@]/#/martlet-}"; do
-        PKG_CONFIG_PATH=$static swift build -c release --product "$product" >&2
-    done
-    swift build -c release --show-bin-path
+    PKG_CONFIG_PATH=$static build_martlet release swift_build -c release
 }
 
 # Installs a release under a prefix, whose files may lie below another root for now.

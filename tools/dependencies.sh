@@ -29,8 +29,9 @@ need_swift() {
         || fail "Swift 6.3 or newer is needed; this is: $(swift --version 2>/dev/null | head -1)"
 }
 
+build_packages=(libprotobuf-c-dev libyaml-dev libssl-dev zlib1g-dev libnghttp2-dev libsodium-dev)
 need_build_packages() {
-    need_packages libprotobuf-c-dev libyaml-dev libssl-dev zlib1g-dev libnghttp2-dev libsodium-dev pkg-config
+    need_packages "${build_packages[@]}" pkg-config rsync
 }
 
 # Prints the comment at the beginning of a script.

@@ -12,9 +12,15 @@ import time
 import pytest
 
 from plane import ROOT, ControlPlane
+from skips import pytest_make_collect_report, pytest_runtest_makereport  # noqa: F401
 
 CLIENTS = pathlib.Path(os.environ.get("MARTLET_CLIENTS", ROOT / ".build/clients"))
 KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-new/kubectl"}
+
+
+def pytest_configure(config):
+    config.addinivalue_line("markers", "release: needs the optimized binary; only `tools/test release` runs it")
+    config.addinivalue_line("markers", "smoke: `tools/test release` runs it too")
 
 
 class Kubectl:

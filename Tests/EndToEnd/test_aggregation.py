@@ -9,6 +9,7 @@ import threading
 import pytest
 
 from conftest import eventually
+from skips import skip_on_this_machine
 
 GROUP = "ponds.example.com"
 FROG = {"apiVersion": f"{GROUP}/v1", "kind": "Frog", "metadata": {"name": "kermit", "namespace": "default", "resourceVersion": "1"}}
@@ -63,7 +64,7 @@ def own_address():
     """An address of this machine that is not loopback: endpoints may not be."""
     addresses = subprocess.run(["hostname", "-I"], capture_output=True, text=True, check=True).stdout.split()
     found = [address for address in addresses if "." in address]
-    return found[0] if found else pytest.skip("this machine has only loopback addresses")
+    return found[0] if found else skip_on_this_machine("has only loopback addresses")
 
 
 @pytest.fixture(scope="module")

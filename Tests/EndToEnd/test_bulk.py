@@ -18,6 +18,8 @@ from plane import BIN, ROOT, ControlPlane
 grpc = pytest.importorskip("grpc")
 pytest.importorskip("grpc_tools")
 
+pytestmark = pytest.mark.smoke
+
 
 @pytest.fixture(scope="session")
 def bulk(tmp_path_factory):

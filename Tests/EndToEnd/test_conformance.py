@@ -2,7 +2,11 @@
 import subprocess
 import sys
 
+import pytest
+
 from plane import ROOT
+
+pytestmark = pytest.mark.smoke
 
 
 def test_every_answer_is_as_recorded():

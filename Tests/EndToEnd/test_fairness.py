@@ -4,6 +4,8 @@ import re
 import subprocess
 import threading
 
+import pytest
+
 from conftest import eventually
 from plane import ControlPlane
 
@@ -31,6 +33,7 @@ def create(plane, path, **content):
     assert status == 201, body
 
 
+@pytest.mark.release
 def test_a_flood_keeps_neither_other_clients_nor_nodes_from_the_server(tmp_path):
     """With ten seats, the flood's level has one or two."""
     plane = ControlPlane(

@@ -18,6 +18,7 @@ import pytest
 
 from members import COLLECTION, Members, ask, connect, free_ports, is_leader
 from plane import BIN, ROOT, ControlPlane
+from skips import skip_on_this_machine
 
 PATIENCE_SECONDS = 60
 # For tests of what the store does, which need nobody else who writes.
@@ -61,7 +62,7 @@ def small_disk(folder, megabytes):
     made = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "tmpfs", folder],
                           capture_output=True, text=True)
     if made.returncode != 0:
-        pytest.skip(f"a small file system cannot be mounted here: {made.stderr.strip()}")
+        skip_on_this_machine(f"cannot mount a small file system: {made.stderr.strip()}")
     try:
         yield folder
     finally:
@@ -402,6 +403,7 @@ def watch_streams(tmp_path_factory):
     return path
 
 
+@pytest.mark.release
 def test_a_hundred_thousand_watches_all_hear_of_a_change_and_others_are_served(tmp_path, watch_streams):
     plane = ControlPlane(tmp_path, *STORE_ONLY).start()
     assert create(plane, "watched")[0] == 201

@@ -3,9 +3,9 @@ import pathlib
 import subprocess
 import sys
 
-import pytest
 
 from histories import UNAVAILABLE
+from skips import skip_on_this_machine
 
 PROGRAM = pathlib.Path(__file__).with_name("histories.py")
 
@@ -21,7 +21,7 @@ def test_histories_of_members_that_are_killed_paused_and_parted_are_as_promised(
     if done.returncode == UNAVAILABLE:
         without = run(*words, "--loopback")
         assert without.returncode == 0, without.stdout + without.stderr
-        pytest.skip("only killed and paused, not parted: " + done.stdout.splitlines()[-1])
+        skip_on_this_machine("can only kill and pause members, not part them: " + done.stdout.splitlines()[-1])
     assert done.returncode == 0, done.stdout + done.stderr
 
 

@@ -3,6 +3,8 @@ import json
 import os
 import subprocess
 
+import pytest
+
 from conftest import ROOT, eventually
 
 DEPLOYMENT = """
@@ -18,6 +20,8 @@ spec:
       containers:
       - {name: main, image: "example.com/web:1", ports: [{containerPort: 80}]}
 """
+
+pytestmark = pytest.mark.smoke
 
 
 def rollout(kubectl, namespace, name="web"):

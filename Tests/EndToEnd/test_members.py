@@ -371,6 +371,7 @@ def test_who_may_not_look_at_the_store_is_told_so(three):
     assert answer.status == 403, answer.read()
 
 
+@pytest.mark.smoke
 def test_members_are_killed_in_turn_while_clients_write(tmp_path):
     figures = cluster.run(tmp_path, int(os.environ.get("MARTLET_MEMBER_ROUNDS", "3")), seed=1)
     assert figures["lost"] == [] and figures["writes"] > 0

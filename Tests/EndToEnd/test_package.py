@@ -16,6 +16,9 @@ import pytest
 from conftest import KUBECTLS, eventually
 from namespaces import Unavailable, call
 from plane import BIN, ROOT
+from skips import skip_on_this_machine
+
+pytestmark = pytest.mark.release
 
 PACKAGES = os.environ.get("MARTLET_PACKAGES")
 ENVIRONMENT = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LC_ALL": "C"}
@@ -62,14 +65,14 @@ def fresh_root(tmp_path_factory):
     if not PACKAGES:
         pytest.skip("MARTLET_PACKAGES names no folder with packages")
     if os.geteuid() != 0:
-        pytest.skip("a fresh Debian needs root")
+        skip_on_this_machine("runs the tests without root, which a fresh Debian needs")
     if not KUBECTLS["new"].exists():
         pytest.skip("kubectl could not be fetched")
     root = tmp_path_factory.mktemp("debian") / "root"
     try:
         debootstrap(root)
     except Unavailable as reason:
-        pytest.skip(f"no fresh Debian can be made: {reason}")
+        skip_on_this_machine(f"cannot make a fresh Debian: {reason}")
     shutil.copy(KUBECTLS["new"], root / "usr/bin/kubectl")
     yield root
     shutil.rmtree(root)
@@ -231,14 +234,15 @@ def test_a_failed_build_installs_nothing(tmp_path):
     swift.chmod(0o755)
     environment = {name: value for name, value in os.environ.items() if name != "MARTLET_RELEASE"}
     done = subprocess.run([ROOT / "tools/install", "--prefix", prefix], capture_output=True, text=True,
-                          env={**environment, "PATH": f"{tmp_path}:{os.environ['PATH']}"})
+                          env={**environment, "MARTLET_CACHE": str(tmp_path / "cache"),
+                               "PATH": f"{tmp_path}:{os.environ['PATH']}"})
     assert done.returncode == 1 and done.stderr.endswith("a file is missing\n"), done.stderr
     assert list(prefix.iterdir()) == []
 
 
 def test_systemd_accepts_the_unit(tmp_path):
     if not shutil.which("systemd-analyze"):
-        pytest.skip("systemd is not installed")
+        skip_on_this_machine("has no systemd")
     unit = tmp_path / "martlet.service"
     unit.write_text((ROOT / "packaging/martlet.service").read_text().replace("/usr/bin/martlet", f"{BIN}/martlet"))
     done = subprocess.run(["systemd-analyze", "verify", "--man=no", unit], capture_output=True, text=True)

@@ -10,6 +10,8 @@ from plane import ControlPlane
 
 RELEASED = sorted((pathlib.Path(__file__).parent / "released").glob("*.tar.xz"))
 
+pytestmark = pytest.mark.smoke
+
 
 @pytest.mark.parametrize("archive", RELEASED, ids=lambda path: path.name.removesuffix(".tar.xz"))
 def test_released_data_opens(archive, tmp_path):

@@ -449,6 +449,7 @@ def resident_kilobytes(plane, kind="VmRSS"):
     return int(re.search(rf"{kind}:\s+(\d+) kB", status)[1])
 
 
+@pytest.mark.release
 def test_a_slow_reader_of_a_large_store_costs_the_server_little_memory(tmp_path):
     plane = ControlPlane(tmp_path).start()
     value = "v" * 100_000

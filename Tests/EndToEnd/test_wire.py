@@ -8,6 +8,8 @@ from plane import BIN, ROOT
 DEMO = ROOT / "docs/demo/three-tiers.yaml"
 POD = b"apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n"
 
+pytestmark = pytest.mark.smoke
+
 
 def wire(*words, stdin=b""):
     return subprocess.run([BIN / "martlet-wire", *words], input=stdin, capture_output=True, timeout=60)

@@ -1,0 +1,111 @@
+# shellcheck shell=bash
+# Builds in a cache outside the checkout, so that a new clone compiles only what differs from the last build.
+# Sourced after tools/dependencies.sh; `here` is the checkout.
+#
+# SwiftPM recognizes files by path and time, and a clone has new ones of both. So the sources are copied by content to a
+# fixed path and built there. The cache holds no test results, and can be deleted at any time.
+#
+# MARTLET_CACHE is its directory (default: $XDG_CACHE_HOME/martlet or ~/.cache/martlet).
+
+: "${here:?is the checkout}"
+strategies=(spread bin-packing affinity)
+cache_days_max=14
+# Indexes are for editors, and backtraces need only line tables. Larger batches parse a module less often.
+debug_flags=(--disable-index-store -Xswiftc -gline-tables-only -Xswiftc -driver-batch-size-limit -Xswiftc 100)
+
+# Prints what makes earlier results useless: the toolchain, the C libraries and the Swift packages.
+cache_inputs() {
+    id -u
+    command -v swift
+    swift --version 2>&1
+    # shellcheck disable=SC2154
+    dpkg-query -W libc6-dev "${build_packages[@]}"
+    grep -F '.package(' "$here/Package.swift"
+}
+
+# Sets `cache` to the directory for these inputs, and removes directories that have not been used for a long time.
+open_cache() {
+    local root=${MARTLET_CACHE:-${XDG_CACHE_HOME:-${HOME:-}/.cache}/martlet}
+    if ! mkdir -p "$root" 2>/dev/null || [ ! -w "$root" ]; then
+        [ -z "${MARTLET_CACHE:-}" ] || fail "cannot write to $root: set MARTLET_CACHE to a directory of your own"
+        say "cannot write to $root, so the build cache is in .build/cache; MARTLET_CACHE names another directory"
+        root=$here/.build/cache
+    fi
+    cache=$(realpath -m "$root")/build-$(cache_inputs | sha256sum | cut -c 1-16)
+    mkdir -p "$cache"
+    touch "$cache"
+    find "$root/" -mindepth 1 -maxdepth 1 -type d -uid "$(id -u)" -regextype posix-extended \
+        -regex '.*/build-[0-9a-f]{16}' -mtime "+$cache_days_max" -exec rm -rf {} +
+}
+
+# Runs a command in a directory of the cache, which other checkouts cannot use meanwhile.
+in_cache() { # name command...
+    local directory=$cache/$1
+    mkdir -p "$directory"
+    (
+        if ! flock -n 9; then
+            say "waiting for another build in $directory"
+            flock 9
+        fi
+        cd "$directory" || exit
+        "${@:2}" 9>&-
+    ) 9>"$directory.lock"
+}
+
+# Makes the current directory a copy of the package. A file keeps its time unless its content differs.
+copy_sources() {
+    rsync --recursive --links --checksum --delete --exclude __pycache__ \
+        "$here"/{Package.swift,Sources,Tests,tools,docs,examples} .
+}
+
+# Names the checkout's files in place of their copies, and shortens the progress.
+filter_build_output() {
+    local line steps=0
+    while IFS= read -r line; do
+        if [[ $line =~ ^\[[0-9]+/[0-9]+\] ]]; then
+            if [ -t 1 ]; then printf '\r\033[K%.79s' "$line"
+            elif ((++steps % 100 == 0)); then printf '%s\n' "$line"
+            fi
+        # The tests of one module need only some of the packages.
+        elif [[ -z ${MARTLET_TESTED_MODULE:-} || $line != *"is not used by any target" ]]; then
+            if [ -t 1 ]; then printf '\r\033[K'; fi
+            printf '%s\n' "${line//"$PWD/"/"$here/"}"
+        fi
+    done
+}
+
+# Runs `swift build` in the current directory. CI doesn't trust a failure that earlier results may have caused.
+swift_build() { # argument...
+    local is_incremental=''
+    [ ! -d .build ] || is_incremental=yes
+    swift build "$@" 2>&1 | filter_build_output >&2 && return
+    [ -n "${CI:-}" ] && [ -n "$is_incremental" ] || return 1
+    say "the incremental build failed: building from nothing"
+    rm -rf .build Package.resolved
+    swift build "$@" 2>&1 | filter_build_output >&2
+}
+
+swift_build_debug() { # argument...
+    swift_build "${debug_flags[@]}" "$@"
+}
+
+# Copies built files to .build/debug or .build/release of the checkout, where no other checkout's build changes them.
+copy_products() { # configuration file...
+    local to=$here/.build/$1 file
+    [ -d "$to" ] || rm -f "$to"
+    mkdir -p "$to"
+    for file in "${@:2}"; do
+        # Never overwrites a file in place, because it may be running.
+        cp --reflink=auto ".build/$1/$file" "$to/.new"
+        mv -f "$to/.new" "$to/$file"
+    done
+    "$here/tools/install-plugins" "$to"
+}
+
+# Builds martlet and its strategies in the current directory, and copies them to the checkout.
+build_martlet() { # configuration build-command...
+    local product libraries=("${strategies[@]/#/libmartlet-}")
+    copy_sources
+    for product in martlet "${strategies[@]/#/martlet-}"; do "${@:2}" --product "$product"; done
+    copy_products "$1" martlet "${libraries[@]/%/.so}"
+}
