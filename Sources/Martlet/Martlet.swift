@@ -108,12 +108,19 @@ struct Martlet: AsyncParsableCommand {
     static func parsed(_ words: [String]) throws -> any ParsableCommand {
         let words = try UnsupportedFlags.removed(from: words)
         let command: any ParsableCommand
-        do { command = try parseAsRoot(words) } catch { throw SettingError.of(error) }
+        do { command = try parseCommand(words) } catch { throw SettingError.of(error) }
         guard let path = (command as? any ServingCommand)?.flags.config else { return command }
         let settings = try ConfigFile.words(path: path)
-        do { return try parseAsRoot(words.prefix(1) + settings + words.dropFirst()) } catch {
+        do { return try parseCommand(words.prefix(1) + settings + words.dropFirst()) } catch {
             throw SettingError("--config", "\(path): \(message(for: error))")
         }
+    }
+
+    /// The root walks all flags of its subcommand again, which takes much of a debug build's start. So `serve` is parsed
+    /// alone, and the root only words its errors and its help.
+    private static func parseCommand(_ words: [String]) throws -> any ParsableCommand {
+        guard words.first == "serve" else { return try parseAsRoot(words) }
+        do { return try Serve.parse(Array(words.dropFirst())) } catch { return try parseAsRoot(words) }
     }
 }
 
