@@ -26,6 +26,14 @@ struct ClaimRetention: Sendable {
         return pod.map { MetaV1.OwnerReference(controller: $0) }
     }
 
+    /// Returns the UIDs of the set and of its pods, as far as no claim may be deleted with them.
+    func unwantedOwners(among pods: [PodDigest]) -> Set<String> {
+        let keeping = pods.filter { pod in
+            !isDeletedWhenScaled || set.ordinal(of: pod).map(set.ordinals.contains) == true
+        }
+        return Set(keeping.map(\.uid) + (isDeletedWithSet ? [] : [set.metadata.uid]))
+    }
+
     /// Returns whether a claim will be deleted with a previous pod. A new pod with that name must wait for the
     /// deletion.
     func isDoomed(_ claim: ClaimDigest, _ ordinal: Int) -> Bool {

@@ -21,7 +21,7 @@ public struct StatefulSetController: Controller {
         let pods = ControlledObjects<AppsV1.StatefulSet, CoreV1.Pod>(context.informers)
         self.pods = pods
         revisions = ControlledObjects(context.informers)
-        claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType)
+        claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType, .controller)
         pods.objects.addDigest(PodDigest.self)
         claims.addDigest(ClaimDigest.self)
         loop.reconciles(pods.owners).owns(pods)
@@ -110,7 +110,7 @@ public struct StatefulSetController: Controller {
         return (observed, claim.writes)
     }
 
-    /// The claims of existing pods, and of pods that may be created now.
+    /// The claims of existing pods and of pods that may be created now, and the claims that the set controls.
     private func existingClaims(
         _ set: AppsV1.StatefulSet, _ pods: [PodDigest]
     ) -> [String: ClaimDigest] {
@@ -119,6 +119,7 @@ public struct StatefulSetController: Controller {
         let there = Set(pods.compactMap(set.ordinal))
         let missing = set.ordinals.lazy.filter { !there.contains($0) }.prefix(ObservedStatefulSet.burstMax)
         var found: [String: ClaimDigest] = [:]
+        for claim in claims.digests(ClaimDigest.self, .controller, set.metadata.uid) { found[claim.name] = claim }
         for ordinal in there.union(missing) {
             for template in templates {
                 let name = set.claimName(template, ordinal)

@@ -13,7 +13,7 @@ struct ObservedStatefulSet: Sendable {
     var set: AppsV1.StatefulSet
     /// Pods whose names belong to the set.
     var pods: [PodDigest]
-    /// The existing claims of its pods, by name.
+    /// The existing claims of its pods, and the claims that it controls, by name.
     var claims: [String: ClaimDigest] = [:]
     /// The revision before the last change of the template.
     var current: StatefulSetRevision
@@ -27,6 +27,7 @@ struct ObservedStatefulSet: Sendable {
     /// Writes of one round. Writes of the same category are independent of each other.
     private struct Plan {
         var corrections: [Write] = []
+        var correctedClaims: Set<String> = []
         var claims: [Write] = []
         var pods: [Write] = []
         var deletions: [Write] = []
@@ -37,20 +38,38 @@ struct ObservedStatefulSet: Sendable {
         var isFull: Bool { pods.count >= ObservedStatefulSet.burstMax }
     }
 
-    /// Creates missing pods, then deletes surplus ones, then replaces those with an old template. With ordered
-    /// management, a pod is changed only when all pods before it are available.
     func plan() -> [Write] {
         guard !set.metadata.isBeingDeleted else { return [] }
         var plan = Plan()
+        planPods(&plan)
+        releaseClaims(&plan)
+        return plan.writes
+    }
+
+    /// Lets claims outlive the set or their pod as soon as the policy says so, whatever the pods wait for.
+    private func releaseClaims(_ plan: inout Plan) {
+        let owned = claims.values.filter { !$0.owners.isEmpty && !plan.correctedClaims.contains($0.name) }
+        guard !owned.isEmpty else { return }
+        let unwanted = ClaimRetention(set).unwantedOwners(among: pods)
+        let released = owned.filter { $0.owners.contains { unwanted.contains($0.uid) } }
+        for claim in released.sorted(by: { $0.name < $1.name }) {
+            var corrected = claim.tree
+            corrected.objectMeta.ownerReferences = claim.owners.filter { !unwanted.contains($0.uid) }
+            plan.corrections.append(.update(corrected))
+        }
+    }
+
+    /// Creates missing pods, then deletes surplus ones, then replaces those with an old template. With ordered
+    /// management, a pod is changed only when all pods before it are available.
+    private func planPods(_ plan: inout Plan) {
         let byOrdinal = Dictionary(
             pods.compactMap { pod in set.ordinal(of: pod).map { ($0, pod) } }, uniquingKeysWith: { $1 })
         for ordinal in set.ordinals {
             let isSettled = settle(ordinal, byOrdinal[ordinal], &plan)
-            if set.isOrdered && !isSettled || plan.isFull { return plan.writes }
+            if set.isOrdered && !isSettled || plan.isFull { return }
         }
         let isScaled = scaleDown(byOrdinal.filter { !set.ordinals.contains($0.key) }, &plan)
         if isScaled || !set.isOrdered { replaceOld(byOrdinal, &plan) }
-        return plan.writes
     }
 
     // MARK: Pods that there should be
@@ -118,9 +137,12 @@ struct ObservedStatefulSet: Sendable {
 
     private func correctClaims(of pod: PodDigest, _ ordinal: Int, _ plan: inout Plan) {
         let retention = ClaimRetention(set)
-        plan.corrections += set.spec.volumeClaimTemplates.compactMap { template in
-            let claim = claims[set.claimName(template, ordinal)]
-            return claim.flatMap { retention.corrected($0, ordinal, pod) }.map { .update($0) }
+        for template in set.spec.volumeClaimTemplates {
+            guard let claim = claims[set.claimName(template, ordinal)],
+                let corrected = retention.corrected(claim, ordinal, pod)
+            else { continue }
+            plan.corrections.append(.update(corrected))
+            plan.correctedClaims.insert(claim.name)
         }
     }
 
