@@ -80,6 +80,14 @@ struct TimeTests {
         #expect(throws: GoDurationError(description: reason)) { try GoDuration(parsing: text) }
     }
 
+    @Test("saturate when they are added")
+    func saturation() {
+        let (time, longest) = (Timestamp(seconds: 1000), Duration.seconds(Int64.max))
+        #expect((time + longest).seconds == .max && (time + longest * 3).seconds == .max)
+        #expect((Timestamp(seconds: -1000) - longest * 3).seconds == .min)
+        #expect(time - .milliseconds(1500) == Timestamp(seconds: 998, nanoseconds: 500_000_000))
+    }
+
     @Test("scale a percentage up or down, and leave a number")
     func percentages() throws {
         #expect(try IntOrString.string("25%").scaled(to: 10, roundingUp: true) == 3)

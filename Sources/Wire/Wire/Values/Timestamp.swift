@@ -31,13 +31,13 @@ extension Timestamp {
             + .nanoseconds(Int64(a.nanoseconds) - Int64(b.nanoseconds))
     }
 
-    /// Traps if the result does not fit into 64 bits of seconds, 292 billion years from now.
+    /// Saturates at 64 bits of seconds, because users choose times and durations.
     public static func + (time: Timestamp, duration: Duration) -> Timestamp {
-        let (seconds, attoseconds) = duration.components
+        let (seconds, attoseconds) = min(max(duration, .seconds(Int64.min)), .seconds(Int64.max)).components
         let nanoseconds = Int64(time.nanoseconds) + attoseconds / 1_000_000_000
         let carried = flooredQuotient(nanoseconds, 1_000_000_000)
         return Timestamp(
-            seconds: time.seconds + seconds + carried,
+            seconds: Int64(clamping: Int128(time.seconds) + Int128(seconds) + Int128(carried)),
             nanoseconds: Int32(nanoseconds - carried * 1_000_000_000))
     }
 

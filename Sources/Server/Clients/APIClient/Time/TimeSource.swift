@@ -14,6 +14,8 @@ public protocol TimeSource: Sendable {
 /// The system clock.
 public struct SystemTime: TimeSource {
     private static let start = ContinuousClock.now
+    /// A hundred years. Objects can ask for any time, and the runtime traps at one that it cannot represent.
+    private static let sleepMax = Duration.seconds(100 * 365 * 24 * 3600)
 
     public init() {}
 
@@ -21,7 +23,7 @@ public struct SystemTime: TimeSource {
     public var uptime: Duration { SystemTime.start.duration(to: .now) }
 
     public func sleep(for duration: Duration) async throws {
-        try await Task.sleep(for: duration)
+        try await Task.sleep(for: min(max(duration, .zero), Self.sleepMax))
     }
 }
 

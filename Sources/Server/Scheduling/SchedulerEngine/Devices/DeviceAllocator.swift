@@ -105,7 +105,7 @@ struct DeviceAllocator {
                 }
                 requests.append(prepared)
             }
-            let least = requests.reduce(0) { $0 + ($1.map(\.count).min() ?? 0) }
+            let least = requests.reduce(Int64(0)) { $0.addingSaturating(Int64($1.map(\.count).min() ?? 0)) }
             if least > Self.devicesMax {
                 throw DeviceFailure(
                     claim,
@@ -182,7 +182,7 @@ struct DeviceAllocator {
         if goal.device >= choice.count {
             return search(Goal(claim: goal.claim, request: goal.request + 1), isChosen: false, from: (0, 0))
         }
-        if results[goal.claim].count + choice.count - goal.device > Self.devicesMax { return .tooMany }
+        if choice.count - goal.device > Self.devicesMax - results[goal.claim].count { return .tooMany }
         if let all = choice.all {
             let candidate = all[goal.device]
             guard take(candidate, for: goal, choice) else { return .impossible }
