@@ -196,7 +196,9 @@ targets += group(
     "Sources/Server/Access",
     [
         module("Authentication", uses: "APIErrors Encodings Kubernetes Wire", onCallersExecutor),
-        module("Authorization", uses: "APIErrors Authentication Kubernetes Monitoring Wire", onCallersExecutor),
+        module(
+            "Authorization",
+            uses: "APIErrors Authentication Encodings Kubernetes Monitoring Wire", onCallersExecutor),
         module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire"),
         module("AuditBackends", uses: "Audit KubeClient Posix Timeouts Transport Wire", onCallersExecutor),
         module(
@@ -253,12 +255,16 @@ targets += group(
                 """, onCallersExecutor),
         module(
             "Bulk",
-            uses: "API APIErrors Authentication DequeModule GRPC Kubernetes Registry StoreCore Transport Wire"),
+            uses: """
+                API APIErrors Authentication Authorization DequeModule GRPC Kubernetes Registry StoreCore Transport Wire
+                """),
         module("Forwarding", uses: "API Transport"),
         module(
             "HTTPAdapter",
-            uses: "API APIClient APIErrors Authentication Bulk Encodings GRPC Kubernetes PKI Registry Transport Wire",
-            onCallersExecutor),
+            uses: """
+                API APIClient APIErrors Authentication Authorization Bulk Encodings GRPC Kubernetes PKI Registry
+                Transport Wire
+                """, onCallersExecutor),
         module("InProcess", uses: "API APIClient APIErrors Authentication Registry StoreCore Wire"),
     ])
 
@@ -302,7 +308,9 @@ targets += group(
     [
         // The page's files, which a C compiler puts into the program.
         cModule("CConsolePage"),
-        module("Console", uses: "CConsolePage Encodings KubeClient Kubernetes PKI Transport WebSockets Wire"),
+        module(
+            "Console",
+            uses: "Authorization CConsolePage Encodings KubeClient Kubernetes PKI Transport WebSockets Wire"),
     ])
 targets += group(
     "tools/programs",
@@ -396,7 +404,8 @@ targets += group(
                 """),
         tests(
             "Bulk",
-            uses: "API APIErrors Authentication Bulk CaseFiles GRPC Kubernetes Registry Wire", data: ["Cases"]),
+            uses: "API APIErrors Authentication Authorization Bulk CaseFiles GRPC Kubernetes Registry Wire",
+            data: ["Cases"]),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),
         tests("ControlPlane", uses: "ControlPlane Joining Logging PKI Posix Store TemporaryFiles Wire"),

@@ -2,6 +2,7 @@
 import APIErrors
 import Authentication
 @testable import Registry
+import Authorization
 import Store
 import StoreCore
 import Testing

@@ -1,4 +1,5 @@
 @testable import Registry
+import Authorization
 import SPDY
 import Testing
 import WebSockets

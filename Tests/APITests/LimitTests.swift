@@ -1,6 +1,7 @@
 @testable import API
 import Authentication
 @testable import Registry
+import Authorization
 import Testing
 
 @Suite("Requests in flight")

@@ -1,4 +1,5 @@
 @testable import API
+import Authorization
 import Monitoring
 @testable import Registry
 import Testing

@@ -1,5 +1,6 @@
 import APIErrors
 @testable import Registry
+import Authorization
 import StoreCore
 import Testing
 import Wire

@@ -127,7 +127,10 @@ private final class ConsoleHandler: RequestHandler {
 
     private func cluster(_ request: HTTPRequest) async -> HTTPResponse {
         let query = PageQuery(request.target.dropFirst(Self.clusterPath.count))
-        guard !settings.isReadOnly || ReadOnlyRule.permits(request.method.name, query.target) else {
+        guard
+            !settings.isReadOnly
+                || ReadOnlyRule.permits(request.method.name, query.target, hasBody: !request.body.isEmpty)
+        else {
             return .failure(
                 403, "this console changes nothing, because it was started with --read-only", reason: "Console")
         }

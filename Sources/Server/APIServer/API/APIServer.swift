@@ -1,6 +1,7 @@
 import APIErrors
 public import Audit
 import Authentication
+import Authorization
 import Kubernetes
 public import Registry
 import Wire

@@ -1,5 +1,6 @@
 import API
 import APIErrors
+import Authorization
 import Joining
 import Peers
 import Registry

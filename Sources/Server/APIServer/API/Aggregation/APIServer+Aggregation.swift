@@ -1,5 +1,6 @@
 import APIErrors
 import Authentication
+import Authorization
 import Kubernetes
 import Registry
 import Timeouts

@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 import Kubernetes
 import Registry
 import SPDY

@@ -1,4 +1,5 @@
-public import Registry
+import Authorization
+import Registry
 
 extension RequestTarget {
     /// Subresources whose responses last as long as the client likes.

@@ -1,5 +1,6 @@
 public import APIErrors
 public import Authentication
+import Authorization
 import Kubernetes
 public import Registry
 public import Wire

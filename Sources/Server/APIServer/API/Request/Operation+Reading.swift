@@ -1,5 +1,6 @@
 import APIErrors
 import Authentication
+import Authorization
 import Kubernetes
 import Registry
 import Tables
@@ -87,7 +88,10 @@ extension Operation {
                     + "propagationPolicy=Background to remove them or set propagationPolicy=Orphan to "
                     + "suppress this warning")
         }
-        if verb == .deletecollection { try list.read(query, isWatch: false) }
+        guard verb == .deletecollection else { return }
+        try list.read(query, isWatch: false)
+        // The query's resourceVersion is that of the list.
+        if options == nil { write.delete.preconditionResourceVersion = nil }
     }
 }
 

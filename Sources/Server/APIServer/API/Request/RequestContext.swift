@@ -1,4 +1,5 @@
 import Authentication
+import Authorization
 import FlowControl
 import Registry
 

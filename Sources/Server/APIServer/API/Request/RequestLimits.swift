@@ -1,4 +1,5 @@
 import Authentication
+import Authorization
 import FlowControl
 public import Monitoring
 import Registry

@@ -1,3 +1,4 @@
+import Authorization
 import Registry
 import Synchronization
 import Wire

@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 import Discovery
 import Registry
 import Synchronization

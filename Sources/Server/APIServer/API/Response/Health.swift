@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 import Monitoring
 import Registry
 import Synchronization

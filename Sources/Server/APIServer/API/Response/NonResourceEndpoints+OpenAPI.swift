@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 import OpenAPI
 import Registry
 import Synchronization

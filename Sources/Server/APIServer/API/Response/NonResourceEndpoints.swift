@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 public import Discovery
 import Registry
 public import Wire

@@ -1,5 +1,6 @@
 public import APIErrors
-public import Registry
+import Authorization
+import Registry
 
 /// Paths under /martlet/, which Kubernetes does not have. Another module serves them, after authentication and
 /// authorization.

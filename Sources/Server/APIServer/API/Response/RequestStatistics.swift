@@ -1,3 +1,4 @@
+import Authorization
 import Monitoring
 import Registry
 import Wire

@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 import Registry
 import WebSockets
 

@@ -16,7 +16,10 @@ struct Target: Hashable, Sendable {
         var reader = message
         while let field = try reader.next() {
             switch field.number {
-            case 1: apiVersion = try reader.text(field)
+            case 1:
+                apiVersion = try reader.text(field)
+                // As in Kubernetes, the empty name of the core group may be written out.
+                if apiVersion == "/v1" { apiVersion = "v1" }
             case 2: resource = try reader.text(field)
             case 3: namespace = try reader.text(field)
             case 4: name = try reader.text(field)

@@ -1,6 +1,7 @@
 import API
 import APIErrors
 import Authentication
+import Authorization
 import Kubernetes
 import Registry
 import Wire

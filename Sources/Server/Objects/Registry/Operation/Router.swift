@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 import Wire
 
 /// Looks up the target of a request in a catalog.
@@ -39,8 +40,9 @@ package struct Router: Sendable {
             group: target.group, version: target.version, resource: target.resource)
         guard let found else { throw .unknownPath }
         let resource = found.resource
-        let isOfNamespace = target.namespace != nil && target.resource != "namespaces"
-        guard resource.isNamespaced || !isOfNamespace else { throw .unknownPath }
+        // Authorization goes by the target's namespace, so it must be the object's. A Namespace is in itself.
+        let ownNamespace = found.type === Registry.namespaceType ? target.name : nil
+        guard resource.isNamespaced || target.namespace == ownNamespace else { throw .unknownPath }
         let isReach = target.name != nil || target.verb == "create"
         if resource.isNamespaced, target.namespace == nil {
             // Only lists and watches can cover all namespaces.

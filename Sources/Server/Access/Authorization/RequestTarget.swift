@@ -1,4 +1,5 @@
 import Encodings
+import Wire
 
 /// The resource or path in a request's path and method, whether or not it exists.
 ///
@@ -19,7 +20,7 @@ public struct RequestTarget: Sendable, Equatable {
     public var rest: [String] = []
 
     /// The target of an operation by a component of this process.
-    init(
+    public init(
         verb: String, group: String, version: String, resource: String, namespace: String?,
         name: String?, subresource: String?
     ) {
@@ -42,11 +43,12 @@ public struct RequestTarget: Sendable, Equatable {
         query: QueryParameters
     ) {
         let slash = apiVersion.lastIndex(of: "/")
-        let isNamespace = resource == "namespaces" && apiVersion == "v1"
+        let group = slash.map { String(apiVersion[..<$0]) } ?? ""
         self.init(
-            verb: verb, group: slash.map { String(apiVersion[..<$0]) } ?? "",
+            verb: verb, group: group,
             version: slash.map { String(apiVersion[apiVersion.index(after: $0)...]) } ?? apiVersion,
-            resource: resource, namespace: isNamespace ? name : namespace, name: name, subresource: subresource)
+            resource: resource, namespace: group.isEmpty && resource == "namespaces" ? name : namespace, name: name,
+            subresource: subresource)
         nameFromSelector(query)
     }
 
@@ -112,9 +114,8 @@ public struct RequestTarget: Sendable, Equatable {
         if let selector = query["labelSelector"] { labelSelector = selector }
         guard let selector = query["fieldSelector"] else { return }
         fieldSelector = selector
-        for part in selector.split(separator: ",") where part.hasPrefix("metadata.name=") {
-            selectedName = String(part.dropFirst("metadata.name=".count).drop { $0 == "=" })
-        }
+        // An invalid selector selects no name here, and is rejected after authorization.
+        selectedName = (try? FieldSelector(parsing: selector))?.exactValue(of: "metadata.name")
     }
 
     /// The name, if a list or watch selects exactly one.
