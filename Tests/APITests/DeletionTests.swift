@@ -216,7 +216,8 @@ struct DeletionTests {
     @Test(
         "options that make no sense are refused",
         arguments: [
-            ("?propagationPolicy=Sideways", 422), ("?dryRun=Some", 422),
+            ("?propagationPolicy=Sideways", 422), ("?dryRun=Some", 422), ("?dryRun=", 422), ("?dryRun", 422),
+            ("?uid=other", 409), ("?resourceVersion=1", 409),
             ("?propagationPolicy=Orphan&orphanDependents=true", 422), ("?gracePeriodSeconds=x", 400),
         ])
     func options(query: String, code: Int) async throws {

@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 import Kubernetes
 import Validation
 import Wire
@@ -92,7 +93,7 @@ extension WriteParameters {
                     .forbidden, field: "force", detail: "may not be specified for non-apply patch"))
         }
         errors += FieldManager.errors(in: fieldManager)
-        let dryRun = query.all("dryRun").filter { !$0.isEmpty }
+        let dryRun = query.all("dryRun")
         if dryRun.contains(where: { $0 != "All" }) { errors.append(.dryRun(dryRun)) }
         isDryRun = !dryRun.isEmpty
         isForced = query.flag("force")
@@ -108,7 +109,7 @@ extension WriteParameters {
 
     /// Parses the parameters of a deletion. If there is a body, it replaces the query.
     package init(deleting query: QueryParameters, body: MetaV1.DeleteOptions?) throws(APIError) {
-        let dryRun = body?.dryRun ?? query.all("dryRun").filter { !$0.isEmpty }
+        let dryRun = body?.dryRun ?? query.all("dryRun")
         var errors: [FieldError] = []
         if dryRun.contains(where: { $0 != "All" }) { errors.append(.dryRun(dryRun)) }
         isDryRun = !dryRun.isEmpty
@@ -118,13 +119,16 @@ extension WriteParameters {
             delete.preconditionResourceVersion = body.preconditions?.resourceVersion
         } else {
             delete.gracePeriodSeconds = try integer(query, "gracePeriodSeconds")
+            delete.preconditionUID = query["uid"].flatMap { $0.isEmpty ? nil : $0 }
+            delete.preconditionResourceVersion = query["resourceVersion"].flatMap { $0.isEmpty ? nil : $0 }
         }
         delete.ignoresStoreReadError =
             body.map {
                 $0.ignoreStoreReadErrorWithClusterBreakingPotential ?? false
             } ?? query.flag(DeletionParameters.ignoresStoreReadErrorName)
         let policy = body.map(\.propagationPolicy) ?? query["propagationPolicy"]
-        let orphans = body.map(\.orphanDependents) ?? query["orphanDependents"].map { $0 == "true" }
+        let orphans =
+            body.map(\.orphanDependents) ?? query["orphanDependents"].map { _ in query.flag("orphanDependents") }
         if policy != nil, orphans != nil {
             errors.append(
                 FieldError(
