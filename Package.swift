@@ -36,7 +36,7 @@ let faultInjection: [SwiftSetting] = [.define("FAULT_INJECTION", .when(configura
 /// Swift compiles whole modules, and is optimized always: a debug build would be 20 times larger.
 let embedded: [SwiftSetting] = [.enableExperimentalFeature("Embedded"), .unsafeFlags(["-wmo", "-O"])]
 
-/// Links the program and the tests, which every build does, in half the time.
+/// Links the programs and the tests, which every build does, in half the time.
 let quickLink: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(platforms: [.linux], configuration: .debug))]
 
 /// A release of an installed program has Swift's library in it, which also makes calls into it faster, and exports
@@ -71,7 +71,8 @@ func module(_ name: String, uses: String = "", _ settings: [SwiftSetting] = [], 
 
 func program(_ name: String, uses: String, _ settings: [SwiftSetting] = [], linker: [LinkerSetting] = []) -> Target {
     .executableTarget(
-        name: name, dependencies: dependencies(uses), swiftSettings: strict + settings, linkerSettings: linker)
+        name: name, dependencies: dependencies(uses), swiftSettings: strict + settings,
+        linkerSettings: linker + quickLink)
 }
 
 /// - Parameter data: Subdirectories that are not compiled, such as `Cases` with example files.
@@ -317,9 +318,9 @@ targets += group(
     [
         // The code of both is in `martlet` too, which acts as the program by whose name it is called.
         module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging SimulatedNodes Transport Wire"),
-        program("martlet-nodes", uses: "ArgumentParser NodesProgram", linker: standalone + quickLink),
+        program("martlet-nodes", uses: "ArgumentParser NodesProgram", linker: standalone),
         module("WireProgram", uses: "ArgumentParser CZlib GRPC KubeClient Transport Wire"),
-        program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone + quickLink),
+        program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone),
     ])
 targets += directory(
     "Sources/Martlet",
@@ -330,7 +331,7 @@ targets += directory(
             AuthorizationWebhooks Console Controllers ControlPlane Encodings Etcd Forwarding Joining KubeClient
             Kubernetes Logging NodesProgram OpenIDConnect PKI Posix Registry Scheduler SchedulerEngine SimulatedNodes
             Store StoreCore StrategyHost Transport Validation Wire WireProgram
-            """, onCallersExecutor, linker: standalone + quickLink))
+            """, onCallersExecutor, linker: standalone))
 
 // MARK: Test support and benchmarks
 
