@@ -113,6 +113,19 @@ def test_controllers_go_on_where_the_new_leader_is(three):
     three.planes[leader].start()
 
 
+def test_every_member_logs_a_change_of_leader(three):
+    logs = [plane.folder / "stderr.txt" for plane in three.planes]
+    leader = three.planes[three.leader()]
+    sizes = [log.stat().st_size for log in logs]
+    eventually(lambda: store(leader, "transfer")[0] == 0)
+
+    def logged():
+        return [set(re.findall(r"store: (n\d)(?: \(this member\))? is the leader in term (\d+)",
+                               log.read_bytes()[size:].decode())) for log, size in zip(logs, sizes)]
+
+    eventually(lambda: set.intersection(*logged()))
+
+
 def test_without_a_majority_writes_are_refused_and_nothing_is_lost_afterwards(three):
     leader = three.leader()
     alone = three.planes[leader]

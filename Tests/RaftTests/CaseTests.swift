@@ -5,6 +5,7 @@ import Testing
 @Suite struct CaseTests {
     @Test(arguments: [
         "commands", "elections", "replication", "reads", "membership", "transfer", "snapshots", "disks", "peers",
+        "full-disks",
     ])
     func printsTheExpectedOutput(_ name: String) throws {
         var script = Script()

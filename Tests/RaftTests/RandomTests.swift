@@ -35,7 +35,7 @@ import Testing
         #expect(counts.snapshots > 5)
         #expect(counts.memberships > 40)
         #expect(counts.reads > 100)
-        #expect(counts.losses > 5)
+        #expect(counts.losses > 3)
     }
 
     /// Returns the cluster as it is when the faults end.

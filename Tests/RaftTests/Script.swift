@@ -16,6 +16,9 @@ struct Script {
     private var stalled: Set<MemberID> = []
     /// Their appends are lost.
     private var muted: Set<MemberID> = []
+    /// Members that drop messages with entries, and the number of these messages.
+    private var dropping: Set<MemberID> = []
+    private var droppedCount = 0
     /// Messages on these links are shown.
     private var traced: Set<Link> = []
 
@@ -66,14 +69,15 @@ struct Script {
             self = Script(members: line)
             if let leader = line["leader"].map(number) { try begin(leader) }
         case "elect", "tick", "pause", "unreachable", "propose", "change", "transfer", "read",
-            "written", "stop":
+            "written", "stop", "full":
             try ask(line)
         case "cut", "heal", "hold", "release", "crash", "start", "stall", "sync", "join", "mute",
-            "trace":
+            "trace", "drop-entries":
             try disturb(line)
         case "log": give(line)
         case "compact", "offer", "install", "sent", "lose": try store(line)
         case "send": cluster.receive(try message(line))
+        case "dropped": output.append("  \(droppedCount) dropped")
         case "show", "messages": show(line)
         default: throw UnknownCommand(line: line.text)
         }
@@ -94,6 +98,10 @@ struct Script {
             for message in messages {
                 let link = Link(from: message.from, to: message.to)
                 if cuts.contains(link) || isMuted(message) { continue }
+                if isDropped(message) {
+                    droppedCount += 1
+                    continue
+                }
                 if holds.contains(link) { held.append(message) } else { pass(message) }
             }
             try cluster.check()
@@ -103,6 +111,11 @@ struct Script {
 
     private func isMuted(_ message: RaftMessage) -> Bool {
         if case .append = message.body { muted.contains(message.from) } else { false }
+    }
+
+    private func isDropped(_ message: RaftMessage) -> Bool {
+        guard case .append(_, let entries, _) = message.body else { return false }
+        return !entries.isEmpty && dropping.contains(message.to)
     }
 
     private mutating func pass(_ message: RaftMessage) {
@@ -128,6 +141,11 @@ struct Script {
         case "unreachable":
             let other = number(line["by"])
             cluster.act(other) { member, _ in member.reportUnreachable(id) }
+        case "full":
+            let isFull = !line.words.contains("not")
+            for node in cluster.nodes {
+                cluster.act(node.id) { member, _ in member.recordDisk(of: id, isFull: isFull) }
+            }
         case "propose":
             let sizes = Array(repeating: line.int("bytes") ?? 100, count: line.int("count") ?? 1)
             cluster.act(id) { member, actions in _ = try member.propose(sizes, &actions) }
@@ -179,7 +197,8 @@ struct Script {
         let ids = line.words.dropFirst().map(number)
         switch line.verb {
         case "cut": cuts.formUnion(links(line))
-        case "heal": (cuts, holds, held, muted) = ([], [], [], [])
+        case "heal": (cuts, holds, held, muted, dropping) = ([], [], [], [], [])
+        case "drop-entries": dropping.formUnion(ids)
         case "mute": muted.formUnion(ids)
         case "trace": traced.formUnion(links(line))
         case "hold": holds.formUnion(links(line))

@@ -24,13 +24,23 @@ private struct LoopOfOne: ~Copyable {
         loop = MemberLoop(identity, at: Self.me, member.replica, seed: 1) { "\($0).log" }
     }
 
-    mutating func tick(isDiskFull: Bool = false) {
+    mutating func tick(isDiskFull: Bool = false, hasSpace: Bool = true) {
         loop.tick(
-            hasSpace: true, isDiskFull: isDiskFull, &member.replica, &member.core, &member.effects)
+            hasSpace: hasSpace, isDiskFull: isDiskFull, &member.replica, &member.core, &member.effects)
     }
 
     mutating func receive(_ frame: MemberFrame) {
         _ = loop.receive(frame, &member.replica, &member.core, &member.effects)
+    }
+
+    /// Receives the response to a heartbeat, as it comes from the network.
+    mutating func hear(from other: UInt64, isDiskFull: Bool) throws {
+        let response = RaftMessage(
+            from: MemberID(other), to: MemberID(1), term: Term(1), body: .heartbeatResponse(round: 0))
+        var frame = PeerFrame(cluster: 1, message: response)
+        frame.isDiskFull = isDiskFull
+        let bytes = frame.encoded()
+        receive(try MemberFrame(bytes.raw))
     }
 }
 
@@ -66,6 +76,30 @@ struct MemberLoopTests {
         #expect(!one.member.effects.handsOver)
         one.tick(isDiskFull: true)
         #expect(one.member.effects.handsOver)
+    }
+
+    @Test func keepsLeadingWhileAllDisksAreFullAndHandsOverOnceOneIsNot() throws {
+        var one = LoopOfOne()
+        try one.member.lead()
+        for _ in 0..<50 {
+            for other: UInt64 in [2, 3] { try one.hear(from: other, isDiskFull: true) }
+            one.tick(isDiskFull: true)
+        }
+        #expect(!one.member.effects.handsOver)
+        try one.hear(from: 2, isDiskFull: false)
+        one.tick(isDiskFull: true)
+        #expect(one.member.effects.messages.filter { $0.body == .timeoutNow }.map(\.to) == [MemberID(2)])
+    }
+
+    @Test func stepsDownAfterAnElectionTimeoutWithoutAnySpace() throws {
+        var one = LoopOfOne()
+        try one.member.lead()
+        for _ in 0..<10 { one.tick(isDiskFull: true, hasSpace: false) }
+        #expect(one.member.replica.raft.isLeader)
+        one.tick(isDiskFull: true, hasSpace: false)
+        #expect(!one.member.replica.raft.isLeader)
+        let isWritten = one.member.replica.isWritten
+        #expect(isWritten, "stepping down writes nothing")
     }
 
     @Test func handsOverIfAWriteOfTheLeaderTakesLongerThanAnElection() throws {

@@ -19,6 +19,16 @@ struct WorldsOfReplicasTests {
         #expect(report.operations > 50)
     }
 
+    @Test(arguments: FullDiskRole.allCases, 1...3 as ClosedRange<UInt64>)
+    func changesItsLeaderOnlyIfTheLeadersDiskIsFull(role: FullDiskRole, seed: UInt64) {
+        var settings = SimulationSettings(members: 3)
+        settings.makeFullDisk(of: role)
+        settings.chaosSeconds = 20
+        let report = World(of: SimulatedReplica.self, seed: seed, settings: settings).run()
+        #expect(report.violations.map { $0.text(report.history) } == [])
+        #expect(report.faults[.diskFull] > 0)
+    }
+
     private func longWorld(
         _ seed: UInt64, faults: Bool, leavesTicksOut: Bool
     ) -> SimulationReport {

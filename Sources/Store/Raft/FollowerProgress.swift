@@ -22,8 +22,29 @@ struct FollowerProgress: Sendable {
     var ticksSilent = 0
     /// Its connection has ended, and nothing has come from it since.
     var isUnreachable = false
+    /// What it last said about its disk.
+    var isDiskFull = false
+    /// Ticks until a probe without a response may be repeated, and the delay after the next repetition.
+    private var ticksUntilRepetition = 0
+    private var repetitionDelay = 1
 
     init(next: LogIndex) { self.next = next }
+
+    mutating func tick() {
+        ticksSilent += 1
+        ticksUntilRepetition = max(0, ticksUntilRepetition - 1)
+    }
+
+    /// Takes a probe without a response to be lost, with exponential backoff.
+    ///
+    /// A follower with a full disk drops entries but responds to heartbeats, of which each read causes one. A probe
+    /// for each response would keep the leader too busy to lead.
+    mutating func repeatProbe(delayTicksMax: Int) {
+        guard phase == .probe(isWaiting: true), ticksUntilRepetition == 0 else { return }
+        phase = .probe(isWaiting: false)
+        ticksUntilRepetition = repetitionDelay
+        repetitionDelay = min(2 * repetitionDelay, delayTicksMax)
+    }
 
     mutating func probe(from next: LogIndex) {
         phase = .probe(isWaiting: false)
@@ -34,6 +55,10 @@ struct FollowerProgress: Sendable {
     }
 
     mutating func recordAccepted(through index: LogIndex) {
+        if index > matched {
+            ticksUntilRepetition = 0
+            repetitionDelay = 1
+        }
         matched = max(matched, index)
         switch phase {
         case .probe, .snapshot:

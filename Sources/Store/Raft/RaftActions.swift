@@ -104,4 +104,6 @@ package enum RaftRefusal: Error, Hashable, Sendable {
     case quorumAtRisk
     /// Leadership goes to another voter only.
     case cannotLead(MemberID)
+    /// The member would reject writes as the leader.
+    case diskFull(MemberID)
 }

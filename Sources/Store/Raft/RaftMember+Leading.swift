@@ -197,9 +197,7 @@ extension RaftMember {
     mutating func recordHeartbeatResponse(by id: MemberID, round: UInt64, _ actions: inout RaftActions) {
         guard isLeader, let position = leadership.followers.position(of: id) else { return }
         leadership.followers[position].round = max(leadership.followers[position].round, round)
-        if case .probe = leadership.followers[position].phase {
-            leadership.followers[position].phase = .probe(isWaiting: false)
-        }
+        leadership.followers[position].repeatProbe(delayTicksMax: configuration.electionTicks)
         if leadership.followers[position].matched < log.lastIndex {
             replicate(to: position, sendsEmpty: true, &actions)
         }
@@ -242,9 +240,7 @@ extension RaftMember {
     // MARK: Time
 
     mutating func tickAsLeader(_ actions: inout RaftActions) {
-        for position in leadership.followers.positions {
-            leadership.followers[position].ticksSilent += 1
-        }
+        for position in leadership.followers.positions { leadership.followers[position].tick() }
         guard membership.hasQuorum(where: isActive) else {
             // Another member may lead by now, and clients should find it (6.2).
             return follow(nil, in: term, &actions)

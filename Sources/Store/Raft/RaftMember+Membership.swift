@@ -54,7 +54,7 @@ extension RaftMember {
 
     /// The voter, other than us, that has most of the log.
     var mostComplete: MemberID? {
-        let candidates = membership.voters.filter { $0 != id && isActive($0) }
+        let candidates = membership.voters.filter { $0 != id && isActive($0) && !hasFullDisk($0) }
         return candidates.max { left, right in
             let matched = { leadership.followers[$0]?.matched ?? .zero }
             return matched(left) < matched(right)

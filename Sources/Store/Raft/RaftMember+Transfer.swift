@@ -10,6 +10,7 @@ extension RaftMember {
         guard leadership.transfer == nil else { throw .transferring }
         guard let nextLeader = target ?? mostComplete else { throw .cannotLead(id) }
         guard nextLeader != id, membership.voters.contains(nextLeader) else { throw .cannotLead(nextLeader) }
+        guard !hasFullDisk(nextLeader) else { throw .diskFull(nextLeader) }
         leadership.transfer = Leadership.Transfer(target: nextLeader)
         handOver(&actions)
     }

@@ -24,6 +24,8 @@ package struct RaftMember: Sendable {
     /// one may since have been overwritten.
     var cutTerm = Term.none
 
+    var isDiskFull = false
+
     var electionTicksPassed = 0
     var electionTicksDrawn = 0
     var random: SplitMix
@@ -85,7 +87,7 @@ package struct RaftMember: Sendable {
         electionTicksPassed += 1
         expireReads(&actions)
         let isAlone = isOnlyVoter && leader == nil
-        guard mayCampaign, isAlone || electionTicksPassed >= electionTicksDrawn else { return }
+        guard mayCampaign, isAlone || electionTicksPassed >= electionTicksDrawn + campaignDelayTicks else { return }
         campaign(.preVote, &actions)
     }
 

@@ -83,7 +83,12 @@ package struct MemberLoop: Sendable {
     private var ticksUntilMoves = 0
     /// Ticks after which a question about a snapshot is asked again.
     let snapshotTicksMax: Int
-    private var ticksDiskFull = 0
+    private var isDiskFull = false
+    /// Ticks until a full disk is tried again, and until it is a reason to transfer leadership again.
+    private var ticksUntilDiskRetry = 0
+    private var ticksUntilTransfer = 0
+    /// Ticks for which the log has had no space.
+    private var ticksWithoutSpace = 0
     /// Ticks since a write began, and how many were synced before.
     private var ticksWriting = (count: 0, synced: 0)
 
@@ -124,7 +129,7 @@ package struct MemberLoop: Sendable {
     /// Whether a tick changes nothing here but counters.
     package var isIdle: Bool {
         !isEnding && isParticipating && writing.isEmpty && !rejoin.hasFound && rejoin.request == nil
-            && receiver == nil && ticksDiskFull == 0
+            && receiver == nil && !isDiskFull
     }
 
     /// Whether a snapshot is being fetched.
@@ -142,6 +147,7 @@ package struct MemberLoop: Sendable {
         _ effects: inout ReplicaEffects
     ) {
         guard isParticipating else { return tickBootstrap(replica) }
+        tickDisk(hasSpace: hasSpace, isFull: isDiskFull, &replica)
         if hasSpace {
             replica.tick(&core, &effects)
             handleFindings(replica, &effects)
@@ -151,9 +157,7 @@ package struct MemberLoop: Sendable {
         tickRejoin(&replica, &core, &effects)
         tickMoves(&replica, &core, &effects)
         tickRemoval(replica)
-        guard !isEnding, needsHandOver(replica, isDiskFull: isDiskFull) else { return }
-        // If no other member can lead, this is tried again.
-        _ = replica.transferLeadership(to: nil, &core, &effects)
+        if !isEnding { tickTransfer(&replica, &core, &effects) }
     }
 
     /// Has the cluster record the new addresses of members that have moved. A message of theirs, or this member's own
@@ -185,21 +189,40 @@ package struct MemberLoop: Sendable {
         writeIdentity(then: .stop)
     }
 
-    /// A leader with a full disk refuses writes that another member has space for, and one whose disk takes longer
-    /// than an election makes all writers wait.
-    private mutating func needsHandOver(_ replica: borrowing Replica, isDiskFull: Bool) -> Bool {
-        let (ticksFull, isLeader) = (ticksDiskFull, replica.raft.isLeader)
-        ticksDiskFull = isDiskFull ? (ticksFull + 1) % Self.ticksDiskFullMax : 0
-        if isDiskFull, ticksFull % Self.ticksBetweenRetries == 0 { perform(.retryDisk) }
-        if replica.writesSynced != ticksWriting.synced { ticksWriting = (0, replica.writesSynced) }
-        ticksWriting.count = replica.isWriting ? ticksWriting.count + 1 : 0
-        let isStalled =
-            ticksWriting.count > 0 && ticksWriting.count % replica.raft.configuration.electionTicks == 0
-        return isLeader && (isDiskFull && ticksFull == 0 || isStalled)
+    // MARK: The disk
+
+    private mutating func tickDisk(hasSpace: Bool, isFull: Bool, _ replica: inout Replica) {
+        isDiskFull = isFull
+        replica.recordDisk(of: id, isFull: isFull)
+        ticksWithoutSpace = hasSpace ? 0 : ticksWithoutSpace + 1
+        ticksUntilTransfer = isFull ? max(0, ticksUntilTransfer - 1) : 0
+        ticksUntilDiskRetry = isFull ? max(0, ticksUntilDiskRetry - 1) : 0
+        guard isFull, ticksUntilDiskRetry == 0 else { return }
+        ticksUntilDiskRetry = Self.ticksBetweenRetries
+        perform(.retryDisk)
     }
 
-    /// The disks of the others may be full as well, so leadership is not handed over often for that.
-    private static let ticksDiskFullMax = 1_000
+    /// A leader with a full disk refuses writes that another member has space for, and one whose disk takes longer
+    /// than an election makes all writers wait. If no other member can lead, the transfer is tried again.
+    private mutating func tickTransfer(
+        _ replica: inout Replica, _ core: inout StoreState, _ effects: inout ReplicaEffects
+    ) {
+        let electionTicks = replica.raft.configuration.electionTicks
+        if replica.writesSynced != ticksWriting.synced { ticksWriting = (0, replica.writesSynced) }
+        ticksWriting.count = replica.isWriting ? ticksWriting.count + 1 : 0
+        guard replica.raft.isLeader else { return }
+        // It has sent no heartbeats, and cannot record the term of the next leader.
+        if ticksWithoutSpace > electionTicks, !replica.isAlone { return replica.recordPause(&core, &effects) }
+        let isStalled = ticksWriting.count > 0 && ticksWriting.count % electionTicks == 0
+        guard isStalled || isDiskFull && ticksUntilTransfer == 0,
+            replica.transferLeadership(to: nil, &core, &effects) == nil
+        else { return }
+        ticksUntilTransfer = Self.electionsBetweenTransfers * electionTicks
+    }
+
+    /// A transfer that fails holds up deletes for an election timeout. A member of an earlier version does not say that
+    /// its disk is full, and may transfer leadership back.
+    private static let electionsBetweenTransfers = 10
     private static let ticksBetweenRetries = 10
 
     // MARK: Frames
@@ -244,6 +267,7 @@ package struct MemberLoop: Sendable {
         switch frame {
         case .raft(let frame):
             if !frame.address.isEmpty { addresses.record(envelope.from, at: frame.address, in: replica.members) }
+            if envelope.from != id { replica.recordDisk(of: envelope.from, isFull: frame.isDiskFull) }
             replica.receive(
                 frame.message, payloads: frame.payloads, checksumMessage: frame.checksumMessage,
                 newestKind: frame.newestKind, &core, &effects)
@@ -270,6 +294,7 @@ package struct MemberLoop: Sendable {
         guard let payloads = found else { return nil }
         var frame = PeerFrame(cluster: replica.members.cluster, message: message, payloads: payloads)
         if frame.introduces { frame.address = me.peer }
+        frame.isDiskFull = isDiskFull
         frame.checksumMessage = replica.checksumMessage(for: message)
         return (frame, address)
     }

@@ -14,6 +14,8 @@ package struct PeerFrame: Sendable, Equatable {
     package var checksumMessage: ChecksumMessage?
     /// The newest kind of record that the sender can read.
     package var newestKind = RecordKind.newest.rawValue
+    /// Whether the sender's disk is full. Earlier versions never say so.
+    package var isDiskFull = false
 
     package init(cluster: UInt64, message: RaftMessage, payloads: [EntryPayload] = []) {
         (self.cluster, self.message, self.payloads) = (cluster, message, payloads)
@@ -70,6 +72,7 @@ struct PeerFields {
     var checksumMessage: [UInt8] = []
     /// 0 from versions that know no newer kind than the ``RecordKind/noop``.
     var newestKind: UInt64 = 0
+    var isDiskFull = false
 }
 
 // MARK: Writing
@@ -84,6 +87,7 @@ extension PeerFrame {
         if !address.isEmpty { fields.address = Array(address.utf8) }
         fields.checksumMessage = checksumMessage?.encoded() ?? []
         fields.newestKind = UInt64(newestKind)
+        fields.isDiskFull = isDiskFull
         var bytes: [UInt8] = []
         bytes.reserveCapacity(payloads.reduce(prefix.count + 96) { $0 + 24 + $1.bytes.count })
         bytes += prefix
@@ -174,6 +178,7 @@ extension PeerFields {
         bytes.append(field: 18, bytes: address)
         bytes.append(field: 19, bytes: checksumMessage)
         bytes.append(field: 20, varint: newestKind)
+        bytes.append(field: 21, varint: isDiskFull ? 1 : 0)
     }
 }
 
@@ -211,6 +216,7 @@ extension PeerFrame {
         if !fields.address.isEmpty { address = String(decoding: fields.address, as: UTF8.self) }
         checksumMessage = fields.checksumMessage.isEmpty ? nil : try ChecksumMessage(fields.checksumMessage)
         newestKind = max(RecordKind.noop.rawValue, UInt8(clamping: fields.newestKind))
+        isDiskFull = fields.isDiskFull
     }
 }
 
@@ -241,6 +247,7 @@ extension PeerFields {
             case 18 << 3 | 2: address = try reader.bytes()
             case 19 << 3 | 2: checksumMessage = try reader.bytes()
             case 20 << 3: newestKind = try reader.varint()
+            case 21 << 3: isDiskFull = try reader.varint() != 0
             default: try reader.skip(tag)
             }
         }

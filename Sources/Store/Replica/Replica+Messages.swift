@@ -118,6 +118,8 @@ extension Replica {
 
     package mutating func reportUnreachable(_ member: MemberID) { raft.reportUnreachable(member) }
 
+    mutating func recordDisk(of member: MemberID, isFull: Bool) { raft.recordDisk(of: member, isFull: isFull) }
+
     /// The log position of a snapshot that is made now.
     package var snapshot: Snapshot {
         Snapshot(last: published, membership: membersPublished.membership)

@@ -34,7 +34,7 @@ struct Options {
         usage: simulate [--seeds N] [--seed S] [--trace] [--members 1|3|5] [--seconds N]
                         [--only FAULT]... [--without FAULT]... [--defect NAME] [--gate]
                         [--history FILE] [--current FILE] [--reference] [--busy] [--long]
-                        [--dense] [--every-tick] [--list]
+                        [--dense] [--full-disk] [--every-tick] [--list]
           --seeds N       how many worlds to run (100; 1 with --seed)
           --seed S        the first seed (a fresh one)
           --trace         prints all that happens
@@ -52,6 +52,8 @@ struct Options {
           --busy          many impatient clients, which are in every fourth six worlds otherwise
           --long          worlds of two hours, as clusters mostly are: clients that call every
                           few seconds or minutes, minutes between two faults
+          --full-disk     worlds in which a follower's or the leader's disk is full for a long time, and
+                          nothing else fails: the leader must not change without need
           --every-tick    leaves out no ticks of members, and sees whether those that come to
                           nothing do (slow)
           --reference     a plain store made to try the simulator, instead of the real one
@@ -76,6 +78,7 @@ struct Options {
     var isLong = false
     var isDense = false
     var isEveryTick = false
+    var isFullDisk = false
 
     init(_ arguments: [String]) throws {
         var rest = arguments[...]
@@ -97,6 +100,7 @@ struct Options {
             case "--busy": isBusy = true
             case "--long": isLong = true
             case "--dense": isDense = true
+            case "--full-disk": isFullDisk = true
             case "--every-tick": isEveryTick = true
             default: throw UsageError(reason: "\(name) is not known")
             }
@@ -104,6 +108,7 @@ struct Options {
         guard (members ?? 1) > 0, (seeds ?? 1) > 0, seconds > 0 else {
             throw UsageError(reason: "numbers have to be positive")
         }
+        guard !isFullDisk || members ?? 3 >= 3 else { throw UsageError(reason: "--full-disk needs 3 members or more") }
     }
 
     private static func value(_ name: String, _ rest: inout ArraySlice<String>) throws -> String {
@@ -133,6 +138,7 @@ struct Options {
 
     /// The settings of a world. They depend only on the seed and the options.
     func settings(_ seed: UInt64, isDense: Bool) -> SimulationSettings {
+        if isFullDisk { return fullDiskSettings(seed) }
         var settings = SimulationSettings(members: members ?? [3, 5, 3, 5, 3, 1][Int(seed % 6)])
         settings.chaosSeconds = seconds
         switch seed / 6 % 4 {
@@ -146,6 +152,13 @@ struct Options {
         if !isLong, !isDense { settings.drawPace(seed: seed) }
         settings.leavesTicksOut = !isEveryTick
         settings.faults = (only.isEmpty ? settings.faults : only).subtracting(without)
+        return settings
+    }
+
+    private func fullDiskSettings(_ seed: UInt64) -> SimulationSettings {
+        var settings = SimulationSettings(members: members ?? [3, 3, 5][Int(seed % 3)])
+        settings.chaosSeconds = seconds
+        settings.makeFullDisk(of: seed % 2 == 0 ? .follower : .leader)
         return settings
     }
 }

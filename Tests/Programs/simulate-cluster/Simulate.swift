@@ -96,7 +96,9 @@ struct Simulate<Machine: SimulatedMachine> {
             + options.without.sorted { $0.rawValue < $1.rawValue }.map {
                 " --without '\($0.rawValue)'"
             }
-        let kind = (options.isLong ? " --long" : "") + (options.isDense ? " --dense" : "")
+        let kind =
+            (options.isLong ? " --long" : "") + (options.isDense ? " --dense" : "")
+            + (options.isFullDisk ? " --full-disk" : "")
         print(
             "again: tools/simulate --seed \(seed) --trace\(kind)\(members)\(seconds)\(defect)"
                 + faults.joined())

@@ -23,11 +23,11 @@ extension ReplicaProcess {
 
     func answer(_ number: RequestNumber, _ answer: Answer) { out.answers.append((number, answer)) }
 
-    func refuse(_ number: RequestNumber, _ request: Request) {
+    func refuse(_ number: RequestNumber, _ request: Request, because reason: String) {
         switch request {
         case .call(.watch):
-            answer(number, .watch(.ended(.other("it is starting"))))
-        case .call, .change: answer(number, .reply(.refused(.other("it is starting"))))
+            answer(number, .watch(.ended(.other(reason))))
+        case .call, .change: answer(number, .reply(.refused(.other(reason))))
         case .hangUp: break
         }
     }

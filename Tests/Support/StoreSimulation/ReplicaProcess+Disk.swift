@@ -149,6 +149,7 @@ extension ReplicaProcess {
                 job.source = reserve
                 make(job)
             } else {
+                if isUrgent { isOutOfSpace = true }
                 blocked.append(job)
             }
         case .incoming: running?.loop.cancelSnapshot()
@@ -228,6 +229,7 @@ extension ReplicaProcess {
 
     private func recordMade(_ header: SegmentHeader) {
         nextBytes = nil
+        isOutOfSpace = false
         fillReserves()
         recordSpace()
         guard running != nil else {

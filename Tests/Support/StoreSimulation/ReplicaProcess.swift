@@ -72,6 +72,8 @@ final class ReplicaProcess {
     private var ticksWaiting = 0
     /// Whether they wait for space.
     var lacksSpace = false
+    /// Whether neither the disk nor a reserve had space for the next segment. Inputs do not wait for it then.
+    var isOutOfSpace = false
     /// Whether a sync is done but not recorded yet.
     var isSynced = false
     /// The newest entry that is being written. ``durable`` is the newest one on disk, whatever the member's own
@@ -305,7 +307,7 @@ final class ReplicaProcess {
         guard running != nil else {
             // The member has no state yet; the client may use another member.
             for case .request(let number, let request) in inputs.map(\.input) {
-                refuse(number, request)
+                refuse(number, request, because: "it is starting")
             }
             return forgetInputs()
         }
@@ -317,10 +319,11 @@ final class ReplicaProcess {
         }
         guard !randomSettings.takesRounds || running?.replica.isAtRest == true else { return }
         while let first = inputs.first, !snapshot.isInstalling, !isEnding {
-            guard hasSpace(bytesNeeded(for: first.input, first.frame)) else { return }
+            let fits = hasSpace(bytesNeeded(for: first.input, first.frame))
+            guard fits || isOutOfSpace else { return }
             inputs.removeFirst()
             if case .tick = first.input { ticksWaiting -= 1 }
-            try receive(first.input, first.frame)
+            if fits { try receive(first.input, first.frame) } else { try receiveWithoutSpace(first.input) }
             // In rounds, all inputs are processed before messages are sent. `writeAndMaintain` does so after the last
             // one.
             if !randomSettings.takesRounds, !inputs.isEmpty || snapshot.isInstalling, !isEnding { try publish() }
@@ -345,7 +348,7 @@ final class ReplicaProcess {
     private func receive(_ input: Input, _ frame: MemberFrame?) throws(StoreError) {
         recordPause()
         switch input {
-        case .tick: try tick()
+        case .tick: try tick(hasSpace: true)
         case .message:
             // Invalid frames are dropped, as frames may be lost. No client's request is forwarded here.
             guard let running, let frame else { return }
@@ -353,6 +356,16 @@ final class ReplicaProcess {
             try performActions()
         case .request(let number, let request): try receive(request, number)
         case .disk, .injectDifference: break
+        }
+    }
+
+    /// As in the server, time passes, frames are lost and requests are rejected.
+    private func receiveWithoutSpace(_ input: Input) throws(StoreError) {
+        switch input {
+        case .tick: try tick(hasSpace: false)
+        case .request(let number, .hangUp): try receive(.hangUp, number)
+        case .request(let number, let request): refuse(number, request, because: "noSpace")
+        case .message, .disk, .injectDifference: break
         }
     }
 
@@ -374,12 +387,12 @@ final class ReplicaProcess {
         (inputs, ticksWaiting, lacksSpace) = ([], 0, false)
     }
 
-    private func tick() throws(StoreError) {
+    private func tick(hasSpace: Bool) throws(StoreError) {
         lastTick = now
         guard let running else { return }
         if running.loop.isParticipating { countDownToCheckpoint() }
         running.loop.tick(
-            hasSpace: true, isDiskFull: isDiskFull, &running.replica, &core, &effects)
+            hasSpace: hasSpace, isDiskFull: isDiskFull, &running.replica, &core, &effects)
         try performActions()
         guard running.loop.isParticipating, !isEnding else { return }
         try tickScrub()

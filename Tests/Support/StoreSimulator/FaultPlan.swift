@@ -61,7 +61,7 @@ struct FaultPlan {
         let permille = random.pick([100, 250, 500, 800])
         let chosen = possible.filter { _ in random.chance(permille: permille) }
         kinds = chosen
-        startsSlowly = settings.members > 1 && random.chance(permille: 400)
+        startsSlowly = settings.members > 1 && settings.fullDisk == nil && random.chance(permille: 400)
         let crashes = chosen.contains(.crash) || chosen.contains(.powerLoss)
         keepsOneAway = settings.members > 2 && crashes && random.chance(permille: 350)
         interruptsSnapshots = chosen.contains(.snapshotInterrupted)
@@ -79,8 +79,9 @@ struct FaultPlan {
             settings.members > 2 && possible.contains(.voterCrash)
             && (chosen.contains(.voterCrash) || random.chance(permille: 100))
         // Slow votes make several candidates more likely.
-        idleJitterMicroseconds = random.pick(
-            contests ? [1000, 30_000, 80_000] : [1000, 1000, 30_000])
+        let jitter: Int64 = random.pick(contests ? [1000, 30_000, 80_000] : [1000, 1000, 30_000])
+        // Where the amount of traffic is checked, messages stay in order, as they do between servers.
+        idleJitterMicroseconds = settings.fullDisk == nil ? jitter : 0
         tickMicroseconds = random.pick([
             settings.tickMicroseconds, settings.tickMicroseconds / 4,
         ])
@@ -96,7 +97,7 @@ struct FaultPlan {
             && (chosen.contains(.leaderIsolation) || random.chance(permille: 500))
         loyalPermille = random.pick(deposes ? [0, 300, 600] : [0, 0, 300])
         compactionPermille = random.pick([80, 400])
-        largePermille = random.pick([100, 100, 400, 800])
+        largePermille = random.pick(settings.fullDisk == nil ? [100, 100, 400, 800] : [400, 800])
         segmentBytes = random.pick([48, 48, 24, 24]) * 1024
         maySlowDisks = possible.contains(.slowDisk)
         maySkewClocks = possible.contains(.clockSkew)

@@ -277,6 +277,7 @@ extension World {
                 violations.append(.twoLeaders(term: status.term, other, member))
             }
             leaders[status.term] = member
+            checkLeaderChange()
         }
         if status.hasReportedDifference, faults[.stateDiverged] == 0 {
             violations.append(.invariant("\(member) finds that members differ, and none does"))
@@ -409,6 +410,7 @@ extension DiskCommand {
 extension World {
     func send(from node: Node, to recipient: Recipient, _ bytes: [UInt8]) {
         guard let from = node.member, let target = self.node(of: recipient) else { return }
+        spendTime(of: node, sending: bytes.count)
         var link = network[node.index, target.index]
         link.sent += 1
         network[node.index, target.index] = link

@@ -17,6 +17,8 @@ package enum SimulationViolation: Error, Hashable, Sendable {
     case noProgress(clients: [Int])
     /// Members' states did not become equal although all members were healthy.
     case unsettled(String)
+    /// The leader changed without need while this member's disk was full, or after it had space again.
+    case leaderChanged(fullDisk: String)
 
     package var name: String {
         switch self {
@@ -28,6 +30,7 @@ package enum SimulationViolation: Error, Hashable, Sendable {
         case .invariant: "what holds between members at every step"
         case .noProgress: "clients get on when a majority is well"
         case .unsettled: "members become equal when all is well"
+        case .leaderChanged: "a full disk causes no needless leader change"
         }
     }
 

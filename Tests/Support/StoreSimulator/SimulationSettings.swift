@@ -27,6 +27,16 @@ package struct SimulationSettings: Sendable {
     /// The timeout of a client's call.
     package var callMicrosecondsMax: Int64 = 2_000_000
 
+    /// The member whose disk is full for most of the time.
+    package private(set) var fullDisk: FullDiskRole?
+
+    /// A steady load on busy machines, with one full disk and no other fault.
+    package mutating func makeFullDisk(of role: FullDiskRole) {
+        fullDisk = role
+        faults = []
+        restMicrosecondsMax = 50_000
+    }
+
     /// Many clients with frequent calls and short timeouts, so that isolated or new leaders have many pending
     /// operations.
     package mutating func makeBusy() {

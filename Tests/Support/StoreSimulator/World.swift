@@ -32,6 +32,7 @@ package final class World {
     var memoryRandom: SeededRandom
     var plan: FaultPlan
     var faults = FaultCounts()
+    var fullDisk: FullDisk?
     var effects = Effects()
 
     package private(set) var history = History()
@@ -112,6 +113,7 @@ package final class World {
         queue.add(.nemesis, at: after(plan.startsSlowly ? 100_000 : 2_000_000))
         if plan.keepsOneAway { queue.add(.swapAway, at: after(3_000_000)) }
         if plan.contests { queue.add(.contest, at: after(3_000_000)) }
+        if settings.fullDisk != nil { queue.add(.keepDiskFull, at: after(1_000_000)) }
         if plan.deposes { queue.add(.isolateLeader, at: after(3_000_000)) }
         if plan.injectsDifferences {
             let rest = memoryRandom.between(3...9) * 1_000_000
@@ -154,6 +156,7 @@ package final class World {
         case .isolateLeader: isolateLeader()
         case .injectDifference: injectDifference()
         case .contest: contest()
+        case .keepDiskFull: keepDiskFull()
         case .restore(let indexes, let term): restore(indexes.map { nodes[$0] }, term)
         case .cut(let indexes, let isSymmetric): cut(indexes, isSymmetric: isSymmetric)
         case .fail(let index, let incarnation, let loss): fail(nodes[index], incarnation, loss)

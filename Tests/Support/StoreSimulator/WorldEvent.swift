@@ -22,6 +22,7 @@ enum WorldEvent {
     /// A fault changes a member's state in memory.
     case injectDifference
     case contest
+    case keepDiskFull
     /// The end of a leader's isolation, which began in this term.
     case restore(nodes: [Int], term: UInt64)
     case cut(nodes: [Int], isSymmetric: Bool)

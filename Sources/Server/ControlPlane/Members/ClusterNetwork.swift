@@ -93,6 +93,7 @@ struct ClusterNetwork: Sendable {
             network.send(frame, to: member, at: address)
         }
         options.onLeadership = onLeadership
+        options.onLeaderChange = { Logger(label: "store").notice("\($0)") }
         options.onRefusedFrame = { Logger(label: "store").warning("\($0)") }
         options.onSnapshotReady = {
             Restart.now(because: "the log of another member takes this one's place")

@@ -133,6 +133,7 @@ extension MembershipResponse {
             case .noVoterLeft: "a cluster needs a voter"
             case .quorumAtRisk: "too few of the voters to come have been heard of lately"
             case .cannotLead(let id): "\(name(id)) cannot lead: it has to be a voter"
+            case .diskFull(let id): "\(name(id)) cannot lead while its disk is full: make space, or name another member"
             }
         self = .refused(sentence)
     }

@@ -34,6 +34,8 @@ public struct ClusterOptions: Sendable {
     public var send: @Sendable (_ frame: [UInt8], _ member: UInt64, _ address: String) -> Void
     /// Called when this member begins to decide proposals, and when it ends.
     public var onLeadership: @Sendable (Bool) -> Void = { _ in }
+    /// Called when this member learns of another leader, or that there is none.
+    public var onLeaderChange: @Sendable (LeaderChange) -> Void = { _ in }
     /// Called when a snapshot from another member is ready to replace this one's log. Close the store and open it
     /// again, or end the process and start it again.
     public var onSnapshotReady: @Sendable () -> Void = {}

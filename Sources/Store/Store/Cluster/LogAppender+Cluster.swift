@@ -13,6 +13,10 @@ struct ClusterState {
     var lastTick = ContinuousClock.now
     var wasDeciding = false
     var knownLeader: MemberID?
+    /// The term in which `knownLeader` was last seen to lead.
+    var knownTerm = Term.none
+    /// Frames that need so much space are dropped until the next tick, without another attempt to make a segment.
+    var bytesWithoutSpace = Int.max
     /// Frames that cannot be read, and messages that no correct member sends.
     var faultCount = 0
 
@@ -54,6 +58,7 @@ extension LogAppender {
         guard let work = cluster else { return }
         let (now, interval) = (ContinuousClock.now, work.options.tickInterval)
         guard now - work.lastTick >= interval else { return }
+        cluster?.bytesWithoutSpace = .max
         if now - work.lastTick > interval * ClusterState.pauseTicks {
             cluster?.lastTick = now
             guard try reserveMessageSpace() else { return }
@@ -88,12 +93,14 @@ extension LogAppender {
             cluster?.refuse(.otherCluster(envelope.cluster, ours: replica.members.cluster), from: frame.sender)
             return
         }
+        let bytes = loop.bytesNeeded(for: read, replica)
+        guard bytes < cluster?.bytesWithoutSpace ?? .max else { return }
         do throws(StoreError) {
-            let bytes = loop.bytesNeeded(for: read, replica)
             if bytes > 0 { try reserveSpace { _, _ in bytes } }
         } catch {
             // Without space it is lost, as frames may be, and sent again.
             guard error == .noSpace else { throw error }
+            cluster?.bytesWithoutSpace = bytes
             return
         }
         var request: MemberFrame?
@@ -247,6 +254,10 @@ extension LogAppender {
         if isDeciding != work.wasDeciding {
             cluster?.wasDeciding = isDeciding
             work.options.onLeadership(isDeciding)
+        }
+        if isAnother || leader != nil && replica.raft.term != work.knownTerm {
+            cluster?.knownTerm = replica.raft.term
+            work.options.onLeaderChange(LeaderChange(from: work.knownLeader, replica))
         }
         cluster?.knownLeader = leader
         if effects.concernsSnapshots {
