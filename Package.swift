@@ -173,12 +173,15 @@ targets += group(
         module("RegularExpressions"),
         module("CEL", uses: "Encodings RegularExpressions Wire"),
         module("SPDY"),
+        module("Crashes", uses: "Encodings", onCallersExecutor),
+        module("Threads", onCallersExecutor),
         module("Timeouts", onCallersExecutor),
         module(
             "Transport",
-            uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI", lifetimes),
+            uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI Threads",
+            lifetimes),
         module("GRPC", uses: "Encodings Transport"),
-        module("Posix", uses: "Logging Store StoreCore Transport", onCallersExecutor),
+        module("Posix", uses: "Crashes Logging Store StoreCore Transport", onCallersExecutor),
         module("WebSockets", uses: "Encodings PKI"),
     ])
 
@@ -187,7 +190,8 @@ targets += group(
 targets += group(
     "Sources/Server/Clients",
     [
-        module("APIClient", uses: "APIErrors DequeModule HeapModule Kubernetes Logging Monitoring Wire"),
+        module(
+            "APIClient", uses: "APIErrors Crashes DequeModule HeapModule Kubernetes Logging Monitoring Timeouts Wire"),
         module("KubeClient", uses: "APIClient APIErrors Encodings Kubernetes Transport Wire"),
     ])
 
@@ -199,7 +203,7 @@ targets += group(
         module("Authentication", uses: "APIErrors Encodings Kubernetes Wire", onCallersExecutor),
         module(
             "Authorization",
-            uses: "APIErrors Authentication Encodings Kubernetes Monitoring Wire", onCallersExecutor),
+            uses: "APIErrors Authentication Encodings Kubernetes Monitoring Threads Wire", onCallersExecutor),
         module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire"),
         module("AuditBackends", uses: "Audit KubeClient Posix Timeouts Transport Wire", onCallersExecutor),
         module(
@@ -215,7 +219,7 @@ targets += group(
     "Sources/Server/Storage",
     [
         module("Etcd", uses: "GRPC Kubernetes PKI Transport Wire"),
-        module("EtcdStorage", uses: "Etcd Kubernetes Store StoreCore Wire"),
+        module("EtcdStorage", uses: "Etcd Kubernetes Store StoreCore Timeouts Wire"),
         module("Joining", uses: "Encodings PKI"),
         module("KeyManagement", uses: "Encodings GRPC Monitoring PKI Transport"),
         module("Peers", uses: "DequeModule Joining NIOCore NIOPosix PKI Transport"),
@@ -234,7 +238,7 @@ targets += group(
             "Registry",
             uses: """
                 APIErrors Authentication Authorization CEL Discovery Encodings Kubernetes Monitoring PKI PodSecurity
-                Store StoreCore Tables Validation Wire
+                Store StoreCore Tables Threads Validation Wire
                 """, onCallersExecutor),
         module("Webhooks", uses: "Registry Timeouts Transport"),
     ])
@@ -252,12 +256,13 @@ targets += group(
             "API",
             uses: """
                 APIErrors Audit Authentication Authorization CEL Discovery Encodings FlowControl Kubernetes Monitoring
-                OpenAPI Registry SPDY StoreCore Tables Timeouts Validation WebSockets Wire
+                OpenAPI Registry SPDY StoreCore Tables Threads Timeouts Validation WebSockets Wire
                 """, onCallersExecutor),
         module(
             "Bulk",
             uses: """
-                API APIErrors Authentication Authorization DequeModule GRPC Kubernetes Registry StoreCore Transport Wire
+                API APIErrors Authentication Authorization DequeModule GRPC Kubernetes Registry StoreCore Threads
+                Transport Wire
                 """),
         module("Forwarding", uses: "API Transport"),
         module(
@@ -274,12 +279,13 @@ targets += group(
 targets += group(
     "Sources/Server/Scheduling",
     [
-        module("SchedulerEngine", uses: "CSchedulerABI"),
-        module("StrategyHost", uses: "CSchedulerABI PKI SchedulerEngine"),
+        module("SchedulerEngine", uses: "Crashes CSchedulerABI"),
+        module("StrategyHost", uses: "Crashes CSchedulerABI PKI SchedulerEngine"),
         module(
             "Scheduler",
             uses: """
-                APIClient APIErrors CEL Encodings Kubernetes Logging Monitoring PKI SchedulerEngine StrategyHost Wire
+                APIClient APIErrors CEL Crashes Encodings Kubernetes Logging Monitoring PKI SchedulerEngine
+                StrategyHost Threads Wire
                 """),
     ])
 
@@ -296,9 +302,9 @@ targets += group(
             "ControlPlane",
             uses: """
                 API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks
-                BuiltInObjects CEL Controllers Encodings Etcd EtcdStorage Forwarding HTTPAdapter InProcess Joining
-                KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers PKI Posix Registry Scheduler
-                SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
+                BuiltInObjects CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding HTTPAdapter InProcess
+                Joining KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers PKI Posix Registry
+                Scheduler SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
                 """, onCallersExecutor),
     ])
 
@@ -389,7 +395,7 @@ targets += group(
             "API",
             uses: """
                 API APIClient APIErrors Audit Authentication Authorization Encodings FlowControl InProcess Kubernetes
-                Monitoring PKI Registry SPDY Store StoreCore Validation Waiting WebSockets Wire
+                Monitoring PKI Registry SPDY Store StoreCore Threads Validation Waiting WebSockets Wire
                 """),
         tests("AccessControl", uses: "APIErrors Authentication Authorization Kubernetes Monitoring Wire"),
         tests(
@@ -422,10 +428,11 @@ targets += group(
                 API APIClient APIErrors Authentication Authorization Controllers FakeAPI InProcess Kubernetes Logging
                 PKI Registry Store Wire
                 """),
+        tests("Crashes", uses: "Crashes Posix"),
         tests("Discovery", uses: "Discovery Examples Kubernetes Wire"),
         tests("Encodings", uses: "Encodings"),
         tests("EtcdStorage", uses: "EtcdStorage Kubernetes Wire"),
-        tests("Etcd", uses: "Etcd Kubernetes SeededRandomness Wire", data: ["Cases"]),
+        tests("Etcd", uses: "Etcd GRPC Kubernetes SeededRandomness Wire", data: ["Cases"]),
         tests("FlowControl", uses: "CaseFiles FlowControl Monitoring SeededRandomness Waiting", data: ["Cases"]),
         tests("Forwarding", uses: "API Forwarding PKI Transport"),
         // The entry points for libFuzzer, which tools/fuzz links. Built with the rest, so that they keep compiling.

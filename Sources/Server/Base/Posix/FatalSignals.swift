@@ -1,3 +1,4 @@
+import Crashes
 import Glibc
 
 /// Signals that end the process with a core file.
@@ -13,25 +14,49 @@ package enum FatalSignals {
     private static let numbers = [SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGQUIT, SIGSEGV, SIGTRAP]
     /// The runtime's handler, which is the same for all signals. Set before any handler reads it.
     nonisolated(unsafe) private static var printBacktrace: Handler?
+    /// Set before any component runs.
+    nonisolated(unsafe) private static var historyPath: String?
+    private static let recordSecondsMax: UInt32 = 5
 
-    /// Ends the process on each of these signals, after the backtrace.
+    /// Ends the process on each of these signals, after the name of the crashed activity and the backtrace.
     package static func endProcess() {
         for number in numbers {
             var action = sigaction()
-            guard unsafe sigaction(number, nil, &action) == 0,
-                action.sa_flags & SA_SIGINFO != 0,
-                let handler = unsafe action.__sigaction_handler.sa_sigaction
-            else { continue }  // Without a handler of the runtime, the signal ends the process.
-            unsafe printBacktrace = handler
+            unsafe sigaction(number, nil, &action)
+            if action.sa_flags & SA_SIGINFO != 0 { unsafe printBacktrace = action.__sigaction_handler.sa_sigaction }
+            action.sa_flags |= SA_SIGINFO | SA_ONSTACK
             unsafe action.__sigaction_handler.sa_sigaction = { number, information, context in
+                let isSent: Bool = unsafe (information?.pointee.si_code ?? 0) <= 0
+                if unsafe !isSent || information?.pointee._sifields._kill.si_pid == getpid() {
+                    FatalSignals.recordActivity()
+                }
                 unsafe FatalSignals.printBacktrace?(number, information, context)
-                // Otherwise the failed instruction runs again and ends the process.
-                guard let information = unsafe information, unsafe information.pointee.si_code <= 0
-                else { return }
                 signal(number, SIG_DFL)
-                raise(number)
+                // Otherwise the failed instruction runs again and ends the process.
+                if isSent { raise(number) }
             }
             unsafe sigaction(number, &action, nil)
         }
+    }
+
+    /// Appends a line of ``CrashHistory`` to this file if a component crashes. Call before components start.
+    package static func recordCrashes(in path: String) { unsafe historyPath = path }
+
+    private static func recordActivity() {
+        guard let activity = Activity.current else { return }
+        // What follows allocates memory, and hangs if the allocator has crashed. The alarm then ends the process.
+        alarm(recordSecondsMax)
+        defer { alarm(0) }
+        put("crash in \(activity)\n", STDERR_FILENO)
+        guard let path = unsafe historyPath else { return }
+        let file: Int32 = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+        if file < 0 || !put(CrashHistory.Crash(seconds: Int64(time(nil)), activity).line, file) {
+            put("the crash cannot be recorded in \(path)\n", STDERR_FILENO)
+        }
+    }
+
+    @discardableResult
+    private static func put(_ text: String, _ file: Int32) -> Bool {
+        unsafe write(file, text, text.utf8.count) == text.utf8.count
     }
 }

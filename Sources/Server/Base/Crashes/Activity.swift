@@ -1,0 +1,59 @@
+/// What a task or thread is working on. If the process traps, the signal handler records it as the cause.
+package struct Activity: Hashable, Sendable {
+    /// Such as `job-controller`.
+    package var component: String
+    /// Empty for the key of a work queue, and if there is no object.
+    package var kind: String = ""
+    package var namespace: String = ""
+    /// Empty if there is no object.
+    package var name: String = ""
+    /// The scheduling strategy whose code is running, if any.
+    package var strategy: String = ""
+
+    /// Nil outside of components, such as in a client's request.
+    @TaskLocal package static var current: Activity?
+
+    package init(component: String) { self.component = component }
+
+    /// The same component at work on an object.
+    package func about(kind: String, namespace: String, name: String) -> Activity {
+        var activity = Activity(component: component)
+        activity.kind = kind
+        activity.namespace = namespace
+        activity.name = name
+        return activity
+    }
+
+    /// Runs `work` as this activity. Tasks that it starts inherit the activity.
+    package func run<Value>(_ work: () -> Value) -> Value { Self.$current.withValue(self, operation: work) }
+
+    package func run<Value>(_ work: () async -> Value) async -> Value {
+        await Self.$current.withValue(self) { await work() }
+    }
+
+    /// Runs work of the current component on an object.
+    package static func run<Value>(kind: String, namespace: String, name: String, _ work: () -> Value) -> Value {
+        guard let current else { return work() }
+        return current.about(kind: kind, namespace: namespace, name: name).run(work)
+    }
+
+    /// Runs code of a scheduling strategy.
+    package static func run<Value>(strategy: String, _ work: () -> Value) -> Value {
+        var activity: Activity = current ?? Activity(component: "scheduler")
+        activity.strategy = strategy
+        return activity.run(work)
+    }
+}
+
+extension Activity: CustomStringConvertible {
+    /// `job-controller, working on default/report`
+    package var description: String {
+        let actor: String = strategy.isEmpty ? component : "the scheduling strategy \(strategy)"
+        return name.isEmpty ? actor : "\(actor), working on \(object)"
+    }
+
+    /// `Pod default/web`
+    package var object: String {
+        (kind.isEmpty ? "" : "\(kind) ") + (namespace.isEmpty ? name : "\(namespace)/\(name)")
+    }
+}
