@@ -3,6 +3,7 @@ import Authentication
 @testable import Registry
 import Authorization
 import Testing
+import Threads
 
 @Suite("Requests in flight")
 struct LimitTests {

@@ -3,13 +3,17 @@ import APIErrors
 @testable import Registry
 import Synchronization
 import Testing
+import Threads
 
 @Suite("Requests that may take long")
 struct LongRequestTests {
     private let maps = "/api/v1/namespaces/a/configmaps"
 
     /// Threads that count the tasks that begin or continue on them.
-    private final class CountingThreads: TaskExecutor {
+    private final class CountingThreads: TaskExecutor, Pausable {
+        func pause() {}
+        func resume() {}
+
         private let jobs = Atomic(0)
 
         var count: Int { jobs.load(ordering: .relaxed) }

@@ -8,6 +8,7 @@ import Kubernetes
 import Registry
 import Store
 import Synchronization
+import Threads
 import Wire
 
 /// An API server without sockets, with a store in its own directory and the namespaces `a` and `b`. Its clock
@@ -24,7 +25,8 @@ final class World: Sendable {
         services: String = "10.0.0.0/24", namespaces: [String] = ["a", "b"],
         time: ManualTime = ManualTime(), collectionDeletionMax: Duration = .seconds(34),
         options: StoreOptions = StoreOptions(), admission: AdmissionSettings = AdmissionSettings(),
-        forwarder: (any RequestForwarder)? = nil, audit: AuditLog? = nil, longRequests: (any TaskExecutor)? = nil,
+        forwarder: (any RequestForwarder)? = nil, audit: AuditLog? = nil,
+        longRequests: (any TaskExecutor & Pausable)? = nil,
         limits: RequestLimits = RequestLimits(), tokenLifetime: TokenLifetime = TokenLifetime(),
         optionalAPIs: OptionalAPIs = OptionalAPIs(), flags: [String: String] = [:], keysURL: String? = nil
     ) async throws {
@@ -55,7 +57,8 @@ final class World: Sendable {
     private static func server(
         over store: Store, _ services: String, _ counter: Counter, _ time: ManualTime,
         _ collectionDeletionMax: Duration, _ admission: AdmissionSettings = AdmissionSettings(),
-        _ forwarder: (any RequestForwarder)? = nil, _ audit: AuditLog? = nil, _ longRequests: (any TaskExecutor)? = nil,
+        _ forwarder: (any RequestForwarder)? = nil, _ audit: AuditLog? = nil,
+        _ longRequests: (any TaskExecutor & Pausable)? = nil,
         _ limits: RequestLimits = RequestLimits(), _ tokenLifetime: TokenLifetime = TokenLifetime(),
         _ optionalAPIs: OptionalAPIs = OptionalAPIs(), _ flags: [String: String] = [:], _ keysURL: String? = nil,
         hasBuiltInObjects: Bool = true

@@ -43,9 +43,12 @@ final class ClusterGateway: Sendable {
         var headers = HTTPHeaders()
         for name in Self.requestFields { if let value = request.headers[name] { headers.add(name, value) } }
         guard query.fields.isEmpty else { return await partialList(query) }
-        do throws(HTTPClientError) {
-            return HTTPResponse(try await http.send(self.request(request.method, query.target, headers, body: body)))
-        } catch { return unreachable(error) }
+        var passed = self.request(request.method, query.target, headers, body: body)
+        // Watches and logs last until the page ends them.
+        passed.timeout = nil
+        do throws(HTTPClientError) { return HTTPResponse(try await http.send(passed)) } catch {
+            return unreachable(error)
+        }
     }
 
     /// Returns a list with a few fields of each object.

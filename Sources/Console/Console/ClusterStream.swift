@@ -83,8 +83,11 @@ struct ClusterStream: Sendable {
     /// Returns the response's body after an empty message, which tells the page that the cluster has accepted the stream.
     private func open(accept: String, _ writer: any ResponseWriter) async throws -> HTTPClientBody {
         let response: HTTPClientResponse
+        var request = gateway.request(.get, query.target, ["accept": accept])
+        // Lasts until the page ends it.
+        request.timeout = nil
         do throws(HTTPClientError) {
-            response = try await gateway.http.send(gateway.request(.get, query.target, ["accept": accept]))
+            response = try await gateway.http.send(request)
         } catch { throw Failure.status(502, gateway.text(error)) }
         guard response.status == 200 else {
             let body = try await response.body.collect(upTo: 1 << 20)

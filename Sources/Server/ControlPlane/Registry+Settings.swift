@@ -12,7 +12,7 @@ import Webhooks
 import Wire
 
 extension Registry {
-    convenience init(_ settings: Settings, _ identity: ClusterIdentity, _ store: Store, _ time: SystemTime) throws {
+    convenience init(_ settings: Settings, _ tokenKeys: TokenKeys, _ store: Store, _ time: SystemTime) throws {
         for plugin in settings.missingAdmissionPlugins {
             Logger(label: "serve").warning(
                 "--enable-admission-plugins: \(plugin) is not there yet, and does nothing")
@@ -20,7 +20,7 @@ extension Registry {
         TimeZoneDatabase.use(TimeZones.find)
         var admission = settings.admission
         admission.webhookClient = HTTPWebhookClient()
-        let key = settings.tokenKey(identity)
+        let key = tokenKeys.signing
         try self.init(
             store: store, environment: .system(time), serviceRange: settings.services ?? .standard,
             nodePorts: settings.nodePorts,

@@ -27,6 +27,9 @@ public final class ManualTime: TimeSource {
     /// The number of sleeping tasks.
     public var sleeperCount: Int { state.withLock { $0.sleepers.count } }
 
+    /// The uptimes at which they wake up.
+    public var sleepEnds: [Duration] { state.withLock { $0.sleepers.values.map(\.due) }.sorted() }
+
     public func sleep(for duration: Duration) async throws {
         let id = state.withLock { state in
             state.count += 1

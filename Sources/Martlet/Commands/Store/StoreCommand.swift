@@ -221,8 +221,10 @@ struct ServerOption: ParsableArguments {
         let target = config.pathPrefix + "/martlet/store/" + path
         let result: Result<Taken, any Error>
         do {
-            let response = try await http.send(
-                HTTPClientRequest(method, target, headers: ["accept": "application/json"]))
+            var request = HTTPClientRequest(method, target, headers: ["accept": "application/json"])
+            // A snapshot or a check of a large store takes long.
+            request.timeout = .seconds(3600)
+            let response = try await http.send(request)
             if response.status == 200 {
                 result = .success(try await take(response))
             } else {

@@ -4,6 +4,7 @@ import Authentication
 import Authorization
 import Kubernetes
 public import Registry
+public import Threads
 import Wire
 
 /// The API server without sockets.
@@ -33,7 +34,7 @@ public final class APIServer: Sendable {
     ///   - hasBuiltInObjects: Whether the objects of every cluster exist. /readyz fails until they do.
     public init(
         authenticator: Authenticator, nonResourceEndpoints: NonResourceEndpoints, registry: Registry,
-        metrics: Metrics, limits: RequestLimits = RequestLimits(), longRequests: (any TaskExecutor)? = nil,
+        metrics: Metrics, limits: RequestLimits = RequestLimits(), longRequests: (any TaskExecutor & Pausable)? = nil,
         operatorPaths: (any OperatorPaths)? = nil, forwarding: ForwardingSettings = ForwardingSettings(),
         audit: AuditLog? = nil, advisor: (any SchedulingAdvisor)? = nil, flags: [String: String] = [:],
         hasBuiltInObjects: @escaping @Sendable () -> Bool = { true }
@@ -82,6 +83,8 @@ extension APIServer {
         if request.wantsIndentation(context.query) { response.indent() }
         response.isForUnauthenticated = ["", UserInfo.Name.anonymous].contains(context.caller.name)
         response.hold(metrics.observe(requestClass(of: context), code: response.status, since: arrival))
+        // The audit log may wait for its webhook.
+        if audit != nil, case .bytes = response.body { context.slot?.release() }
         await audit?.answer(&response)
         return response
     }
@@ -96,7 +99,7 @@ extension APIServer {
             metrics.recordTermination(requestClass(of: context), code: 429)
             return refusal
         }
-        try await authorize(context.target, context.caller, context.request.audit?.ifLogged)  // 403
+        try await authorize(context.target, context.caller, context.request.audit?.ifLogged, context.slot)  // 403
         var response = try await response(to: &context)
         if context.target.verb == "watch" || context.target.subresource == "log" {
             response = try response.overWebSocket(context.request, context.target)
@@ -114,10 +117,9 @@ extension APIServer {
                 verb: context.target.verb, path: context.target.path, query: context.query)
             return response ?? NonResourceEndpoints.notFound
         case .remote(let api):
-            let response = await forward(context, to: api)
-            // A watch has begun.
-            if context.target.isLongRunning { context.slot?.release() }
-            return response
+            // The other server does the work, and may itself wait for requests to this one.
+            context.slot?.release()
+            return await forward(context, to: api)
         case .health: return health(context.target, context.query)
         case .debuggingPage(let page): return try show(page, context.target, context.request)
         case .flowControlPage(let page): return show(page, context.target, context.query)
@@ -141,7 +143,8 @@ extension APIServer {
         guard registry.mayTakeLong(operation) else {
             return try await response(to: operation, by: handler, form, context.request)
         }
-        return try await longRequests.run { [self, operation, request = context.request] () throws(APIError) in
+        return try await longRequests.run(holding: context.slot) {
+            [self, operation, request = context.request] () throws(APIError) in
             try await response(to: operation, by: handler, form, request)
         }
     }
@@ -199,7 +202,12 @@ extension APIServer {
         var operation = operation
         // A watch here has begun when there is one: its reader may wait for another request.
         if operation.verb != .watch { operation.slot = slot }
-        let outcome = try await executeNow(operation)
+        let outcome =
+            registry.mayWait(operation)
+            ? try await longRequests.run(holding: slot) { [self, operation] () throws(APIError) in
+                try await executeNow(operation)
+            }
+            : try await executeNow(operation)
         guard case .list(var list) = outcome else { return outcome }
         list.slot = slot
         return .list(list)
@@ -210,14 +218,14 @@ extension APIServer {
             operation.target, OperationHandler(operation.type, operation.subresource)
         )
         guard let record = try await beginAudit(of: target, by: operation.caller) else {
-            try await permit(target, operation.caller)
+            try await permit(target, operation.caller, operation.slot)
             return try await execute(operation, by: handler, nil)
         }
         var operation = operation
         operation.audit = record
         let result: Result<Outcome, APIError>
         do throws(APIError) {
-            try await permit(target, operation.caller)
+            try await permit(target, operation.caller, operation.slot)
             result = .success(try await execute(operation, by: handler, record))
         } catch {
             record.record(error)
@@ -240,8 +248,11 @@ extension APIServer {
             case .registry(let action): outcome = try await registry.execute(action, operation)
             case .resourceMetrics: outcome = try await registry.resourceMetrics(operation)
             case .review: outcome = try await evaluateReview(operation)
-            case .placement: outcome = try await placement(operation)
-            case .simulation: outcome = try await simulation(operation)
+            case .placement, .simulation:
+                // The advisor has its own limits, and both wait for requests that need seats themselves.
+                operation.slot?.pause()
+                defer { operation.slot?.resume() }
+                outcome = try await handler == .placement ? placement(operation) : simulation(operation)
             // Only an HTTP request has the client's connection.
             case .connection: throw .unknownPath
             }

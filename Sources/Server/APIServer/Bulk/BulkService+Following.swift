@@ -20,15 +20,19 @@ extension BulkService {
         for (resource, revision) in zip(resources, position.revisions) {
             let response = await server.respond(to: resource.watching(after: revision, by: caller))
             guard case .watch(let session) = try response.outcome() else { throw .unexpected }
+            // A watch keeps its seats until it is read, and the next one waits for seats.
+            response.pause()
             session.onWake { signal.yield() }
             watches.append(Watch(selection: resource.selection, session: session, response: response))
         }
         signal.yield()
         var following = Following(position, ObjectWriter(request.view, request.encoding))
+        var isFirst = true
         for await _ in signals {
             // A token can expire.
             _ = try await self.caller(of: call)
-            try await forward(watches, &following, to: call)
+            try await forward(watches, &following, to: call, isFirst: isFirst)
+            isFirst = false
         }
         throw GRPCStatus(.unavailable, "the server is stopping: resume from the last resource_version")
     }
@@ -41,13 +45,18 @@ extension BulkService {
     }
 
     /// Sends everything that the watches have.
+    ///
+    /// - Parameter isFirst: Whether they have the existing objects, which are read with seats.
     private func forward(
-        _ watches: [Watch], _ following: inout Following, to call: GRPCCall
+        _ watches: [Watch], _ following: inout Following, to call: GRPCCall, isFirst: Bool
     ) async throws(GRPCStatus) {
         for (index, watch) in watches.enumerated() {
+            let seated: ObjectResponse? = isFirst ? watch.response : nil
+            seated?.resume()
+            defer { seated?.pause() }
             while true {
                 guard let items = watch.session.drain() else {
-                    if let message = following.take() { try await call.send(message) }
+                    if let message = following.take() { try await call.send(message, holding: seated) }
                     throw GRPCStatus(
                         .unavailable,
                         "the watch of selection \(watch.selection) has ended: resume from resource_version")
@@ -55,7 +64,7 @@ extension BulkService {
                 guard !items.isEmpty else { break }
                 for item in items {
                     if let message = try following.add(item, of: watch.selection, at: index) {
-                        try await call.send(message)
+                        try await call.send(message, holding: seated)
                     }
                 }
             }

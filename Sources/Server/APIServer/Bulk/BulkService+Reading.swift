@@ -3,6 +3,7 @@ import APIErrors
 import GRPC
 import Registry
 import StoreCore
+import Threads
 
 extension BulkService {
     /// Sends the selected objects at one revision.
@@ -20,10 +21,10 @@ extension BulkService {
             while let page = try Self.nextPage(&pages) {
                 for object in page {
                     if let full = try objects.add(object, of: resource.selection) {
-                        try await call.send(full.adding(revision))
+                        try await call.send(full.adding(revision), holding: response)
                     }
                 }
-                if objects.isFull { try await call.send(objects.take().adding(revision)) }
+                if objects.isFull { try await call.send(objects.take().adding(revision), holding: response) }
             }
             withExtendedLifetime(response) {}
         }
@@ -39,6 +40,14 @@ extension BulkService {
         do throws(FieldReader.Failure) { return try SelectionRequest(message) } catch {
             throw GRPCStatus(.invalidArgument, "the request cannot be read: \(error)")
         }
+    }
+}
+
+extension GRPCCall {
+    /// Sends a message. A slow client does not keep the seats of `response` from others.
+    func send(_ message: [UInt8], holding response: ObjectResponse?) async throws(GRPCStatus) {
+        guard let response else { return try await send(message) }
+        try await response.pausedIfSlow { () async throws(GRPCStatus) in try await send(message) }
     }
 }
 

@@ -34,6 +34,8 @@ public final class HTTPForwarder: RequestForwarder {
             throw ForwardingFailure("\(error)")
         }
         var outgoing = HTTPClientRequest(HTTPMethod(request.method), request.target)
+        // The client's request has a deadline, unless it is a stream. Its end cancels this one.
+        outgoing.timeout = nil
         for (name, value) in request.headers { outgoing.headers.add(name, value) }
         do throws(HTTPClientError) {
             return APIResponse(try await Self.send(outgoing, request.stream, client))

@@ -1,6 +1,7 @@
 public import APIErrors
 import Authentication
 public import Monitoring
+public import Threads
 
 /// Authorizes requests: asks each authorizer in turn until one allows or denies the request.
 public struct Authorizer: Sendable {
@@ -81,12 +82,18 @@ public struct Authorizer: Sendable {
     }
 
     /// The same without holding up a thread.
-    public func decision(on asked: Attributes, under policy: RBACPolicy) async -> Verdict {
+    ///
+    /// - Parameter seats: Paused while somebody outside of this process is asked.
+    public func decision(
+        on asked: Attributes, under policy: RBACPolicy, pausing seats: (any Pausable)? = nil
+    ) async -> Verdict {
         var decision = Decision(asked)
         for step in steps where decision.isOpen {
             if let verdict = verdict(of: step, on: asked, under: policy) {
                 decision.add(verdict, of: step)
             } else {
+                seats?.pause()
+                defer { seats?.resume() }
                 decision.add(await step.external?.verdict(on: asked), of: step)
             }
         }

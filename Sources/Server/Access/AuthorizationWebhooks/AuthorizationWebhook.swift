@@ -32,6 +32,8 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     private static let answerBytesMax = 1 << 20
     /// Longer requests may be attempts to fill the memory.
     private static let cachedBytesMax = 10_000
+    /// Threads that wait for this webhook at a time.
+    private static let blockedMax = 1_000
 
     private let name: String
     private let settings: AuthorizationConfiguration.Webhook
@@ -39,6 +41,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     private let client: HTTPClient
     private let environment: Environment
     private let answers = Mutex(AnswerCache())
+    private let blockedCount = Atomic<Int>(0)
 
     /// - Throws: `KubeconfigError`, or `TLSError` if the certificates or the key are invalid.
     public init(
@@ -91,7 +94,11 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     }
 
     public func waitForVerdict(on asked: Attributes) -> Verdict {
-        environment.wait { await self.verdict(on: asked) }
+        defer { blockedCount.subtract(1, ordering: .relaxed) }
+        guard blockedCount.add(1, ordering: .relaxed).newValue <= Self.blockedMax else {
+            return unanswered("too many requests wait for the authorization webhook \(name)")
+        }
+        return environment.wait { await self.verdict(on: asked) }
     }
 
     private func unanswered(_ reason: String) -> Verdict {

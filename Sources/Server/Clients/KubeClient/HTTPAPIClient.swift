@@ -36,9 +36,14 @@ public final class HTTPAPIClient: APIClient {
     public func watch(
         _ address: ResourceAddress, _ options: WatchOptions
     ) async throws(APIError) -> any WatchStream {
-        let target = config.pathPrefix + address.path + Query(options).text
+        // As in client-go, the server ends a watch after five to ten minutes. One that it does not end is dead.
+        let seconds = Int.random(in: 300..<600)
+        var query = Query(options)
+        query.add("timeoutSeconds", "\(seconds)")
         let headers: HTTPHeaders = ["accept": Self.watchMediaType]
-        let response = try await send(HTTPClientRequest(.get, target, headers: headers))
+        var request = HTTPClientRequest(.get, config.pathPrefix + address.path + query.text, headers: headers)
+        request.timeout = .seconds(seconds + 10)
+        let response = try await send(request)
         guard response.status == 200 else { throw await Self.failure(response) }
         return HTTPWatchStream(response.body, address.type)
     }

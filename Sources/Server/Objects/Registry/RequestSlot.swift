@@ -1,13 +1,10 @@
 import Synchronization
+package import Threads
 
 /// A request's place among those that are executed at the same time. Held until the response is complete, including
 /// streamed bodies.
-package protocol RequestSlot: AnyObject, Sendable {
-    /// Leaves the place to others while the request waits for another service.
-    func pause()
-    /// Ends a pause.
-    func resume()
-    /// Gives the place back before the object is released, as a watch does once it has begun.
+package protocol RequestSlot: AnyObject, Pausable {
+    /// Gives the place back before the object is released, as a watch does once it has begun. Later pauses have no effect.
     func release()
 }
 
@@ -39,8 +36,8 @@ package final class CountedSlot: RequestSlot {
     }
 
     private let limiter: Limiter?
-    private let pauseCount = Mutex(0)
-    private let isReleased = Atomic(false)
+    /// The number of pauses that have not ended; nil after the release.
+    private let pauseCount = Mutex<Int?>(0)
 
     /// For requests that do not count.
     package static var unlimited: CountedSlot { CountedSlot(nil) }
@@ -50,19 +47,19 @@ package final class CountedSlot: RequestSlot {
     package func pause() {
         pauseCount.withLock { count in
             if count == 0 { limiter?.release() }
-            count += 1
+            count? += 1
         }
     }
 
     package func resume() {
         pauseCount.withLock { count in
-            count -= 1
+            count? -= 1
             if count == 0 { limiter?.reacquire() }
         }
     }
 
     package func release() {
-        if !isReleased.exchange(true, ordering: .relaxed) { limiter?.release() }
+        if pauseCount.withLock({ $0.take() }) == 0 { limiter?.release() }
     }
 
     deinit { release() }

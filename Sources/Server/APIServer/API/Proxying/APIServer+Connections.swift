@@ -18,7 +18,7 @@ extension APIServer {
             // With a WebSocket, the method is GET, and the right to read a pod must not be enough.
             var creation = target
             creation.verb = "create"
-            try await permit(creation, caller)
+            try await permit(creation, caller, context.slot)
         }
         try await registry.confirmNewest()
         guard subresource != "log" else { return try await log(of: pod(name, namespace), LogOptions(query, pod: name)) }

@@ -15,9 +15,9 @@ extension APIServer {
             credentials: Credentials(), body: { [] })
         var context = RequestContext(request, registry.resources.current)
         context.caller = caller
-        let slot = try await place(for: context.target, by: caller, listLimit: nil)
-        defer { extendLifetime(slot) }
-        try await permit(context.target, caller)
+        context.slot = try await place(for: context.target, by: caller, listLimit: nil)
+        defer { context.slot?.release() }
+        try await permit(context.target, caller, context.slot)
         let answer = await within(Self.readTimeout) { [context] () -> Result<Value, APIError> in
             do throws(APIError) {
                 var context = context

@@ -24,11 +24,11 @@ extension APIServer {
     /// Executes requests that write objects one after the other, and stores the result at once.
     ///
     /// Each object gets a revision of its own. Webhooks are called for each attempt. Together, the requests count as one
-    /// in flight.
+    /// in flight: the first one.
     public func respond(toAtomic requests: [ObjectRequest], isDryRun: Bool) async -> AtomicResponse {
         var requests = requests
-        if let first = requests.first, first.place == nil {
-            let place = await admitted(first).place
+        if let first = requests.first {
+            let place = first.place == nil ? await admitted(first).place : first.place
             for index in requests.indices { requests[index].place = place }
         }
         for _ in 0..<Self.attemptsMax {

@@ -4,6 +4,7 @@ import Authorization
 import Encodings
 import Kubernetes
 import Registry
+import Threads
 import Wire
 
 extension APIServer {
@@ -66,27 +67,28 @@ extension APIServer {
     /// - Parameter record: Nil if the request is not logged, so that no reason is needed.
     /// - Throws: 403; 500 if that could not be decided.
     func authorize(
-        _ target: RequestTarget, _ caller: UserInfo, _ record: AuditRecord?
+        _ target: RequestTarget, _ caller: UserInfo, _ record: AuditRecord?, _ slot: (any RequestSlot)?
     ) async throws(APIError) {
-        guard let record else { return try await permit(target, caller) }
-        let decision = await decision(on: target, caller)
+        guard let record else { return try await permit(target, caller, slot) }
+        let decision = await decision(on: target, caller, slot)
         record.record(decision)
         try Attributes(of: target, by: caller).check(decision)
     }
 
-    func decision(on target: RequestTarget, _ caller: UserInfo) async -> Verdict {
-        await registry.authorizer.decision(on: Attributes(of: target, by: caller), under: registry.policy.current)
+    func decision(on target: RequestTarget, _ caller: UserInfo, _ slot: (any RequestSlot)? = nil) async -> Verdict {
+        await registry.authorizer.decision(
+            on: Attributes(of: target, by: caller), under: registry.policy.current, pausing: slot)
     }
 
     /// - Throws: 403; 500 if that could not be decided.
-    func permit(_ target: RequestTarget, _ caller: UserInfo) async throws(APIError) {
-        try await permit(Attributes(of: target, by: caller))
+    func permit(_ target: RequestTarget, _ caller: UserInfo, _ slot: (any RequestSlot)?) async throws(APIError) {
+        try await permit(Attributes(of: target, by: caller), slot)
     }
 
-    private func permit(_ asked: Attributes) async throws(APIError) {
+    private func permit(_ asked: Attributes, _ slot: (any RequestSlot)? = nil) async throws(APIError) {
         let (authorizer, policy) = (registry.authorizer, registry.policy.current)
         if authorizer.allowsAtOnce(asked, under: policy) { return }
-        try asked.check(await authorizer.decision(on: asked, under: policy))
+        try asked.check(await authorizer.decision(on: asked, under: policy, pausing: slot))
     }
 
     /// Evaluates a review, which is not stored.

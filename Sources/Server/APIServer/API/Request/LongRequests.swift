@@ -1,29 +1,35 @@
 import APIErrors
 import Authorization
 import Registry
+import Threads
 import Wire
 
 /// Executes what a client can make long on threads of its own. The threads of connections serve many clients each, who
 /// would all wait.
 struct LongRequests: Sendable {
     /// Nil executes everything where it is called.
-    let threads: (any TaskExecutor)?
+    let threads: (any TaskExecutor & Pausable)?
 
     /// The size of an object or body from which on its processing may take long. A change of threads costs as much as
     /// reading 1 KB.
     static let bytesMin = 32 * 1024
 
     /// Executes `work` on the threads for long requests, and returns to the caller's thread.
+    ///
+    /// - Parameter slot: Paused, like the thread, while `work` waits for another service.
     func run<Success: Sendable, Failure: Error>(
-        _ work: @escaping @Sendable () async throws(Failure) -> Success
+        holding slot: (any RequestSlot)? = nil, _ work: @escaping @Sendable () async throws(Failure) -> Success
     ) async throws(Failure) -> Success {
-        guard let threads else { return try await work() }
+        let held: @Sendable () async -> Result<Success, Failure> = { [threads] in
+            await HeldResources.holding(seats: slot, threads: threads) {
+                do throws(Failure) { return .success(try await work()) } catch { return .failure(error) }
+            }
+        }
+        guard let threads else { return try await held().get() }
         // A new task begins on the threads that it prefers. An asynchronous function of this module would continue where
         // it is called, whatever the current task prefers.
         let result = await withTaskGroup(of: Result<Success, Failure>.self) { group in
-            group.addTask(executorPreference: threads) {
-                do throws(Failure) { return .success(try await work()) } catch { return .failure(error) }
-            }
+            group.addTask(executorPreference: threads) { await held() }
             return await group.next()
         }
         guard let result else { preconditionFailure("the group has a task") }
@@ -35,13 +41,13 @@ extension Registry {
     /// Whether a client can make an operation long: by its body, the stored object, the length of a list, or by schemas
     /// and expressions of its own.
     func mayTakeLong(_ operation: Operation) -> Bool {
+        if mayWait(operation) { return true }
         switch operation.verb {
         case .get, .watch: return false
         case .list, .deletecollection: return true
         case .create, .update, .patch, .delete: break
         }
-        // Whoever asks for further rights of the caller may have to wait for a webhook.
-        if operation.type.isCustom || admission.hasExpressions || authorizer.mayWait { return true }
+        if operation.type.isCustom || admission.hasExpressions { return true }
         if case .encoded(let body, _) = operation.body, body.count >= LongRequests.bytesMin { return true }
         guard let name = operation.name else { return false }
         let stored = Conversion(of: operation.type)?.stored(operation) ?? operation

@@ -3,6 +3,7 @@ public import Authentication
 import Authorization
 import Kubernetes
 public import Registry
+public import Threads
 public import Wire
 
 /// A request of an authenticated client that needs no HTTP, such as one operation of a batch.
@@ -25,6 +26,11 @@ public struct ObjectRequest: Sendable {
         (self.caller, self.target, self.parameters) = (caller, target, parameters)
     }
 
+    /// Makes the pauses of an admitted request apply to `other` too.
+    package mutating func hold(_ other: any Pausable) {
+        place = place?.map { JointSlot($0, other) }
+    }
+
     /// The HTTP method of the verb.
     fileprivate var method: String {
         switch target.verb {
@@ -45,8 +51,31 @@ public struct ObjectRequest: Sendable {
     }
 }
 
-/// The result of an ``ObjectRequest``.
-public struct ObjectResponse: Sendable {
+/// A slot that pauses something else with it.
+private final class JointSlot: RequestSlot {
+    private let slot: (any RequestSlot)?
+    private let other: any Pausable
+
+    init(_ slot: (any RequestSlot)?, _ other: any Pausable) {
+        self.slot = slot
+        self.other = other
+    }
+
+    func pause() {
+        slot?.pause()
+        other.pause()
+    }
+
+    func resume() {
+        other.resume()
+        slot?.resume()
+    }
+
+    func release() { slot?.release() }
+}
+
+/// The result of an ``ObjectRequest``. A pause leaves its seats to others.
+public struct ObjectResponse: Pausable {
     public let result: Result<Outcome, APIError>
     public let warnings: [String]
     /// Counts the request when the response is released.
@@ -60,6 +89,9 @@ public struct ObjectResponse: Sendable {
     ) {
         (self.result, self.warnings, self.observation, self.slot) = (result, warnings, observation, slot)
     }
+
+    public func pause() { slot?.pause() }
+    public func resume() { slot?.resume() }
 }
 
 extension Result<Outcome, APIError> {
@@ -119,7 +151,7 @@ extension APIServer {
             let target = request.target
             record = try await beginAudit(of: target, by: request.caller, userAgent: request.userAgent)
             slot = try request.place?.get()  // 429
-            try await permit(target, request.caller)  // 403
+            try await permit(target, request.caller, slot)  // 403
             let router = Router(try await registry.catalog(for: target, registry.resources.current))
             let route = try router.route(target)  // 404, 405
             counted = RequestClass(route, target)
@@ -134,7 +166,7 @@ extension APIServer {
             let handler = route.handler
             result = .success(
                 registry.mayTakeLong(operation)
-                    ? try await longRequests.run { [self, operation, record] () throws(APIError) in
+                    ? try await longRequests.run(holding: slot) { [self, operation, record] () throws(APIError) in
                         try await execute(operation, by: handler, record)
                     }
                     : try await execute(operation, by: handler, record))

@@ -51,7 +51,7 @@ extension APIResponse {
     mutating func hold(_ slot: any RequestSlot) {
         guard case .stream(let write) = body else { return }
         body = .stream { writer in
-            defer { extendLifetime(slot) }
+            defer { slot.release() }
             try await write(writer)
         }
     }

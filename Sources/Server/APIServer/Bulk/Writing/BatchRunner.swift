@@ -124,8 +124,11 @@ struct BatchRunner: Sendable {
         let (id, view, encoding) = (batch.outcomes[position.index].id, batch.view, batch.encoding)
         Task {
             // Other streams do not wait for the turn of this client.
-            let request = await server.admitted(operation.request)
-            let response = await running.run(bytes: request.body.count) { await server.respond(to: request) }
+            var request = await server.admitted(operation.request)
+            let response = await running.run(bytes: request.body.count) { share in
+                request.hold(share)
+                return await server.respond(to: request)
+            }
             inbox.yield(.finished(position, BulkOutcome(id: id, response, view, encoding)))
         }
     }
@@ -141,8 +144,12 @@ extension BatchRunner {
         }
         let (requests, isDryRun) = (batch.operations.compactMap { $0?.request }, batch.isDryRun)
         Task {
-            let response = await running.run(bytes: requests.reduce(0) { $0 + $1.body.count }) {
-                await server.respond(toAtomic: requests, isDryRun: isDryRun)
+            // Seats come first, as for single operations. In the other order, each could wait for the other.
+            var requests = requests
+            if let first = requests.first { requests[0] = await server.admitted(first) }
+            let response = await running.run(bytes: requests.reduce(0) { $0 + $1.body.count }) { share in
+                if !requests.isEmpty { requests[0].hold(share) }
+                return await server.respond(toAtomic: requests, isDryRun: isDryRun)
             }
             let outcomes: [BulkOutcome] =
                 switch response {

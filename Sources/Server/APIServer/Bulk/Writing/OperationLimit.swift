@@ -1,5 +1,6 @@
 import DequeModule
 import Synchronization
+import Threads
 
 /// The operations of all streams that are being executed, and their limits.
 ///
@@ -15,9 +16,13 @@ struct RunningOperations {
     /// Counts an operation in, unless it exceeds a limit. One that is alone is always admitted.
     mutating func admit(bytes: Int) -> Bool {
         guard count == 0 || count < countMax && self.bytes + bytes <= bytesMax else { return false }
+        add(bytes: bytes)
+        return true
+    }
+
+    mutating func add(bytes: Int) {
         count += 1
         self.bytes += bytes
-        return true
     }
 
     mutating func finish(bytes: Int) {
@@ -35,8 +40,34 @@ final class OperationLimit: Sendable {
 
     private let state = Mutex(State())
 
+    /// The share of one operation. The operation does not count while it waits for a webhook.
+    private final class Share: Pausable {
+        private let limit: OperationLimit
+        private let bytes: Int
+        private let pauseCount = Mutex(0)
+
+        init(of limit: OperationLimit, bytes: Int) {
+            self.limit = limit
+            self.bytes = bytes
+        }
+
+        func pause() {
+            pauseCount.withLock { count in
+                if count == 0 { limit.finish(bytes: bytes) }
+                count += 1
+            }
+        }
+
+        func resume() {
+            pauseCount.withLock { count in
+                count -= 1
+                if count == 0 { limit.state.withLock { $0.running.add(bytes: bytes) } }
+            }
+        }
+    }
+
     /// Runs `work` when there is space for an operation with this many bytes.
-    func run<Value>(bytes: Int, _ work: () async -> Value) async -> Value {
+    func run<Value>(bytes: Int, _ work: (any Pausable) async -> Value) async -> Value {
         await withCheckedContinuation { continuation in
             let isAdmitted = state.withLock { state in
                 if state.waiters.isEmpty, state.running.admit(bytes: bytes) { return true }
@@ -45,9 +76,10 @@ final class OperationLimit: Sendable {
             }
             if isAdmitted { continuation.resume() }
         }
-        let value = await work()
-        finish(bytes: bytes)
-        return value
+        let share = Share(of: self, bytes: bytes)
+        // A pause that never ends, so that later ones have no effect.
+        defer { share.pause() }
+        return await work(share)
     }
 
     private func finish(bytes: Int) {

@@ -28,6 +28,8 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     private var isUploading = false
     /// The request asks for another protocol.
     private var isUpgrade = false
+    /// Ends the current request if it takes too long.
+    private var deadline: Scheduled<Void>?
     /// Why the connection ended.
     private var failure: HTTPClientError?
     /// The channel is closed, and its event loop may have ended.
@@ -65,13 +67,15 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     ///   - isUpgrade: Whether the server may continue with another protocol.
     ///   - upload: Called after `bytes` are written; sends a body with ``write(body:)``.
     func send(
-        _ bytes: [UInt8], isHead: Bool, isUpgrade: Bool = false, upload: (@Sendable () -> Void)? = nil
+        _ bytes: [UInt8], isHead: Bool, timeout: Duration?, isUpgrade: Bool = false,
+        upload: (@Sendable () -> Void)? = nil
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { (waiter: HeadWaiter) in
                 onLoop {
                     (self.isUploading, self.isUpgrade) = (upload != nil, isUpgrade)
                     self.begin(bytes, isHead: isHead, waiter)
+                    if let timeout { self.limit(to: timeout) }
                     upload?()
                 }
             }
@@ -125,6 +129,13 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         self.isHead = isHead
         parser.isBodyless = isHead
         write(bytes)
+    }
+
+    private func limit(to timeout: Duration) {
+        guard failure == nil else { return }
+        deadline = executor.eventLoop.scheduleTask(in: TimeAmount(timeout)) {
+            self.executor.turn { self.fail(.timedOut(timeout)) }
+        }
     }
 
     private func write(_ bytes: [UInt8], _ sent: EventLoopPromise<Void>? = nil) {
@@ -266,6 +277,7 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     private func endMessage() {
         // A 1xx response has no body, and another head follows it.
         guard let body = incoming else { return }
+        deadline.take()?.cancel()
         incoming = nil
         body.finish()
         guard isKeepAlive, !isUploading, pending.isEmpty, client.keep(self) else { return fail(.disconnected) }
@@ -293,6 +305,7 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     private func fail(_ error: HTTPClientError) {
         guard failure == nil else { return }
         failure = error
+        deadline.take()?.cancel()
         handshakeWaiter?.resume(returning: .failure(error))
         headWaiter?.resume(returning: .failure(error))
         (handshakeWaiter, headWaiter) = (nil, nil)

@@ -64,7 +64,7 @@ public final class HTTPClient: Sendable {
         let isHead = request.method == .head
         if let kept = try popIdle() {
             do throws(HTTPClientError) {
-                return try await kept.send(bytes, isHead: isHead)
+                return try await kept.send(bytes, isHead: isHead, timeout: request.timeout)
             } catch .disconnected
                 where configuration.repeatsRequests
                 && request.isRepeatable ?? request.method.isRepeatable
@@ -72,7 +72,7 @@ public final class HTTPClient: Sendable {
                 // The server closed the connection while it was idle: retry on a new one.
             }
         }
-        return try await connect().send(bytes, isHead: isHead)
+        return try await connect().send(bytes, isHead: isHead, timeout: request.timeout)
     }
 
     /// Number of open connections without a request.

@@ -14,6 +14,7 @@ extension HTTPClientError {
         case .proxy(let reason): return reason
         case .tls(let error): return error.text(name: name)
         case .disconnected: return "EOF"
+        case .timedOut: return "context deadline exceeded"
         case .malformedResponse(let reason): return "net/http: HTTP/1.x transport connection broken: \(reason)"
         case .tooManyConnections: return "too many requests wait for this server"
         case .cancelled: return "context canceled"

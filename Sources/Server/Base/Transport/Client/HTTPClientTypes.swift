@@ -64,6 +64,9 @@ public struct HTTPClientRequest: Sendable {
     public var body: [UInt8]
     /// Whether the request is idempotent; nil if the method decides.
     public var isRepeatable: Bool?
+    /// The time from the sending of the request to the end of the response. Then the connection is closed. The default
+    /// is longer than an API server takes to report its own timeout. Nil is for a stream that its reader ends.
+    public var timeout: Duration? = .seconds(70)
 
     public init(
         _ method: HTTPMethod, _ target: String, headers: HTTPHeaders = [:],
@@ -137,6 +140,8 @@ public enum HTTPClientError: Error, Equatable, CustomStringConvertible {
     case tls(TLSError)
     /// The connection ended before the response's head was complete. The server may have executed the request.
     case disconnected
+    /// There was no response within ``HTTPClientRequest/timeout``. The server may have executed the request.
+    case timedOut(Duration)
     /// The response is not valid HTTP/1.1.
     case malformedResponse(String)
     /// The number of concurrent requests is at its limit.
@@ -149,6 +154,7 @@ public enum HTTPClientError: Error, Equatable, CustomStringConvertible {
         case .unreachable(let reason), .proxy(let reason): reason
         case .tls(let error): "\(error)"
         case .disconnected: "the connection ended before there was an answer"
+        case .timedOut(let limit): "no response within \(limit)"
         case .malformedResponse(let reason): "an answer that is not HTTP: \(reason)"
         case .tooManyConnections: "too many requests wait for an answer"
         case .cancelled: "cancelled"

@@ -34,7 +34,7 @@ extension HTTPClientUpload.Framing {
 extension HTTPClient {
     /// Sends a request on a connection of its own, and returns the response's head, possibly before the whole body is
     /// sent. The connection is closed when the response's body is released, when either side ends a new protocol, and
-    /// when the body cannot be completed.
+    /// when the body cannot be completed. So the request's timeout does not apply.
     public func send(
         _ request: HTTPClientRequest, _ upload: HTTPClientUpload
     ) async throws(HTTPClientError) -> HTTPClientResponse {
@@ -42,7 +42,8 @@ extension HTTPClient {
         let bytes = encode(request, upload.framing)
         var isUpgrade = false
         if case .upgrade = upload.framing { isUpgrade = true }
-        return try await connection.send(bytes, isHead: request.method == .head, isUpgrade: isUpgrade) {
+        let isHead = request.method == .head
+        return try await connection.send(bytes, isHead: isHead, timeout: nil, isUpgrade: isUpgrade) {
             Task { await connection.send(upload) }
         }
     }

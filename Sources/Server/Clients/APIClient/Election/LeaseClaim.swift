@@ -1,5 +1,5 @@
 import Kubernetes
-import Wire
+internal import Wire
 
 /// Decides who holds a Lease that several programs want, as client-go does. So Martlet and Kubernetes' own programs never
 /// act at the same time.
@@ -13,6 +13,8 @@ struct LeaseClaim {
     /// A holder that could not renew its Lease for as long stops, before others begin.
     static let renewalTimeout = Duration.seconds(10)
     static let retryInterval = Duration.seconds(2)
+    /// An attempt that takes longer is abandoned, so that another one fits into ``renewalTimeout``.
+    static let attemptTimeout = Duration.seconds(5)
 
     let namespace: String
     let name: String
@@ -28,6 +30,12 @@ struct LeaseClaim {
 
     /// Whether this process holds the Lease.
     func isHeld(uptime: Duration) -> Bool { renewedAt.map { uptime - $0 < Self.renewalTimeout } ?? false }
+
+    /// Returns how long this process may wait, at most `wanted`, before it has to check ``isHeld(uptime:)`` again.
+    func waitMax(_ wanted: Duration, uptime: Duration) -> Duration {
+        guard let renewedAt, isHeld(uptime: uptime) else { return wanted }
+        return min(wanted, renewedAt + Self.renewalTimeout - uptime)
+    }
 
     /// Returns the Lease to write; nil while another program holds it.
     ///

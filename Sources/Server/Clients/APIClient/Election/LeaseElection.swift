@@ -1,6 +1,7 @@
 import APIErrors
 import Kubernetes
 public import Logging
+import Timeouts
 
 /// Holds a Lease of kube-system whenever no other program does.
 public struct LeaseElection: Sendable {
@@ -26,14 +27,28 @@ public struct LeaseElection: Sendable {
     public func run(_ change: @Sendable (Bool) -> Void) async {
         var claim = LeaseClaim(namespace: Self.namespace, name: name, identity: identity)
         var isHeld = false
-        while !Task.isCancelled {
-            await step(&claim)
-            if claim.isHeld(uptime: time.uptime) != isHeld {
+        // Returns how long the next wait may take.
+        func report(before wanted: Duration) -> Duration {
+            let uptime = time.uptime
+            if claim.isHeld(uptime: uptime) != isHeld {
                 isHeld.toggle()
                 logger.info("\(isHeld ? "holding" : "lost") the lease \(name)")
                 change(isHeld)
             }
-            do { try await time.sleep(for: LeaseClaim.retryInterval) } catch { break }
+            return claim.waitMax(wanted, uptime: uptime)
+        }
+        while !Task.isCancelled {
+            let limit = report(before: LeaseClaim.attemptTimeout)
+            let next: LeaseClaim? = await within(limit, sleep: time.sleep) { [claim] in
+                var claim = claim
+                await step(&claim)
+                return claim
+            }
+            if next == nil, !Task.isCancelled {
+                logger.warning("the lease \(name) could not be renewed: the API server did not respond in time")
+            }
+            claim = next ?? claim
+            do { try await time.sleep(for: report(before: LeaseClaim.retryInterval)) } catch { break }
         }
         if isHeld { change(false) }
     }
@@ -54,6 +69,11 @@ public struct LeaseElection: Sendable {
 
     /// Gives the Lease back, after what it protects has ended.
     public func release() async {
+        guard await within(LeaseClaim.attemptTimeout, sleep: time.sleep, { await giveBack() }) == nil else { return }
+        logger.info("the lease \(name) ends by itself: the API server did not respond in time")
+    }
+
+    private func giveBack() async {
         var claim = LeaseClaim(namespace: Self.namespace, name: name, identity: identity)
         do throws(APIError) {
             guard let found = try await find(), let lease = claim.released(found, now: time.now) else { return }

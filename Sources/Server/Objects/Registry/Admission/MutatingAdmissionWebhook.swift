@@ -1,5 +1,6 @@
 import APIErrors
 import Kubernetes
+internal import Threads
 import Validation
 import Wire
 

@@ -1,4 +1,5 @@
 import APIErrors
+internal import Threads
 import Wire
 
 /// Calls validating webhooks, all at the same time.

@@ -12,7 +12,7 @@ final class CustomKind: Sendable {
     /// The version in which objects are stored from now on.
     let storage: MessageType
     /// The webhook that converts objects between versions; nil if only their apiVersion changes.
-    let webhook: ApiextensionsV1.WebhookConversion?
+    package let webhook: ApiextensionsV1.WebhookConversion?
     /// Set when the definition is being deleted. No new objects are accepted then.
     let isTerminating = Latch()
 

@@ -1,4 +1,5 @@
 import APIErrors
+import Authorization
 import StoreCore
 import Wire
 
@@ -101,5 +102,18 @@ extension Registry {
         return ObjectEvent(
             type: type, subject: event.subject, revision: event.revision, namespace: event.namespace,
             object: try await convert(event.object), previous: try await convert(event.previous))
+    }
+}
+
+extension Registry {
+    /// Whether an operation may wait for a conversion webhook, or ask an authorization webhook about further rights of
+    /// the caller.
+    package func mayWait(_ operation: Operation) -> Bool {
+        let isConverted: Bool = operation.definition?.custom?.webhook != nil
+        switch operation.verb {
+        case .watch: return false
+        case .get, .list: return isConverted
+        case .create, .update, .patch, .delete, .deletecollection: return isConverted || authorizer.mayWait
+        }
     }
 }

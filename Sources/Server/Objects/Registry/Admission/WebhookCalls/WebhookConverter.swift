@@ -1,4 +1,5 @@
 import APIErrors
+internal import Threads
 import Wire
 
 /// Converts custom objects with the webhook of their definition.
@@ -11,7 +12,10 @@ struct WebhookConverter: ObjectConverter {
     ) async throws(APIError) -> [Message] {
         if let definition = kind.webhook {
             let webhook = ConversionWebhook(registry: registry, webhook: definition)
-            if let converted = try await webhook.convert(objects, to: type) { return converted }
+            let converted = try await HeldResources.whileSuspended { () async throws(APIError) in
+                try await webhook.convert(objects, to: type)
+            }
+            if let converted { return converted }
         }
         // The webhook's pods are on simulated nodes: change only the version, as without a webhook.
         return objects.map { kind.converted($0, to: type) }
