@@ -38,16 +38,19 @@ struct UnreadableObjectTests {
         try await world.ask(.get(maps), of: server).each("metadata.name")
     }
 
-    @Test("is left out of lists in every form", arguments: [garbage, outOfTime])
+    @Test("fails the lists that include it, in every form", arguments: [garbage, outOfTime])
     func lists(bytes: [UInt8]) async throws {
         let world = try await World()
         try await world.configMap("good")
         _ = try await world.store.put(world.key("configmaps", "bad", in: "a"), bytes)
         for form in Self.forms {
             let answer = try await world.ask(.get(maps).with("accept", form))
-            #expect(answer.status == 200, "\(form)")
-            #expect(answer.text.contains("good") && !answer.text.contains("bad"), "\(form)")
+            #expect(answer.status == 500, "\(form)")
+            #expect(answer.text.contains("corrupt object") && answer.text.contains("/a/bad"), "\(form)")
         }
+        #expect(try await world.ask(.get("\(maps)?labelSelector=a%3Db")).status == 500, "its labels are unknown")
+        try await world.must(.get("/api/v1/namespaces/b/configmaps"))
+        try await world.must(.delete("\(maps)/bad?\(option)=true"))
         #expect(try await names(world) == ["good"])
     }
 
@@ -98,7 +101,6 @@ struct UnreadableObjectTests {
             Transaction(then: [
                 put("bad", Self.garbage), put("good", ObjectCodec.bytes(good.tree)), put("worse", Self.outOfTime),
             ]))
-        #expect(try await names(world) == ["good"])
         try await world.must(.get("\(maps)/good"))
         #expect(world.server.registry.unreadableCount == 2)
         #expect(try await world.ask(.get("\(maps)/worse")).status == 500)
@@ -159,7 +161,7 @@ struct UnreadableObjectTests {
         let (second, told) = (try world.anotherServer(), Lines())
         second.registry.onUnreadable { told.add($0) }
         #expect(try await names(world, of: second) == ["good"])
-        #expect(try await world.ask(.get("/api/v1/services"), of: second).count("items") == 0)
+        #expect(try await world.ask(.get("/api/v1/services"), of: second).status == 500)
         try await wait(while: { told.all.count < keys.count })
         #expect(second.registry.unreadableCount == keys.count)
         for key in keys { _ = try await world.store.delete(key) }
@@ -167,22 +169,7 @@ struct UnreadableObjectTests {
         second.stop()
     }
 
-    @Test("that cannot be decrypted is reported only if no later version takes its place")
-    func suspects() {
-        var objects = UnreadableObjects(Readability(start: Revision(1), types: []))
-        let old = UnreadableObjects.Suspect(revision: Revision(2))
-        let new = UnreadableObjects.Suspect(revision: Revision(3))
-        let areFirst = [objects.add(suspect: old, at: [1]), objects.add(suspect: new, at: [1])]
-        #expect(areFirst == [true, false])
-        objects.remove(suspect: old, at: [1])
-        #expect(objects.hasUndecryptable)
-        objects.remove(suspect: new, at: [1])
-        #expect(!objects.hasUndecryptable)
-        let lines = objects.drainLines()
-        #expect(lines.isEmpty)
-    }
-
-    @Test("is as if deleted for who watches")
+    @Test("ends a watch with 410, and is never reported as deleted")
     func watches() async throws {
         let world = try await World()
         let first = try #require(try await world.configMap("m")["metadata.resourceVersion"])
@@ -195,6 +182,7 @@ struct UnreadableObjectTests {
         let told = try await world.must(
             .get("\(maps)?watch=1&resourceVersion=\(first)&timeoutSeconds=1"))
         let types = told.text.split(separator: "\n").map { $0.prefix { $0 != "," } }
-        #expect(types == [#"{"type":"DELETED""#, #"{"type":"ADDED""#, #"{"type":"ADDED""#])
+        #expect(types == [#"{"type":"ERROR""#])
+        #expect(told.text.contains(#""code":410"#))
     }
 }

@@ -3,18 +3,16 @@
 MARTLET_CLIENTS is the folder with the clients; tools/test sets it.
 """
 import json
-import os
-import pathlib
 import re
 import subprocess
 import time
 
 import pytest
 
-from plane import ROOT, ControlPlane
+from etcd import Etcd
+from plane import CLIENTS, ControlPlane
 from skips import pytest_make_collect_report, pytest_runtest_makereport  # noqa: F401
 
-CLIENTS = pathlib.Path(os.environ.get("MARTLET_CLIENTS", ROOT / ".build/clients"))
 KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-new/kubectl"}
 
 
@@ -68,6 +66,19 @@ def no_servers_are_left():
         if plane.process and plane.process.poll() is None:
             plane.kill()
     del ControlPlane.made[shared:]
+
+
+@pytest.fixture
+def etcd(tmp_path):
+    made = []
+
+    def make(**options):
+        made.append(Etcd(tmp_path, **options))
+        return made[-1]
+
+    yield make
+    for one in made:
+        one.stop()
 
 
 @pytest.fixture(scope="session")

@@ -1,12 +1,14 @@
 """A real etcd that a test starts, pauses and kills. tools/test fetches two versions from Debian."""
 import json
 import os
+import shutil
 import signal
 import subprocess
 import time
+import urllib.request
 
-from conftest import CLIENTS
 from members import free_ports
+from plane import CLIENTS
 
 VERSIONS = ("3.4", "3.5")
 
@@ -35,16 +37,48 @@ class Etcd:
     def urls(self):
         return ",".join(f"{self.scheme}://127.0.0.1:{port}" for port in self.clients)
 
-    def start(self, member=0):
+    def identity_flags(self, member):
         peers = [f"http://127.0.0.1:{port}" for port in self.peers]
+        return ["--name", f"m{member}", "--data-dir", self.folder / f"etcd-{member}",
+                "--initial-advertise-peer-urls", peers[member],
+                "--initial-cluster", ",".join(f"m{number}={peer}" for number, peer in enumerate(peers))]
+
+    def start(self, member=0, *flags):
         client = f"{self.scheme}://127.0.0.1:{self.clients[member]}"
         with open(self.folder / f"etcd-{member}.txt", "ab") as output:
             self.processes[member] = subprocess.Popen(
-                [self.programs / "etcd", "--name", f"m{member}", "--data-dir", self.folder / f"etcd-{member}",
+                [self.programs / "etcd", *self.identity_flags(member),
                  "--listen-client-urls", client, "--advertise-client-urls", client,
-                 "--listen-peer-urls", peers[member], "--initial-advertise-peer-urls", peers[member],
-                 "--initial-cluster", ",".join(f"m{number}={peer}" for number, peer in enumerate(peers)),
-                 *self.flags], stdout=output, stderr=output)
+                 "--listen-peer-urls", f"http://127.0.0.1:{self.peers[member]}", *self.flags, *flags],
+                stdout=output, stderr=output)
+
+    def restore(self, snapshot, *flags):
+        """Replaces the data of the only member. The cluster keeps its ID."""
+        self.kill()
+        shutil.rmtree(self.folder / "etcd-0")
+        self.ctl("snapshot", "restore", snapshot, *self.identity_flags(0), *flags)
+        self.start()
+        self.wait()
+
+    def add_learner(self):
+        client, peer = free_ports(2)
+        self.ctl("member", "add", f"m{len(self.peers)}", "--learner", "--peer-urls", f"http://127.0.0.1:{peer}")
+        self.clients.append(client)
+        self.peers.append(peer)
+        self.processes.append(None)
+        self.start(len(self.peers) - 1, "--initial-cluster-state", "existing")
+
+    def put(self, key, value):
+        self.ctl("put", key, stdin=value)
+
+    def metric(self, prefix):
+        """The first sample of the first member whose name and labels begin so."""
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.clients[0]}/metrics") as page:
+            return next(float(line.split()[-1]) for line in page.read().decode().splitlines() if line.startswith(prefix))
+
+    @property
+    def revision(self):
+        return json.loads(self.ctl("get", "x", "-w", "json"))["header"]["revision"]
 
     def wait(self):
         deadline = time.monotonic() + 60

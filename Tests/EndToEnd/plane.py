@@ -14,6 +14,7 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BIN = pathlib.Path(os.environ.get("MARTLET_BIN", ROOT / ".build/debug"))
+CLIENTS = pathlib.Path(os.environ.get("MARTLET_CLIENTS", ROOT / ".build/clients"))
 TOKENS = """admin-token,admin,1,"system:masters"
 nobody-token,nobody,2,"visitors"
 """

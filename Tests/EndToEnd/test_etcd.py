@@ -26,19 +26,6 @@ TREES = {
                  "type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}}
 
 
-@pytest.fixture
-def etcd(tmp_path):
-    made = []
-
-    def make(**options):
-        made.append(Etcd(tmp_path, **options))
-        return made[-1]
-
-    yield make
-    for one in made:
-        one.stop()
-
-
 def post(plane, path, body, expected=201):
     status, answer = plane.curl(path, "-H", "Content-Type: application/json", "-d", json.dumps(body))
     assert status == expected, answer
@@ -94,6 +81,12 @@ def test_several_servers_share_a_cluster(tmp_path, etcd):
         # What one has acknowledged, the other has at once.
         made = post(one if number % 2 else two, CONFIGMAPS, configmap(f"c{number}"))
         assert (two if number % 2 else one).get(f"{CONFIGMAPS}/c{number}") == made
+        version = post(one, CONFIGMAPS, configmap(f"w{number}"))["metadata"]["resourceVersion"]
+        post(one, CONFIGMAPS, configmap(f"x{number}"))
+        watch = connect(two)
+        watch.request("GET", f"{CONFIGMAPS}?watch=1&resourceVersion={version}", headers={"Authorization": "Bearer admin-token"})
+        assert json.loads(watch.getresponse().readline())["type"] == "ADDED"
+        watch.close()
     assert post(one, CONFIGMAPS, configmap("c0"), 409)["reason"] == "AlreadyExists"
     ports = set()
     for number in range(10):

@@ -5,7 +5,8 @@ import subprocess
 
 import pytest
 
-from conftest import ROOT, eventually
+from conftest import eventually
+from plane import ROOT
 
 DEPLOYMENT = """
 apiVersion: apps/v1

@@ -110,24 +110,21 @@ struct EtcdObjectsTests {
             try objects.entry(oak)?.value.starts(with: #"{"apiVersion":"example.com/v1","kind":"Tree""#.utf8) == true)
     }
 
-    @Test(arguments: [
-        ("/registry/ranges/servicenodeports", "any", "its kind is unknown"),
-        ("/registry/pods/shop/a", "k8s:enc:aescbc:v1:key1:x", "it is encrypted, and no key fits"),
-        (
-            "/registry/roles/shop/a", #"{"apiVersion":"rbac.authorization.k8s.io/v1alpha1","kind":"Role"}"#,
-            "Role of rbac.authorization.k8s.io/v1alpha1 has another form than rbac.authorization.k8s.io/v1"
-        ),
-    ])
-    func thatCannotBeReadAreKept(_ key: String, _ value: String, _ problem: String) throws {
-        let (objects, etcd) = (EtcdObjects(), entry(key, Array(value.utf8)))
+    @Test func ofUnknownKindsAreKept() throws {
+        let objects = EtcdObjects()
+        let etcd = entry("/registry/ranges/servicenodeports", Array("any".utf8))
         let translation = try #require(objects.stored(etcd))
-        #expect(translation.problem == problem)
+        #expect(translation.problem == .unknownKind)
         #expect(try objects.entry(translation.entry) == etcd)
     }
 
-    @Test func ofEarlierVersionsAreReadIfTheirFormIsTheSame() throws {
-        let json = #"{"apiVersion":"policy/v1beta1","kind":"PodDisruptionBudget","metadata":{"name":"a"}}"#
-        let translation = EtcdObjects().stored(entry("/registry/poddisruptionbudgets/shop/a", Array(json.utf8)))
-        #expect(try #require(translation).problem == nil)
+    @Test(arguments: [
+        "k8s:enc:aescbc:v1:key1:x", "", "k8s\0", "{", #"{"apiVersion":"v2","kind":"Pod"}"#,
+        #"{"apiVersion":"v1","kind":"Secret"}"#, #"{"apiVersion":"v1","kind":"Pod","spec":1}"#,
+    ])
+    func thatCannotBeReadKeepTheKeyOfTheObject(_ value: String) throws {
+        let translation = try #require(EtcdObjects().stored(entry("/registry/pods/shop/a", Array(value.utf8))))
+        #expect(translation.problem != nil && translation.problem != .unknownKind)
+        #expect(translation.entry == entry("/registry/default/core/pods/shop/a", Array(value.utf8)))
     }
 }

@@ -24,6 +24,9 @@ struct KnownKeysTests {
         #expect(result2)
         let result3 = known.recordFailure(of: source(1), isUnavailable: false, asked: .zero, now: .zero)
         #expect(!result3)
+        #expect(!known.mayAsk(for: source(1), now: .seconds(1)))
+        #expect(known.mayAsk(for: source(1), now: .seconds(2)), "the pause doubles")
+        for _ in 0..<10 { _ = known.recordFailure(of: source(1), isUnavailable: false, asked: .zero, now: .zero) }
         #expect(!known.mayAsk(for: source(1), now: .seconds(9)))
         #expect(known.mayAsk(for: source(1), now: .seconds(10)))
         #expect(known.mayAsk(for: source(2), now: .zero))

@@ -31,18 +31,22 @@ final class Shared: Sendable {
     let differencesFound = Atomic<Int>(0)
     /// Bytes that have been read through in search of damage.
     let scrubbedBytes = Atomic<Int>(0)
-    /// Called when damage is found, by any thread.
-    let onDamage = Mutex<(@Sendable (StoreError) -> Void)?>(nil)
-    /// Called when the whole log was read without damage.
-    let onSound = Mutex<(@Sendable () -> Void)?>(nil)
+    let damageHandlers = Mutex<DamageHandlers?>(nil)
+
+    struct DamageHandlers {
+        /// Called when damage is found, by any thread.
+        let onDamage: @Sendable (StoreError) -> Void
+        /// Called when the whole log was read without damage.
+        let onSound: @Sendable () -> Void
+    }
 
     /// Reports an error if it is damage.
     func reportDamage(_ error: StoreError) {
         guard case .damaged = error else { return }
-        onDamage.withLock { $0 }?(error)
+        damageHandlers.withLock { $0 }?.onDamage(error)
     }
 
-    func reportSound() { onSound.withLock { $0 }?() }
+    func reportSound() { damageHandlers.withLock { $0 }?.onSound() }
 
     init(_ recovered: consuming Recovered, _ options: StoreOptions) {
         let (log, segments) = (recovered.member.log, recovered.segments)

@@ -106,16 +106,11 @@ public final class Store: Sendable {
     /// Returns when the log can be read and written.
     private func begin() throws(StoreError) {
         let writer = writer
-        shared.onDamage.withLock { handler in
-            handler = { [weak writer] error in
-                // If the queue is full, the next read of the damaged place reports it again.
-                _ = writer?.call(.damaged(error))
-            }
-        }
-        shared.onSound.withLock { handler in
-            // The next clean check reports again.
-            handler = { [weak writer] in _ = writer?.call(.sound) }
-        }
+        // If the queue is full, the next read of the damaged place, or the next clean check, reports again.
+        let handlers = Shared.DamageHandlers(
+            onDamage: { [weak writer] in _ = writer?.call(.damaged($0)) },
+            onSound: { [weak writer] in _ = writer?.call(.sound) })
+        shared.damageHandlers.withLock { $0 = handlers }
         maintenance.start { writer.propose($0, completion: $1) }
         do throws(StoreError) { try started.wait { $0 }.get() } catch {
             close()
@@ -134,8 +129,7 @@ public final class Store: Sendable {
         writer.stop()
         maintenance.stop()
         watchDispatcher.stop()
-        shared.onDamage.withLock { $0 = nil }
-        shared.onSound.withLock { $0 = nil }
+        shared.damageHandlers.withLock { $0 = nil }
         directory.unlock()
     }
 
@@ -241,16 +235,24 @@ public final class Store: Sendable {
     ///
     /// - Parameters:
     ///   - changes: In the order of their revisions. Their values are stored as they are, so the caller encrypts them.
+    ///   - previous: The changes follow this revision. If an earlier call has failed and the store lacks it, this one
+    ///     fails with ``StoreError/future(requested:current:)``, so that no gap arises.
     ///   - revision: There are no others up to this one.
     ///   - completion: Called on the store's own thread, in the order of the calls, when reads and watches have the
     ///     changes. Fails as ``propose(_:)``.
     public func receive(
-        _ changes: [ReceivedChange], through revision: Revision,
+        _ changes: [ReceivedChange], after previous: Revision = .none, through revision: Revision,
         completion: @escaping @Sendable (Result<Void, StoreError>) -> Void
     ) {
-        let received = ReceivedChanges(changes, through: revision)
-        guard received.logBytes <= StoreLimits.transactionBytesMax else { return completion(.failure(.tooLarge)) }
-        writer.propose(.receive(received)) { completion($0.map { _ in }) }
+        let received = ReceivedChanges(changes, after: previous, through: revision)
+        guard received.logBytes <= StoreLimits.receivedBytesMax else { return completion(.failure(.tooLarge)) }
+        writer.propose(.receive(received)) { result in
+            completion(
+                result.flatMap { durable in
+                    let gap = StoreError.future(requested: revision, current: durable.decision.revision)
+                    return durable.decision.succeeded ? .success(()) : .failure(gap)
+                })
+        }
     }
 
     // MARK: Reading

@@ -44,21 +44,30 @@ public struct ReceivedChange: Sendable {
 package struct ReceivedChanges: Sendable {
     /// In the order of their revisions.
     package var changes: [ReceivedChange]
+    /// The store must have this revision, or it would miss the changes in between.
+    package var after: Revision
     /// There are no others up to this revision.
     package var through: Revision
 
-    package init(_ changes: [ReceivedChange], through: Revision) { (self.changes, self.through) = (changes, through) }
+    package init(_ changes: [ReceivedChange], after: Revision, through: Revision) {
+        self.changes = changes
+        self.after = after
+        self.through = through
+    }
 
     package var logBytes: Int { changes.reduce(0) { $0 + $1.logBytes } }
 }
 
 extension StoreState {
     /// Takes over what another store has decided, as one record. Changes that are known already are left out, and so are
-    /// deletions of keys that are not there.
+    /// deletions of keys that are not there. The decision fails if the changes do not continue this store's revision.
     package mutating func receive(
         _ received: ReceivedChanges, into batch: inout LogBatch, changes: inout [AppliedChange]
     ) -> Decision {
         guard received.through > revision else { return Decision(revision: revision) }
+        guard received.after <= revision,
+            received.through.number - revision.number <= StoreLimits.receivedRevisionsMax
+        else { return Decision(revision: revision, succeeded: false) }
         let known = revision
         var step = TransactionStep(revision: revision.next)
         open(&step, &batch)

@@ -23,6 +23,8 @@ public enum StoreError: Error, Equatable, Sendable {
     /// The leader was lost before it could be known whether the proposal is committed: it may have
     /// happened, or happen yet.
     case outcomeUnknown
+    /// The store of which this is a copy has not executed the request, or the copy cannot follow it.
+    case upstream(reason: String)
     /// Another member runs an earlier version, which cannot store the transaction.
     case unsupported
     /// The store is closed, or has stopped after a failed write.
@@ -46,4 +48,8 @@ public enum StoreLimits {
     /// Keys, values and headers of one transaction's changes.
     public static let transactionBytesMax = 8 * 1024 * 1024
     public static let transactionOperationsMax = 4096
+    /// The same for changes that another store has made. A revision cannot be divided, and one may delete every key.
+    public static let receivedBytesMax = 512 * 1024 * 1024
+    /// The revisions that such changes may span.
+    public static let receivedRevisionsMax = Int64(Int32.max)
 }

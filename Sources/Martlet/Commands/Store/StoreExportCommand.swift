@@ -1,7 +1,6 @@
 import ArgumentParser
 import ControlPlane
 import Etcd
-import PKI
 import Posix
 import Registry
 import Store
@@ -19,7 +18,10 @@ extension StoreCommand {
 
                     martlet store export martlet-data --etcd http://127.0.0.1:2379
 
-                Clients have seen higher resourceVersions than the etcd has, and list again.
+                If an object cannot be decrypted or decoded, nothing is written.
+
+                Running clients miss changes unless etcd's revision is above the store's. The command
+                raises it by up to 200,000. If that is not enough, it prints the commands that do.
                 """)
         @Argument(help: "Snapshot file, or data directory of a stopped member.") var path: String
         @Option(help: "Comma-separated URLs of the etcd.") var etcd: String
@@ -33,43 +35,101 @@ extension StoreCommand {
         /// etcd accepts 128 operations and 1.5 MiB in a transaction, unless it is told otherwise.
         private static let operationsMax = 100
         private static let bytesMax = 1024 * 1024
+        /// Each revision takes one write, and a few dozen bytes of etcd's quota.
+        private static let raisedRevisionsMax: Int64 = 200_000
+        private static let concurrentWrites = 128
 
         func run() async throws {
             let encryption = try await EncryptionFile(path: encryptionProviderConfig)?.startedEncryption()
             let objects = EtcdObjects(prefix: flags.etcdPrefix, encryption: encryption)
             let client = EtcdClient(
                 try flags.configuration(etcd, flag: "--etcd"), loops: HTTPClientLoops(threadCount: 1))
-            let there = try await client.page(of: .prefix(objects.keys.prefix), limit: 1)
-            guard there.entries.isEmpty else {
+            let there = try await client.page(of: .prefix(objects.keys.prefix), limit: 2)
+            guard there.entries.allSatisfy({ $0.key == objects.keys.markKey }) else {
                 throw SettingError(
                     "--etcd", "names an etcd that has objects below \(flags.etcdPrefix): set another --etcd-prefix")
             }
             let contents = try OfflineLog.open(path).contents()
-            var entries: [EtcdObjects.Entry] = []
-            var unwritten: [String] = []
-            var unencrypted: EncryptionFailure?
-            // The definitions tell the kinds of custom objects.
-            for range in [KeyRange.prefix(Array(Self.definitions.utf8)), .all] {
-                (entries, unwritten) = ([], [])
-                try contents.forEachEntry(in: range) { key, value, _ in
-                    let value = encryption?.decrypted(value, of: key) ?? [UInt8](value)
-                    let stored = EtcdObjects.Entry(key: [UInt8](key), value: value)
-                    do throws(EtcdObjects.Failure) {
-                        if let entry = try objects.entry(stored) {
-                            entries.append(entry)
-                        } else if stored.key.starts(with: "/registry/".utf8) {
-                            unwritten.append(key.text)
-                        }
-                    } catch {
-                        if case .notEncrypted(let failure) = error { unencrypted = failure }
-                        unwritten.append("\(key.text) (\(error))")
+            let revision = contents.revision.number
+            let entries = try Self.entries(of: contents, objects, encryption)
+            let missing = revision - there.revision
+            let isRaised = missing <= Self.raisedRevisionsMax
+            if isRaised, missing > 0 { try await raiseRevision(by: Int(missing), objects.keys.markKey, client) }
+            try await write(entries, events: objects.keys.prefix + Array("events/".utf8), client)
+            print("\(entries.count) objects are in etcd")
+            if !isRaised { print(Self.lastStep(revision: revision)) }
+        }
+
+        private static func lastStep(revision: Int64) -> String {
+            """
+            One step is left. Clients have seen resourceVersions up to \(revision), and with etcd's lower revision
+            their watches would miss every change. Before you start an API server, run
+
+                etcdctl snapshot save exported.db
+
+            then stop etcd, restore each member with its usual flags and these, and start etcd again:
+
+                etcdutl snapshot restore exported.db --bump-revision \(revision) --mark-compacted
+
+            Otherwise, restart every kubelet, kube-proxy and controller.
+            """
+        }
+
+        /// Returns etcd's form of all objects.
+        private static func entries(
+            of contents: borrowing LogContents, _ objects: EtcdObjects, _ encryption: EncryptionAtRest?
+        ) throws -> [EtcdObjects.Entry] {
+            var entries: [[UInt8]: [UInt8]] = [:]
+            var unreadable = UntransferredObjects()
+            var unencrypted: EtcdObjects.Failure?
+            func add(_ key: RawSpan, _ stored: RawSpan) {
+                let value = encryption?.decrypted(stored, of: key) ?? [UInt8](stored)
+                let key = [UInt8](key)
+                let isObject = key.starts(with: "/registry/".utf8)
+                let encrypted = unsafe EncryptedValue(value.span.bytes)
+                if isObject, encrypted != nil { return unreadable.add(key, .encrypted) }
+                do throws(EtcdObjects.Failure) {
+                    if let entry = try objects.entry(EtcdObjects.Entry(key: key, value: value)) {
+                        // An object replaces what an import has kept under the same key.
+                        if isObject || entries[entry.key] == nil { entries[entry.key] = entry.value }
+                    } else if isObject {
+                        unreadable.add(key, .undecodable("it has no CustomResourceDefinition: create that again"))
+                    }
+                } catch {
+                    if case .notEncrypted = error {
+                        unencrypted = error
+                    } else {
+                        unreadable.add(key, .undecodable("\(error)"))
                     }
                 }
             }
+            // The definitions tell the kinds of custom objects.
+            let definitions = KeyRange.prefix(Array(Self.definitions.utf8))
+            try contents.forEachEntry(in: definitions) { key, value, _ in add(key, value) }
+            try contents.forEachEntry(in: .all) { key, value, _ in
+                if !definitions.contains(key) { add(key, value) }
+            }
             if let unencrypted { throw unencrypted }
-            for name in unwritten { LogOutput.writeLine("\(name) is left out: kube-apiserver has no such kind") }
-            try await write(entries, events: objects.keys.prefix + Array("events/".utf8), client)
-            print("\(entries.count) objects are in etcd")
+            try unreadable.check(outcome: "nothing is exported", removal: "start the store, and repair or delete them")
+            return entries.map { EtcdObjects.Entry(key: $0.key, value: $0.value) }
+                .sorted { $0.key.lexicographicallyPrecedes($1.key) }
+        }
+
+        /// Writes a key that is no object `count` times, and deletes it.
+        private func raiseRevision(by count: Int, _ key: [UInt8], _ client: EtcdClient) async throws {
+            var transaction = EtcdTransaction()
+            transaction.operations = [.put(key: key, value: [])]
+            try await withThrowingDiscardingTaskGroup { [transaction] group in
+                for first in 0..<Self.concurrentWrites {
+                    group.addTask {
+                        for _ in stride(from: first, to: count, by: Self.concurrentWrites) {
+                            _ = try await client.execute(transaction)
+                        }
+                    }
+                }
+            }
+            transaction.operations = [.delete(key)]
+            _ = try await client.execute(transaction)
         }
 
         /// - Parameter events: The prefix of events, which etcd removes after an hour.

@@ -24,7 +24,7 @@ extension StoreCommand {
                 Then start the store with martlet serve. Objects keep their resourceVersions. New ones
                 are much higher, since clients may have seen later revisions: watches have to list
                 again. Entries of kinds that Martlet does not know are kept for martlet store export,
-                and named.
+                and named. If an object cannot be decrypted or decoded, no store is created.
                 """)
         @Option(help: "Comma-separated URLs of the etcd.") var etcd: String?
         @Option(help: "File with a snapshot of the etcd.") var etcdSnapshot: String?
@@ -90,6 +90,9 @@ extension StoreCommand {
             do throws(FileError) { try Files.makeDirectory(dataDir) } catch {
                 throw SettingError("--data-dir", "\(error)")
             }
+            guard revision >= 0, bumpRevision <= Int64.max / 2 - revision else {
+                throw SettingError("--bump-revision", "is too large for etcd's revision \(revision)")
+            }
             return try ImportedObjects(
                 in: dataDir + "/log", revision: Revision(revision + bumpRevision), liveBytes: liveBytes, objects,
                 encryption)
@@ -102,6 +105,8 @@ struct ImportedObjects {
     private var store: ImportedStore
     private let objects: EtcdObjects
     private let encryption: EncryptionAtRest?
+    private var unreadable = UntransferredObjects()
+    private var objectCount = 0
 
     init(
         in directory: String, revision: Revision, liveBytes: Int, _ objects: EtcdObjects,
@@ -113,12 +118,17 @@ struct ImportedObjects {
 
     mutating func add(_ entry: EtcdEntry) throws {
         guard let translation = objects.stored(.init(key: entry.key, value: entry.value)) else { return }
-        let stored = translation.entry
-        if let problem = translation.problem {
+        var stored = translation.entry
+        switch translation.problem {
+        case nil: objectCount += 1
+        case .encrypted: return unreadable.add(entry.key, .encrypted)
+        case .undecodable(let reason): return unreadable.add(entry.key, .undecodable(reason))
+        case let problem?:
             // What ends with the program that wrote it is of no use to another one, and neither are Martlet's empty marks.
             guard entry.lease == 0, !entry.value.isEmpty else { return }
             LogOutput.writeLine(
                 "\(String(decoding: entry.key, as: UTF8.self)) is kept, and not served: \(problem)")
+            stored.key = objects.keys.storeKey(ofOther: entry.key) ?? stored.key
         }
         try store.add(
             ReceivedChange(
@@ -127,5 +137,12 @@ struct ImportedObjects {
                 version: entry.version))
     }
 
-    mutating func finish() throws -> Restoration.Made { try store.finish() }
+    mutating func finish() throws -> Restoration.Made {
+        try unreadable.check(outcome: "no store is created", removal: "delete them from etcd with etcdctl del KEY")
+        guard objectCount > 0 else {
+            let prefix = String(decoding: objects.keys.prefix, as: UTF8.self)
+            throw SettingError("--etcd-prefix", "etcd has no objects below \(prefix): set the prefix of the cluster")
+        }
+        return try store.finish()
+    }
 }

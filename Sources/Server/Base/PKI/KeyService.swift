@@ -15,7 +15,7 @@ public protocol KeyService: Sendable {
     /// Whether a new value would be encrypted under another key of the service.
     func isOutdated(_ encrypted: [UInt8]) -> Bool
 
-    /// Gets the data key of a value. Returns when there is one, or the service refuses to decrypt it.
+    /// Asks for the data key of a value. Waits for the response, unless the service is known to fail.
     func learnKey(of encrypted: [UInt8]) async
 
     /// Why the service cannot be used; nil if it can.

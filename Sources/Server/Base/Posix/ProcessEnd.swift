@@ -1,5 +1,6 @@
 import Glibc
 import Logging
+import Synchronization
 
 /// Ends the process.
 package enum ProcessEnd {
@@ -13,6 +14,15 @@ package enum ProcessEnd {
 
 /// Restarts the process with the same arguments and standard streams.
 package enum Restart {
+    private static let portVariable = "MARTLET_PORT_BEFORE_RESTART"
+    private static let port = Mutex<Int?>(nil)
+
+    /// The port that this process had chosen before it restarted.
+    package static var earlierPort: Int? { unsafe getenv(portVariable).flatMap { Int(unsafe String(cString: $0)) } }
+
+    /// Records a port that the system has chosen, so that clients still find the process after a restart.
+    package static func keep(port chosen: Int) { port.withLock { $0 = chosen } }
+
     package static func now(because reason: String) -> Never {
         let logger = Logger(label: "serve")
         logger.notice("\(reason): starting again")
@@ -26,6 +36,7 @@ package enum Restart {
         for trap in [SIGILL, SIGTRAP, SIGABRT] {
             signal(trap) { _ in while true { pause() } }
         }
+        if let port = port.withLock({ $0 }) { unsafe setenv(portVariable, "\(port)", 1) }
         // The kernel owns the arguments, which outlive every call.
         unsafe execv("/proc/self/exe", CommandLine.unsafeArgv)
         logger.critical("cannot start again: \(unsafe String(cString: strerror(errno)))")

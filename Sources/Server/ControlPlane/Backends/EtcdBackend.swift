@@ -7,6 +7,7 @@ import Kubernetes
 import Logging
 import Peers
 import PKI
+import Posix
 import Registry
 import Store
 import Transport
@@ -39,13 +40,16 @@ struct EtcdBackend: Sendable {
         }
         (following.eventTTL, following.nodePorts, following.merge) = (eventTTL, nodePorts.ports, options.merge)
         following.report = { logger.notice("\($0)") }
+        following.onAbandon = { Restart.now(because: $0) }
         let follower = EtcdFollower(
             client, EtcdObjects(prefix: settings.prefix, encryption: encryption), following)
         var options = options
         options.disk = UnsyncedDisk()
         options.quotaBytes = { _ in nil }
         let store = try await follower.open(in: directory, options: options)
-        return EtcdBackend(store: store, follower: follower, following: Task { await follower.run() })
+        let backend = EtcdBackend(store: store, follower: follower, following: Task { await follower.run() })
+        try await follower.waitUntilCurrent()
+        return backend
     }
 
     /// The hosts of all API servers of the cluster that pods can reach.

@@ -57,6 +57,9 @@ package struct EncryptionFile: Sendable {
     /// until it does.
     package func start() async { _ = await plugins.check(keyServices) }
 
+    /// Lets reads fail, instead of waiting, while a key management service has not decrypted their data key.
+    func stopWaitingForKeys() { plugins.stopWaitingForKeys() }
+
     /// Returns the encryption for a program that cannot wait for key management services.
     package func startedEncryption() async throws(SettingError) -> EncryptionAtRest {
         if let problem = await plugins.check(keyServices) { throw SettingError(Self.flag, problem) }

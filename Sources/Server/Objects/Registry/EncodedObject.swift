@@ -44,8 +44,8 @@ public struct EncodedObject: Sendable {
             return try ObjectCodec.storedObject(bytes, as: type, resourceVersion: revision.number)
         } catch {
             // The array outlives the span, which ends with this statement.
-            let encrypted = unsafe EncryptedValue(bytes.span.bytes)
-            throw .internalError("a stored \(type.kind) cannot be read: \(encrypted?.problem ?? "\(error)")")
+            let problem = unsafe ReadProblem(markedIn: bytes.span.bytes) ?? .undecodable("\(error)")
+            throw .internalError("a stored \(type.kind) cannot be read: \(problem)")
         }
     }
 }

@@ -26,7 +26,7 @@ public struct ListResult: Sendable {
     /// Held as long as the list is read; nil if the response has it.
     package var slot: (any RequestSlot)?
     private let storage: ObjectStorage
-    /// Excludes objects that cannot be decoded, so that the list does not fail.
+    /// Spares the list the decoding of objects that are known to be valid.
     private let readability: Readability
     private let range: KeyRange
 
@@ -190,7 +190,9 @@ public struct ListResult: Sendable {
                 let isLast = visited == Self.pageObjects || bytes >= Self.pageBytes
                 if isLast { lastKey = key.array }
                 do throws(APIError) {
-                    if let encrypted = EncryptedValue(value) { throw .undecryptable(key.array, encrypted) }
+                    if let problem = readability.problem(of: value, as: storedType, revision) {
+                        throw problem.error(key: key.array, revision: revision)
+                    }
                     try show(value, revision, needsConversion, visit)
                 } catch {
                     failure = error
@@ -208,8 +210,7 @@ public struct ListResult: Sendable {
         _ value: RawSpan, _ revision: Revision, _ needsConversion: Bool,
         _ visit: (RawSpan, Revision) throws(APIError) -> Void
     ) throws(APIError) {
-        guard selection.matches(value, type: storedType), readability.isReadable(value, as: storedType, revision)
-        else { return }
+        guard selection.matches(value, type: storedType) else { return }
         if let shown = try shown(value, revision, needsConversion) {
             // The array outlives the span, which ends with this block.
             let bytes = unsafe shown.span.bytes

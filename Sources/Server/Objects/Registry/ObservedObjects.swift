@@ -40,7 +40,7 @@ package struct ObservedObjects<Kind: MessageView>: Sendable {
     /// Loads the existing objects and observes changes.
     func follow(_ registry: Registry) throws(APIError) {
         registry.hub.observe([Kind.messageType]) { [weak cache] event in cache?.apply(event) }
-        try registry.forEach(Kind.messageType) { tree in cache.put(tree) }
+        try registry.load(Kind.messageType) { tree in cache.put(tree) }
     }
 }
 

@@ -39,8 +39,8 @@ extension Registry {
             ) { lastKey in
                 ContinueToken(revision: revision, start: Array(lastKey.dropFirst(prefix.count)) + [0]).text
             }
-            // An object that cannot be decrypted is an error, which has to come before the response begins.
-            if hub.hasUndecryptable {
+            // An object that cannot be read is an error, which has to come before the response begins.
+            if hub.mayHaveUnreadable(below: prefix) {
                 var pages = list.candidates
                 while try pages.next({ _, _ in }) {}
             }

@@ -57,7 +57,7 @@ extension Registry {
     /// 409 for a new object whose name is taken. Says so if the other object is being deleted, as a client may wait then.
     private func alreadyExists(_ operation: Operation, _ name: String) throws(APIError) -> APIError {
         var error = APIError.alreadyExists(operation.qualified, name)
-        if try find(operation, name: name)?.isBeingDeleted() == true {
+        if let other = try find(operation, name: name), problem(of: other) == nil, try other.isBeingDeleted() {
             error.message = "object is being deleted: \(error.message)"
         }
         return error

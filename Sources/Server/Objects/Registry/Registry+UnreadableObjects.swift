@@ -4,11 +4,10 @@ import Kubernetes
 import StoreCore
 import Wire
 
-// Lists, watches and the server's own components skip objects that cannot be decoded. A get by name returns an error
-// with the reason and the command that removes the object.
+// A get or a list that includes an unreadable object returns an error with the reason and the remedy.
 
 extension Registry {
-    /// The number of stored objects that cannot be decoded.
+    /// The number of stored objects that cannot be read.
     public var unreadableCount: Int { hub.unreadableCount }
 
     /// Calls `report` for each stored object that cannot be decoded, with the command that removes it.
@@ -16,16 +15,36 @@ extension Registry {
         hub.onUnreadable(report)
     }
 
-    /// - Throws: 500 for a stored object that cannot be decoded.
+    /// - Throws: 500 for a stored object that cannot be read.
     func checkReadable(_ object: EncodedObject, _ operation: Operation) throws(APIError) {
-        let name = operation.name ?? ""
-        guard !isReadable(object) else { return }
-        throw .unreadable(object, key: String(decoding: key(operation, name: name), as: UTF8.self))
+        guard let problem = problem(of: object) else { return }
+        throw problem.error(key: key(operation, name: operation.name ?? ""), revision: object.revision)
     }
 
-    private func isReadable(_ object: EncodedObject) -> Bool {
-        if object.isCanonical { return true }
-        return unsafe hub.readability.isReadable(object.bytes.span.bytes, as: object.type, object.revision)
+    func problem(of object: EncodedObject) -> ReadProblem? {
+        if object.isCanonical { return nil }
+        return unsafe hub.readability.problem(of: object.bytes.span.bytes, as: object.type, object.revision)
+    }
+
+    /// Calls `body` with the objects of a type, to fill a cache that observes the type.
+    ///
+    /// Skips undecodable objects, so that the server starts and an operator can delete them.
+    ///
+    /// - Throws: 500 if an object cannot be decrypted.
+    func load(_ type: MessageType, _ body: (Message) -> Void) throws(APIError) {
+        var failure: APIError?
+        do throws(StoreError) {
+            try storage.page(of: hub.range(of: type, namespace: nil)) { key, value, revision in
+                if let problem = ReadProblem(markedIn: value), problem.isEncrypted {
+                    failure = problem.error(key: key.array, revision: revision)
+                    return false
+                }
+                let object = EncodedObject(type: type, bytes: value.array, revision: revision)
+                do throws(APIError) { body(try object.tree()) } catch {}  // The hub reports it.
+                return true
+            }
+        } catch { throw APIError(store: error) }
+        if let failure { throw failure }
     }
 
     /// Removes an object that cannot be decoded, if the client requests it. Finalizers and preconditions are ignored,
@@ -38,7 +57,7 @@ extension Registry {
         let name = operation.name ?? ""
         let isWanted = operation.write.delete.ignoresStoreReadError
         if isWanted { try checkMayRemoveUnreadable(operation) }
-        guard !isReadable(object) else {
+        guard problem(of: object) != nil else {
             guard isWanted else { return nil }
             throw .invalid(
                 GroupKind(group: object.type.group, kind: operation.resource.name), name,
@@ -75,29 +94,6 @@ extension Registry {
 
 extension DeletionParameters {
     static let ignoresStoreReadErrorName = "ignoreStoreReadErrorWithClusterBreakingPotential"
-}
-
-extension APIError {
-    /// 500, with the message of Kubernetes' store and the command that removes the object.
-    fileprivate static func unreadable(_ object: EncodedObject, key: String) -> APIError {
-        if let encrypted = unsafe EncryptedValue(object.bytes.span.bytes) {
-            return .undecryptable(Array(key.utf8), encrypted)
-        }
-        let error = unsafe Readability.error(of: object.bytes.span.bytes, as: object.type)
-        return .internalError(
-            "StorageError: corrupt object, Code: 7, Key: \(key), ResourceVersion: 0, "
-                + "AdditionalErrorMsg: object not decodable revision=\(object.revision): "
-                + "\(error.map { "\($0)" } ?? ""); to remove it, delete it with the option "
-                + "\(DeletionParameters.ignoresStoreReadErrorName)=true")
-    }
-}
-
-extension APIError {
-    /// 500. Unlike one that cannot be decoded, the object is not left out of lists: it is valid, and clients that take
-    /// it for deleted would delete what belongs to it.
-    static func undecryptable(_ key: [UInt8], _ value: EncryptedValue) -> APIError {
-        .internalError("unable to transform key \(String(decoding: key, as: UTF8.self).quoted): \(value.problem)")
-    }
 }
 
 extension KeyLayout {

@@ -174,7 +174,7 @@ public final class Registry: Sendable {
     package func find(_ operation: Operation, name: String) throws(APIError) -> EncodedObject? {
         let found = try find(
             operation.type, operation.resource, namespace: operation.namespace, name: name)
-        guard let found, let kind = operation.definition?.custom else { return found }
+        guard let found, let kind = operation.definition?.custom, problem(of: found) == nil else { return found }
         return try kind.current(found)
     }
 
@@ -249,7 +249,7 @@ extension APIError {
         case .future(let requested, let current):
             self = .futureResourceVersion(requested.number, current: current.number)
         case .overloaded: self = .tooManyRequests("the store is busy, please try again later", retryAfterSeconds: 1)
-        case .notEncrypted(let reason): self = .failure(reason)
+        case .notEncrypted(let reason), .upstream(let reason): self = .failure(reason)
         case .tooLarge: self = .failure("etcdserver: request is too large")
         case .noSpace: self = .failure("etcdserver: mvcc: database space exceeded")
         case .noLeader: self = .failure("etcdserver: no leader")

@@ -96,9 +96,9 @@ package final class ServiceAddresses: Sendable {
         registry.hub.observe([NetworkingV1.ServiceCIDR.messageType]) { [weak self] event in
             if let (tree, isGone) = event.tree { self?.use(tree, isGone: isGone) }
         }
-        try registry.forEach(NetworkingV1.ServiceCIDR.messageType) { use($0, isGone: false) }
+        try registry.load(NetworkingV1.ServiceCIDR.messageType) { use($0, isGone: false) }
         let revision = registry.storage.revision
-        try registry.forEach(CoreV1.Service.messageType) {
+        try registry.load(CoreV1.Service.messageType) {
             update($0, isGone: false, at: revision)
         }
         state.withLock { $0.seen = max($0.seen, revision) }

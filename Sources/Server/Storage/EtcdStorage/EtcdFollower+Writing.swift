@@ -8,6 +8,12 @@ extension EtcdFollower {
     private static let attemptsMax = 500
 
     public func execute(_ write: Transaction) async throws(StoreError) -> (revision: Revision, succeeded: Bool) {
+        // A write that was decided on another history must not reach etcd.
+        do throws(EtcdError) { _ = try await client.connect() } catch {
+            record(problem: error)
+            throw StoreError(error)
+        }
+        try await reach(0)
         for _ in 0..<Self.attemptsMax {
             var translated: EtcdWrite
             do throws(StoreError) {
@@ -24,7 +30,10 @@ extension EtcdFollower {
                 result = try await client.execute(translated.transaction)
             } catch {
                 switch error {
-                case .unavailable, .refused: record(problem: error)
+                case .unavailable, .refused, .tokenRejected: record(problem: error)
+                case .outcomeUnknown: throw .outcomeUnknown
+                // The lease may have been revoked.
+                case .other: leases.forget()
                 default: break
                 }
                 throw StoreError(error)
@@ -64,12 +73,13 @@ extension Transaction {
 }
 
 extension StoreError {
-    /// What a caller of the store is to do about an error of etcd.
+    /// What a caller of the store is to do about an error of etcd that has not changed anything.
     init(_ error: EtcdError) {
         self =
             switch error {
-            case .unavailable, .refused: .noLeader
-            case .outcomeUnknown, .other: .outcomeUnknown
+            case .unavailable(let text), .outcomeUnknown(let text):
+                .upstream(reason: text.hasPrefix("etcdserver: ") ? text : "etcdserver: unavailable: \(text)")
+            case .refused(let text), .tokenRejected(let text), .other(let text): .upstream(reason: text)
             case .compacted, .future, .overloaded: .overloaded
             case .noSpace: .noSpace
             case .tooLarge: .tooLarge

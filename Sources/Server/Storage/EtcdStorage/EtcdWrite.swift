@@ -116,7 +116,7 @@ struct EtcdWrite {
     mutating func use(lease: Int64) {
         transaction.operations = transaction.operations.map { operation in
             guard case .put(let key, let value, _) = operation,
-                objects.storedKeys(key).first?.starts(with: layout.events) == true
+                objects.storedKey(key)?.starts(with: layout.events) == true
             else { return operation }
             return .put(key: key, value: value, lease: lease)
         }

@@ -21,6 +21,9 @@ final class EventLeases: Sendable {
 
     init(_ client: EtcdClient, lifetime: Duration?) { (self.client, self.lifetime) = (client, lifetime) }
 
+    /// Lets the next event have a new lease.
+    func forget() { lease.withLock { $0 = nil } }
+
     /// Returns the lease for an event that is written now; 0 if events do not end.
     func current() async throws(EtcdError) -> Int64 {
         guard let lifetime else { return 0 }

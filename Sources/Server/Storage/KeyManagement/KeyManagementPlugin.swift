@@ -10,6 +10,7 @@ import Transport
 public final class KeyManagementPlugin: KeyService {
     private static let healthyInterval = Duration.seconds(20)
     private static let failingInterval = Duration.seconds(3)
+    private static let requestsMax = 16
 
     private let settings: KeyServiceSettings
     private let environment: KeyManagementPlugins.Environment
@@ -17,6 +18,8 @@ public final class KeyManagementPlugin: KeyService {
     private let known = Mutex(KnownKeys())
     /// Held by the thread that waits for the plugin, so that others wait for the same answer.
     private let asking = Mutex(())
+    /// The requests for data keys that no thread waits for.
+    private let requests = Mutex<[DataKeySource: Task<Void, Never>]>([:])
     private let nextCheck = Mutex(Duration.zero)
 
     init(_ settings: KeyServiceSettings, _ environment: KeyManagementPlugins.Environment) {
@@ -68,6 +71,10 @@ public final class KeyManagementPlugin: KeyService {
     /// Returns a data key, for which the caller may have to wait.
     private func key(of source: DataKeySource) -> DataKey? {
         if let key = known.withLock({ $0[source] }) { return key }
+        guard environment.waitsForKeys.withLock({ $0 }) else {
+            _ = request(for: source)
+            return nil
+        }
         return asking.withLock { _ in
             let now = environment.uptime()
             let (key, mayAsk) = known.withLock { ($0[source], $0.mayAsk(for: source, now: now)) }
@@ -77,15 +84,28 @@ public final class KeyManagementPlugin: KeyService {
     }
 
     public func learnKey(of encrypted: [UInt8]) async {
-        guard let source = object(encrypted)?.source else { return }
-        while !Task.isCancelled, known.withLock({ $0[source] }) == nil {
-            guard await ask(for: source) == nil, isUnavailable else { return }
-            // A cancelled task has nothing to wait for.
-            do { try await Task.sleep(for: .seconds(1)) } catch { return }
-        }
+        guard let source = object(encrypted)?.source, known.withLock({ $0[source] }) == nil else { return }
+        let hasFailed = known.withLock { $0.isUnavailable || $0.hasFailed(source) }
+        let task = request(for: source)
+        if !hasFailed { await task?.value }
     }
 
-    private var isUnavailable: Bool { known.withLock { $0.isUnavailable } || problem != nil }
+    /// Returns the task that asks the plugin for a key; nil if it may not be asked now.
+    private func request(for source: DataKeySource) -> Task<Void, Never>? {
+        requests.withLock { requests in
+            if let task = requests[source] { return task }
+            let now = environment.uptime()
+            guard requests.count < Self.requestsMax, known.withLock({ $0.mayAsk(for: source, now: now) }) else {
+                return nil
+            }
+            let task = Task {
+                _ = await self.ask(for: source)
+                self.requests.withLock { $0[source] = nil }
+            }
+            requests[source] = task
+            return task
+        }
+    }
 
     /// Lets the plugin decrypt a data key.
     private func ask(for source: DataKeySource) async -> DataKey? {

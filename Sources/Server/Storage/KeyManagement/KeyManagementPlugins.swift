@@ -6,11 +6,12 @@ import Transport
 /// The plugins of EncryptionConfigurations, one for each of their settings.
 public final class KeyManagementPlugins: Sendable {
     /// What the plugins share.
-    struct Environment: Sendable {
+    final class Environment: Sendable {
         let loops = HTTPClientLoops(threadCount: 1)
         let metrics: KeyManagementMetrics
         let uptime: @Sendable () -> Duration
         let report: @Sendable (String) -> Void
+        let waitsForKeys = Mutex(true)
         private let threads = WorkerThreads(count: 1)
 
         init(
@@ -50,6 +51,9 @@ public final class KeyManagementPlugins: Sendable {
             return plugin
         }
     }
+
+    /// From now on, a read fails if its data key is not known yet, and the plugin is asked in the background.
+    public func stopWaitingForKeys() { environment.waitsForKeys.withLock { $0 = false } }
 
     /// Asks plugins for their state. Returns why the first one that is not healthy is not.
     public func check(_ settings: [KeyServiceSettings]) async -> String? {

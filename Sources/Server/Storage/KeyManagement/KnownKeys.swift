@@ -3,12 +3,13 @@ struct KnownKeys: Sendable {
     /// Each start of a server and each key of the plugin has one.
     static let keysMax = 4096
     private static let pauseMin = Duration.seconds(1)
-    private static let pauseOfRefused = Duration.seconds(10)
+    private static let pauseOfRefusedMax = Duration.seconds(10)
 
     private var keys: [DataKeySource: DataKey] = [:]
     /// From the oldest to the newest.
     private var order: [DataKeySource] = []
-    private var pauses: [DataKeySource: Duration] = [:]
+    /// The keys that the plugin has failed to decrypt.
+    private var pauses: [DataKeySource: (end: Duration, length: Duration)] = [:]
     private var pauseOfAll = Duration.zero
     /// Whether the last question had no answer.
     private(set) var isUnavailable = false
@@ -27,8 +28,10 @@ struct KnownKeys: Sendable {
 
     /// Whether the plugin may be asked for a key while others wait for the answer.
     func mayAsk(for source: DataKeySource, now: Duration) -> Bool {
-        now >= max(pauses[source] ?? .zero, pauseOfAll)
+        now >= max(pauses[source]?.end ?? .zero, pauseOfAll)
     }
+
+    func hasFailed(_ source: DataKeySource) -> Bool { pauses[source] != nil }
 
     /// Records that the plugin has not decrypted a key. The longer that took, the longer is the pause, so that callers do
     /// not wait for most of the time.
@@ -42,7 +45,10 @@ struct KnownKeys: Sendable {
         self.isUnavailable = isUnavailable
         if isUnavailable { pauseOfAll = now + max(Self.pauseMin, (now - asked) * 3) }
         if pauses.count >= Self.keysMax { pauses = [:] }
-        pauses[source] = isUnavailable ? now : now + Self.pauseOfRefused
+        // A plugin that is throttled refuses once, and one that has lost a key always does.
+        let doubled = max(Self.pauseMin, (pauses[source]?.length ?? .zero) * 2)
+        let length = isUnavailable ? .zero : min(doubled, Self.pauseOfRefusedMax)
+        pauses[source] = (now + length, length)
         return isFirst
     }
 }

@@ -19,6 +19,15 @@ public protocol UpstreamStore: Sendable {
 }
 
 extension Store {
+    /// Whether this store is a copy of another one.
+    public var isCopy: Bool { upstream != nil }
+
+    /// Returns whether another process has the store in `directory` open.
+    package static func isInUse(directory: String) throws(StoreError) -> Bool {
+        do throws(StoreError) { try Directory(directory).unlock() } catch .locked { return true }
+        return false
+    }
+
     /// Has the other store execute a transaction.
     func execute(
         _ transaction: Transaction, by upstream: any UpstreamStore

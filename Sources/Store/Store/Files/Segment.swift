@@ -70,7 +70,9 @@ final class Segment: Sendable {
     let path: String
     private let file: MappedFile
     /// Called when a retired file has no more readers.
-    private let whenUnused = Mutex<(@Sendable () -> Void)?>(nil)
+    private let whenUnused = Mutex<Release?>(nil)
+
+    private struct Release { let run: @Sendable () -> Void }
 
     var sequence: UInt32 { header.sequence }
     var descriptor: Int32 { file.descriptor }
@@ -81,7 +83,7 @@ final class Segment: Sendable {
         file = try MappedFile(path, descriptor, byteCount: header.fileBytes)
     }
 
-    deinit { whenUnused.withLock { $0 }?() }
+    deinit { whenUnused.withLock { $0 }?.run() }
 
     /// Lends the whole file.
     @inline(__always)
@@ -96,7 +98,7 @@ final class Segment: Sendable {
     var isReadable: Bool { file.isReadable }
 
     func retire(whenUnused body: @escaping @Sendable () -> Void) {
-        whenUnused.withLock { $0 = body }
+        whenUnused.withLock { $0 = Release(run: body) }
     }
 }
 

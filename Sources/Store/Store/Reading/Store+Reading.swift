@@ -30,7 +30,12 @@ extension Store {
         return entry?.decrypted(by: encryption)
     }
 
-    /// The same with the value as it is in the log.
+    /// Returns the revision of the newest version of `key`, without decrypting it; nil if it is not there.
+    package func modRevision(of key: [UInt8]) throws(StoreError) -> Revision? {
+        try storedForm(of: key, at: nil)?.modRevision
+    }
+
+    /// As ``get(_:at:)``, with the value as it is in the log.
     func storedForm(of key: [UInt8], at revision: Revision?) throws(StoreError) -> StoredEntry? {
         let (place, segments) = try shared.state.withLock { state throws(StoreError) in
             let revision = revision ?? state.durable

@@ -41,10 +41,10 @@ final class HTTP2ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     func begin(
         target: String, authority: String, headers: HTTPHeaders, timeout: Duration?
     ) -> Result<HTTP2ClientStream, HTTPClientError> {
-        if let failure { return .failure(failure) }
+        guard failure == nil else { return .failure(.refusedRequest) }
         let scheme = tls == nil ? "http" : "https"
         guard let number = session.begin(target: target, scheme: scheme, authority: authority, headers: headers) else {
-            return .failure(.disconnected)
+            return .failure(.refusedRequest)
         }
         let stream = HTTP2ClientStream(number, session, of: self)
         streams[number] = stream
@@ -138,6 +138,11 @@ final class HTTP2ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         waiters = []
         for waiter in woken { waiter.resume() }
     }
+}
+
+extension HTTPClientError {
+    /// The server has not executed the request, since the connection is closed or closing. Another one may be tried.
+    public static let refusedRequest = HTTPClientError.unreachable("the connection accepts no more requests")
 }
 
 extension HTTP2ClientConnection: EventLoopExecutor.Flushable {

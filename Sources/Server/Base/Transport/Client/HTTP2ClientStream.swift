@@ -5,6 +5,9 @@ final class HTTP2ClientStream: @unchecked Sendable {
     /// Bytes of the request's body that may wait. Above it, `write` waits.
     private static let bytesWaitingMax = 262_144
 
+    /// The error code of a request that the server has not processed, such as one after its GOAWAY.
+    private static let refusedStream: UInt32 = 7
+
     let number: Int32
     private let session: HTTP2ClientSession
     private weak var connection: HTTP2ClientConnection?
@@ -111,6 +114,7 @@ final class HTTP2ClientStream: @unchecked Sendable {
 
     func closed(errorCode: UInt32) {
         isClosed = true
+        if errorCode == Self.refusedStream, failure == nil { failure = .refusedRequest }
         if errorCode == 0, responseHead != nil { incoming.finish() } else { incoming.fail(.disconnected) }
         wakeWaiters()
     }

@@ -10,7 +10,7 @@ extension Registry {
             guard let self, let (tree, isGone) = event.tree else { return }
             setRemoteAPI(tree, isGone: isGone)
         }
-        try forEach(type) { setRemoteAPI($0, isGone: false) }
+        try load(type) { setRemoteAPI($0, isGone: false) }
     }
 
     private func setRemoteAPI(_ tree: Message, isGone: Bool) {

@@ -21,7 +21,7 @@ package final class RBACPolicyCache: Sendable {
     func follow(_ registry: Registry) throws(APIError) {
         registry.hub.observe(Self.types) { [weak self] event in self?.apply(event) }
         for type in Self.types {
-            try registry.forEach(type) { tree in policy.withLock { $0.upsert(tree) } }
+            try registry.load(type) { tree in policy.withLock { $0.upsert(tree) } }
         }
     }
 

@@ -32,10 +32,10 @@ package final class ServedResources: Sendable {
         while let range = next {
             var last: [UInt8] = []
             var undecryptable: APIError?
-            let hasMore = try storage.page(of: range, at: revision, limit: 256) { key, value, _ in
+            let hasMore = try storage.page(of: range, at: revision, limit: 256) { key, value, revision in
                 last = key.array
                 if let encrypted = EncryptedValue(value) {
-                    undecryptable = .undecryptable(last, encrypted)
+                    undecryptable = ReadProblem.encrypted(encrypted).error(key: last, revision: revision)
                 } else {
                     _ = setDefinition(value.array, name: layout.objectName(of: last).name)
                 }

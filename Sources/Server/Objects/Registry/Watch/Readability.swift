@@ -4,7 +4,7 @@ import Wire
 /// The stored versions of objects that can be decoded, as known at one moment.
 ///
 /// Valid versions are decoded once. ``WatchHub`` checks new ones before it notifies any watch, and checks those from
-/// before the start in the background. Lists can therefore skip invalid objects without decoding every object.
+/// before the start in the background. Lists can therefore find invalid objects without decoding every object.
 struct Readability: Sendable {
     /// The revision at the start. Newer versions are checked when they are written.
     private let start: Revision
@@ -30,7 +30,7 @@ struct Readability: Sendable {
     func isCanonical(_ bytes: RawSpan, as type: MessageType, _ revision: Revision, readAt read: Revision?) -> Bool {
         // Of the versions from before the start, only the newest ones are checked.
         let isChecked = revision > start ? revision <= checkedThrough : hasCheckedStart && read ?? start >= start
-        return isChecked && canonicalTypes.contains(ObjectIdentifier(type)) && !EncryptedValue.isEncrypted(bytes)
+        return isChecked && canonicalTypes.contains(ObjectIdentifier(type)) && ReadProblem(markedIn: bytes) == nil
     }
 
     /// Whether all versions are checked that were the newest at the start, also those that were replaced meanwhile.
@@ -39,55 +39,56 @@ struct Readability: Sendable {
     /// Whether the check at the start may miss a version because it was replaced.
     func mayMiss(replaced revision: Revision) -> Bool { revision <= start && !hasCheckedStart }
 
-    /// Whether the version with `revision` can be decoded. Decodes it if it has not been checked yet.
-    func isReadable(_ bytes: RawSpan, as type: MessageType, _ revision: Revision) -> Bool {
+    /// Returns why the version with `revision` cannot be read; nil if it can. Decodes it if it has not been checked yet.
+    func problem(of bytes: RawSpan, as type: MessageType, _ revision: Revision) -> ReadProblem? {
         // Depends on the keys of the moment, not on the version.
-        guard !EncryptedValue.isEncrypted(bytes) else { return false }
+        if let problem = ReadProblem(markedIn: bytes) { return problem }
         let isChecked = revision <= checkedThrough && (startCheckedAt != nil || revision > start)
-        if isChecked, unreadable.isEmpty || !unreadable.contains(revision) { return true }
-        return Self.error(of: bytes, as: type) == nil
+        if isChecked, unreadable.isEmpty || !unreadable.contains(revision) { return nil }
+        return Self.check(bytes, as: type).problem
     }
 
-    /// Returns the error in decoding the bytes; nil if they are valid.
-    static func error(of bytes: RawSpan, as type: MessageType) -> ProtobufError? { check(bytes, as: type).error }
-
-    static func check(_ bytes: RawSpan, as type: MessageType) -> (isCanonical: Bool, error: ProtobufError?) {
+    /// - Parameter type: Nil for a resource that is not served, whose objects are not decoded.
+    static func check(_ bytes: RawSpan, as type: MessageType?) -> (isCanonical: Bool, problem: ReadProblem?) {
+        if let problem = ReadProblem(markedIn: bytes) { return (false, problem) }
+        guard let type else { return (false, nil) }
         do throws(ProtobufError) { return (try ObjectCodec.check(bytes, as: type), nil) } catch {
-            return (false, error)
+            return (false, .undecodable("\(error)"))
         }
     }
 }
 
-/// The stored objects that cannot be decoded, with messages for operators.
+/// The stored objects that cannot be read, with messages for operators.
 struct UnreadableObjects {
+    /// The newest version of an object that cannot be read.
+    struct Object {
+        var revision: Revision
+        /// The last readable version, which the caches still have.
+        var cached: [UInt8]?
+        /// Whether operators have been told. A member that catches up gets old versions too, which later ones replace,
+        /// so a missing key is reported once the version is known to be the newest.
+        var isReported = false
+    }
+
     private(set) var known: Readability
-    /// The revisions of the current ones, by key.
-    private var present: [[UInt8]: Revision] = [:]
+    /// By key.
+    private(set) var present: [[UInt8]: Object] = [:]
+    /// The collections that have, or had, such objects.
+    private(set) var collections: Set<[UInt8]> = []
+    /// Whether a task reads the present ones again.
+    var isRetrying = false
     /// Messages that have not been reported yet.
     private var lines: [String] = []
     private var linesLeft = Self.linesMax
     /// What encrypts the objects that cannot be decrypted.
-    private(set) var missingKeys: Set<EncryptedValue> = []
+    private var missingKeys: Set<EncryptedValue> = []
     private var hasUnencrypted = false
-    /// New versions that cannot be decrypted, with the kinds of their objects. A member that catches up gets old versions
-    /// too, which later ones replace, so that these are reported once they are known to be the newest.
-    private(set) var suspects: [[UInt8]: Suspect] = [:]
-
-    struct Suspect {
-        var revision: Revision
-        var kind: ObjectIdentifier?
-    }
-
-    /// Whether there are, or may be, objects that cannot be decrypted.
-    var hasUndecryptable: Bool { !missingKeys.isEmpty || !suspects.isEmpty }
 
     /// The maximum number of messages. A kind from another version of the program may have any number of invalid
     /// objects.
     private static let linesMax = 1_000
 
     init(_ known: Readability) { self.known = known }
-
-    var count: Int { present.count }
 
     /// Records that the versions up to `revision` have been checked.
     mutating func record(checkedThrough revision: Revision) { known.checkedThrough = revision }
@@ -98,40 +99,36 @@ struct UnreadableObjects {
     /// Records that a version of a kind is not canonical, or could not be checked.
     mutating func record(irregular kind: ObjectIdentifier) { known.canonicalTypes.remove(kind) }
 
-    /// Removes a key whose object has a new version or was deleted.
-    mutating func forget(_ key: [UInt8]) {
-        if !present.isEmpty { present[key] = nil }
-    }
+    /// Removes a key whose object has a new version, was deleted, or has become readable.
+    @discardableResult
+    mutating func remove(_ key: [UInt8]) -> Object? { present.isEmpty ? nil : present.removeValue(forKey: key) }
 
     /// Adds the newest version of an object.
     ///
     /// - Parameter compacted: The oldest revision that can still be read.
-    mutating func add(
-        _ key: [UInt8], _ revision: Revision, _ line: String, compacted: Revision
-    ) {
-        guard present.updateValue(revision, forKey: key) != revision else { return }
-        known.unreadable.insert(revision)
+    mutating func add(_ object: Object, at key: [UInt8], in collection: [UInt8], compacted: Revision) {
+        present[key] = object
+        collections.insert(collection)
+        known.unreadable.insert(object.revision)
         if known.unreadable.count > 2 * present.count + Self.linesMax {
-            known.unreadable = known.unreadable.filter { $0 >= compacted }.union(present.values)
+            known.unreadable = known.unreadable.filter { $0 >= compacted }.union(present.values.map(\.revision))
         }
-        report(line)
     }
 
-    /// Adds a new version that cannot be decrypted. Returns whether there was none to look at.
-    mutating func add(suspect: Suspect, at key: [UInt8]) -> Bool {
-        // One that lacks the same key stands for the others.
-        guard suspects.count < Self.linesMax || suspects[key] != nil else { return false }
-        defer { suspects[key] = suspect }
-        return suspects.isEmpty
-    }
-
-    /// Removes a version that was looked at, unless there is a newer one.
-    mutating func remove(suspect: Suspect, at key: [UInt8]) {
-        if suspects[key]?.revision == suspect.revision { suspects[key] = nil }
+    /// Tells operators about a present object, once.
+    ///
+    /// - Parameter line: The message for an undecodable object.
+    mutating func report(_ problem: ReadProblem, at key: [UInt8], line: () -> String) {
+        guard present[key]?.isReported == false else { return }
+        present[key]?.isReported = true
+        switch problem {
+        case .encrypted(let value): add(undecryptable: key, value)
+        case .undecodable: report(line())
+        }
     }
 
     /// Records an object that cannot be decrypted. There is one message for all that lack the same key.
-    mutating func add(undecryptable key: [UInt8], _ value: EncryptedValue) {
+    private mutating func add(undecryptable key: [UInt8], _ value: EncryptedValue) {
         guard missingKeys.count < Self.linesMax, missingKeys.insert(value).inserted else { return }
         report(
             "\(String(decoding: key, as: UTF8.self)) cannot be read, nor can lists with it: \(value.problem). "

@@ -16,7 +16,12 @@ package final class WatchHub: Sendable {
     private let unreadable: Mutex<UnreadableObjects>
     /// What this process has encoded and is writing, by the fingerprint of its key.
     private let ownWrites = Mutex<[UInt64: EncodedObject]>([:])
-    private let reporter = Mutex<(@Sendable (String) -> Void)?>(nil)
+    /// Held while observers are called, so that they get the versions of an object in order.
+    private let delivery = Mutex(())
+    private let reporter = Mutex<Reporter?>(nil)
+
+    /// Each access to a bare closure in a `Mutex` wraps it in another one, which is never freed.
+    private struct Reporter { let report: @Sendable (String) -> Void }
 
     private struct State {
         /// New sessions receive all changes after this revision.
@@ -28,6 +33,8 @@ package final class WatchHub: Sendable {
         var isTicking = false
         /// Why sessions and observers receive no more changes; nil if they do.
         var problem: String?
+        /// Whether observers lack the newest version of an object, because it cannot be decrypted.
+        var areCachesBehind = false
         var observers: [ObjectIdentifier: [@Sendable (ObjectEvent) -> Void]] = [:]
     }
 
@@ -68,14 +75,21 @@ package final class WatchHub: Sendable {
         unreadable = Mutex(UnreadableObjects(Readability(start: start, types: types.values)))
         try resources.load(.store(store), layout, at: start)
         _ = try store.watch(layout.all, from: start.next, previousValues: true) { [weak self] result in
-            self?.receive(result)
+            guard let self else { return }
+            delivery.withLock { _ in self.receive(result) }
         }
         // Until this ends, each list checks the same objects again, and so does each reader of it.
         Task.detached(priority: .high) { [weak self] in await self?.checkStart(through: start) }
     }
 
     /// Why sessions and observers do not receive all changes; nil if they do.
-    package var problem: String? { state.withLock { $0.problem } }
+    package var problem: String? {
+        state.withLock { $0.problem ?? ($0.areCachesBehind ? Self.cachesBehind : nil) }
+    }
+
+    private static let cachesBehind =
+        "the caches lack objects that this member cannot decrypt: give it the --encryption-provider-config of the "
+        + "others, and check the KMS plugin"
 
     /// Adds a session. It receives every change after the returned revision.
     func add(_ session: WatchSession) -> Revision {
@@ -116,21 +130,14 @@ package final class WatchHub: Sendable {
         }
         var events: [ObjectEvent] = []
         var changedKinds: [CustomKind] = []
-        // Kinds of which this member cannot decrypt a new object.
+        // Kinds with a change from or to an unreadable version, which sessions cannot show.
         var hidden: Set<ObjectIdentifier> = []
         for change in batch.events {
-            if let subject = undecryptable(change) {
-                hidden.insert(subject)
-                unreadable.withLock { $0.record(irregular: subject) }
-                continue
-            }
             if store.lacksEncryption(change.entry) { unreadable.withLock { $0.add(unencrypted: change.entry.key) } }
-            guard let event = self.event(change, isNew: true) else { continue }
+            guard let event = newEvent(change, hiding: &hidden) else { continue }
             events.append(event)
             // Done before the next event, which may be the first object of the kind.
-            guard event.type === ServedResources.definitionType else { continue }
-            let name = layout.objectName(of: change.entry.key).name
-            if let kind = resources.setDefinition(event.object, name: name) { changedKinds.append(kind) }
+            if let kind = define(by: event, at: change.entry.key) { changedKinds.append(kind) }
         }
         unreadable.withLock { $0.record(checkedThrough: batch.through) }
         // A session must receive all events of a revision together.
@@ -156,45 +163,10 @@ package final class WatchHub: Sendable {
         report()
     }
 
-    /// Returns the kind of a new object that cannot be decrypted, and has it looked at; nil for other changes.
-    private func undecryptable(_ change: WatchEvent) -> ObjectIdentifier? {
-        let key = change.entry.key
-        guard change.entry.withValue({ EncryptedValue($0) }) != nil, let name = layout.collectionName(of: key)
-        else { return nil }
-        let suspect = UnreadableObjects.Suspect(revision: change.revision, kind: subject(of: name)?.id)
-        if unreadable.withLock({ $0.add(suspect: suspect, at: key) }) {
-            Task { [weak self] in await self?.checkSuspects() }
-        }
-        return suspect.kind
-    }
-
-    /// Reports new objects that cannot be decrypted, if they are still there once this member has everything that is
-    /// committed.
-    private func checkSuspects() async {
-        while true {
-            do throws(StoreError) { try await store.confirmNewest() } catch {
-                guard error == .noLeader || error == .overloaded else { return }
-                continue
-            }
-            let suspects = unreadable.withLock { $0.suspects }
-            guard !suspects.isEmpty else { return report() }
-            for (key, suspect) in suspects {
-                let entry: StoredEntry?
-                do throws(StoreError) { entry = try store.get(key) } catch { return }
-                let encrypted = entry?.withValue { EncryptedValue($0) }
-                unreadable.withLock { unreadable in
-                    if let encrypted { unreadable.add(undecryptable: key, encrypted) }
-                    unreadable.remove(suspect: suspect, at: key)
-                }
-                guard encrypted != nil, let kind = suspect.kind else { continue }
-                state.withLock { state in
-                    guard state.observers[kind] != nil else { return }
-                    state.problem =
-                        "the caches lack objects that this member cannot decrypt: restart it with the "
-                        + "--encryption-provider-config of the others"
-                }
-            }
-        }
+    /// Applies the change of a CustomResourceDefinition. Returns the kind whose watches must end.
+    private func define(by event: ObjectEvent, at key: @autoclosure () -> [UInt8]) -> CustomKind? {
+        guard event.type === ServedResources.definitionType else { return nil }
+        return resources.setDefinition(event.object, name: layout.objectName(of: key()).name)
     }
 
     /// Returns the kind of the objects in a collection; nil if it is not served.
@@ -204,36 +176,69 @@ package final class WatchHub: Sendable {
             .map(Subject.custom)
     }
 
-    /// Reads the objects of changes from the log.
-    func events(_ changes: some Sequence<WatchEvent>) -> [ObjectEvent] {
-        changes.compactMap { event($0, isNew: false) }
+    /// Reads the objects of changes from the log. Returns nil if an old or a new version cannot be read.
+    func events(_ changes: some Sequence<WatchEvent>) -> [ObjectEvent]? {
+        let known = readability
+        var events: [ObjectEvent] = []
+        for change in changes {
+            let key = change.entry.key
+            guard let name = layout.collectionName(of: key), let subject = self.subject(of: name) else { continue }
+            let object = change.isDelete ? nil : change.entry
+            for case let version? in [object, change.previous] {
+                guard version.withValue({ known.problem(of: $0, as: subject.type, version.modRevision) }) == nil
+                else { return nil }
+            }
+            guard object != nil || change.previous != nil else { continue }
+            events.append(
+                ObjectEvent(
+                    type: subject.type, subject: subject.id, revision: change.revision,
+                    namespace: namespace(key, subject.type, collection: name), object: object?.value,
+                    previous: change.previous?.value))
+        }
+        return events
     }
 
-    /// Converts a change of the store. An object that cannot be decoded is treated as missing.
-    private func event(_ change: WatchEvent, isNew: Bool) -> ObjectEvent? {
+    /// Checks and converts a new change of the store. Returns nil for an unreadable version: observers keep the last
+    /// readable one.
+    ///
+    /// - Parameter hidden: Gets the kind if the old or the new version is unreadable.
+    private func newEvent(_ change: WatchEvent, hiding hidden: inout Set<ObjectIdentifier>) -> ObjectEvent? {
         let key = change.entry.key
-        guard let name = layout.collectionName(of: key), let subject = self.subject(of: name)
-        else { return nil }
-        let type = subject.type
-        let known = readability
-        let previous = change.previous.flatMap { entry in
-            entry.withValue { known.isReadable($0, as: type, entry.modRevision) } ? entry.value : nil
+        guard let name = layout.collectionName(of: key) else { return nil }
+        let subject = self.subject(of: name)
+        let readable = subject.flatMap { readableValue(replacedBy: change, $0) }
+        let object = change.isDelete ? nil : change.entry.value
+        let (isCanonical, problem) = check(key, object, subject?.type)
+        let (previous, wasUnreadable) = unreadable.withLock { unreadable in
+            let earlier = unreadable.remove(key)
+            let previous = earlier == nil ? readable : earlier?.cached ?? (change.isDelete ? readable : nil)
+            if !isCanonical, let subject { unreadable.record(irregular: ObjectIdentifier(subject.type)) }
+            if let problem {
+                add(.init(revision: change.revision, cached: previous), at: key, in: name, to: &unreadable)
+                if !problem.isEncrypted { report(problem, at: key, subject?.type, to: &unreadable) }
+            }
+            return (previous, earlier != nil || (change.previous != nil && readable == nil))
         }
-        if isNew, let replaced = change.previous, known.mayMiss(replaced: replaced.modRevision),
-            !replaced.withValue({ Readability.check($0, as: type).isCanonical })
+        guard let subject else { return nil }
+        if problem != nil || wasUnreadable { hidden.insert(subject.id) }
+        guard problem == nil, object != nil || previous != nil else { return nil }
+        return ObjectEvent(
+            type: subject.type, subject: subject.id, revision: change.revision,
+            namespace: namespace(key, subject.type, collection: name), object: object, previous: previous,
+            isCanonical: isCanonical)
+    }
+
+    /// Returns the version before a new change; nil if there is none, or it cannot be read.
+    private func readableValue(replacedBy change: WatchEvent, _ subject: Subject) -> [UInt8]? {
+        guard let replaced = change.previous else { return nil }
+        let known = readability
+        if known.mayMiss(replaced: replaced.modRevision),
+            !replaced.withValue({ Readability.check($0, as: subject.type).isCanonical })
         {
             unreadable.withLock { $0.record(irregular: subject.id) }
         }
-        let object = change.isDelete ? nil : change.entry.value
-        let (isReadable, isCanonical) =
-            isNew
-            ? check(key, object, type, change.revision)
-            : (change.entry.withValue { known.isReadable($0, as: type, change.revision) }, false)
-        guard isReadable && object != nil || previous != nil else { return nil }
-        return ObjectEvent(
-            type: type, subject: subject.id, revision: change.revision,
-            namespace: namespace(key, type, collection: name), object: isReadable ? object : nil,
-            previous: previous, isCanonical: isCanonical)
+        let problem = replaced.withValue { known.problem(of: $0, as: subject.type, replaced.modRevision) }
+        return problem == nil ? replaced.value : nil
     }
 
     private func namespace(_ key: [UInt8], _ type: MessageType, collection: [UInt8]) -> String {
@@ -270,20 +275,27 @@ extension WatchHub {
     /// The versions that can be decoded, as currently known.
     var readability: Readability { unreadable.withLock { $0.known } }
 
-    /// Whether there are, or were, objects that cannot be decrypted.
-    var hasUndecryptable: Bool { unreadable.withLock { $0.hasUndecryptable } }
+    /// Whether a list of keys with this prefix may meet an object that cannot be read.
+    func mayHaveUnreadable(below prefix: [UInt8]) -> Bool {
+        unreadable.withLock { unreadable in
+            // Others write to etcd, so its copy often begins with such objects.
+            if store.isCopy, unreadable.known.startCheckedAt == nil { return true }
+            guard !unreadable.collections.isEmpty, let name = layout.collectionName(of: prefix) else { return false }
+            return unreadable.collections.contains(name)
+        }
+    }
 
-    /// The number of stored objects that cannot be decoded.
-    var unreadableCount: Int { unreadable.withLock { $0.count } }
+    /// The number of stored objects that cannot be read.
+    var unreadableCount: Int { unreadable.withLock { $0.present.count } }
 
     /// Calls `report` for each object that cannot be decoded, including those already found.
     func onUnreadable(_ report: @escaping @Sendable (String) -> Void) {
-        reporter.withLock { $0 = report }
+        reporter.withLock { $0 = Reporter(report: report) }
         self.report()
     }
 
     private func report() {
-        guard let report = reporter.withLock({ $0 }) else { return }
+        guard let report = reporter.withLock({ $0 })?.report else { return }
         for line in unreadable.withLock({ $0.drainLines() }) { report(line) }
     }
 
@@ -300,29 +312,91 @@ extension WatchHub {
 
     /// Checks the new version of an object; nil for a deletion.
     private func check(
-        _ key: [UInt8], _ object: [UInt8]?, _ type: MessageType, _ revision: Revision
-    ) -> (isReadable: Bool, isCanonical: Bool) {
-        var result: (isCanonical: Bool, error: ProtobufError?) = (true, nil)
-        if let object {
-            let own = ownWrites.withLock { $0[key.fingerprint] }
-            if own?.type !== type || own?.bytes.hasSameBytes(as: object) != true {
-                result = unsafe Readability.check(object.span.bytes, as: type)
-            }
+        _ key: [UInt8], _ object: [UInt8]?, _ type: MessageType?
+    ) -> (isCanonical: Bool, problem: ReadProblem?) {
+        guard let object else { return (true, nil) }
+        if let own = ownWrites.withLock({ $0[key.fingerprint] }), own.type === type, own.bytes.hasSameBytes(as: object)
+        {
+            return (true, nil)
         }
-        unreadable.withLock { unreadable in
-            unreadable.forget(key)
-            if !result.isCanonical { unreadable.record(irregular: ObjectIdentifier(type)) }
-            if let error = result.error { add(key, type, revision, error, to: &unreadable) }
-        }
-        return (result.error == nil, result.isCanonical)
+        return unsafe Readability.check(object.span.bytes, as: type)
     }
 
     private func add(
-        _ key: [UInt8], _ type: MessageType, _ revision: Revision, _ error: ProtobufError,
+        _ object: UnreadableObjects.Object, at key: [UInt8], in collection: [UInt8],
         to unreadable: inout UnreadableObjects
     ) {
-        unreadable.add(
-            key, revision, line(key, type, error), compacted: store.compactedRevision)
+        unreadable.add(object, at: key, in: collection, compacted: store.compactedRevision)
+        guard !unreadable.isRetrying else { return }
+        unreadable.isRetrying = true
+        Task { [weak self] in
+            while true {
+                let began = ContinuousClock.now
+                guard await self?.retryUnreadable() == true else { return }
+                // Many objects must not occupy a processor.
+                do { try await Task.sleep(for: max(.seconds(1), began.duration(to: .now) * 10)) } catch { return }
+            }
+        }
+    }
+
+    private func report(
+        _ problem: ReadProblem, at key: [UInt8], _ type: MessageType?, to unreadable: inout UnreadableObjects
+    ) {
+        unreadable.report(problem, at: key) { line(key, type, problem) }
+    }
+
+    /// Reads the unreadable objects again, since keys may have arrived. Returns false if none is left.
+    private func retryUnreadable() async -> Bool {
+        let objects = unreadable.withLock { $0.present }
+        var isNewest = true
+        if objects.values.contains(where: { !$0.isReported }) {
+            do throws(StoreError) { try await store.confirmNewest() } catch { isNewest = false }
+        }
+        var areCachesBehind = false
+        for (key, object) in objects {
+            let entry: StoredEntry?
+            // The store is closed, or reports its damage itself.
+            do throws(StoreError) { entry = try store.get(key) } catch { return false }
+            guard let entry, entry.modRevision == object.revision else { continue }
+            let subject = layout.collectionName(of: key).flatMap(subject(of:))
+            guard let problem = entry.withValue({ Readability.check($0, as: subject?.type).problem }) else {
+                delivery.withLock { _ in deliver(recovered: entry, subject) }
+                continue
+            }
+            guard isNewest || object.isReported else { continue }
+            let isCached = subject.map(isCached) ?? false
+            if isCached, problem.isEncrypted { areCachesBehind = true }
+            unreadable.withLock { unreadable in
+                guard unreadable.present[key]?.revision == object.revision else { return }
+                report(problem, at: key, subject?.type, to: &unreadable)
+                // A read of the own log waits for a key management service, so only caches are worth a retry.
+                if problem.isEncrypted, !isCached, !store.isCopy { unreadable.remove(key) }
+            }
+        }
+        state.withLock { [areCachesBehind] in $0.areCachesBehind = areCachesBehind }
+        report()
+        return unreadable.withLock { unreadable in
+            unreadable.isRetrying = areCachesBehind || !unreadable.present.isEmpty
+            return unreadable.isRetrying
+        }
+    }
+
+    private func isCached(_ subject: Subject) -> Bool {
+        subject.type === ServedResources.definitionType || state.withLock { $0.observers[subject.id] != nil }
+    }
+
+    /// Gives observers a version that has become readable. Sessions need none: they have ended, and lists have failed.
+    private func deliver(recovered entry: StoredEntry, _ subject: Subject?) {
+        let key = entry.key
+        let earlier = unreadable.withLock { $0.present[key]?.revision == entry.modRevision ? $0.remove(key) : nil }
+        guard let earlier, let subject, let name = layout.collectionName(of: key) else { return }
+        let event = ObjectEvent(
+            type: subject.type, subject: subject.id, revision: entry.modRevision,
+            namespace: namespace(key, subject.type, collection: name), object: entry.value, previous: earlier.cached)
+        if let kind = define(by: event, at: key) {
+            for session in state.withLock({ $0.sessions[ObjectIdentifier(kind)] ?? [:] }).values { session.end() }
+        }
+        for observer in state.withLock({ $0.observers[subject.id] ?? [] }) { observer(event) }
     }
 
     /// Checks the objects from before the first change that the hub receives.
@@ -345,26 +419,22 @@ extension WatchHub {
         _ page: KeyRange, through start: Revision
     ) throws(StoreError) -> KeyRange? {
         var last: [UInt8] = []
-        var found: [(key: [UInt8], type: MessageType, revision: Revision, error: ProtobufError)] = []
+        var found: [(key: [UInt8], type: MessageType?, revision: Revision, problem: ReadProblem)] = []
         let summary = try store.withRange(page, limit: Self.checkedAtOnce) { key, value, version in
             last = key.array
+            guard version.modRevision <= start else { return }
             let type = layout.collectionName(of: last).flatMap(subject(of:))?.type
-            if let encrypted = EncryptedValue(value) {
-                return unreadable.withLock { unreadable in
-                    unreadable.add(undecryptable: last, encrypted)
-                    if let type { unreadable.record(irregular: ObjectIdentifier(type)) }
-                }
-            }
-            guard version.modRevision <= start, let type else { return }
-            let (isCanonical, error) = Readability.check(value, as: type)
-            if !isCanonical { unreadable.withLock { $0.record(irregular: ObjectIdentifier(type)) } }
-            if let error { found.append((last, type, version.modRevision, error)) }
+            let (isCanonical, problem) = Readability.check(value, as: type)
+            if !isCanonical, let type { unreadable.withLock { $0.record(irregular: ObjectIdentifier(type)) } }
+            if let problem { found.append((last, type, version.modRevision, problem)) }
         }
-        for (key, type, revision, error) in found {
+        for (key, type, revision, problem) in found {
+            guard let name = layout.collectionName(of: key) else { continue }
             try unreadable.withLock { unreadable throws(StoreError) in
                 // A later change waits for the lock and then replaces this entry.
-                guard try store.get(key)?.modRevision == revision else { return }
-                add(key, type, revision, error, to: &unreadable)
+                guard try store.modRevision(of: key) == revision else { return }
+                add(.init(revision: revision), at: key, in: name, to: &unreadable)
+                report(problem, at: key, type, to: &unreadable)
             }
         }
         return summary.hasMore ? KeyRange(from: last + [0], to: page.end) : nil
@@ -373,12 +443,13 @@ extension WatchHub {
     private static let checkedAtOnce = 256
 
     /// Returns a message with the object's name and the command that removes it.
-    private func line(_ key: [UInt8], _ type: MessageType, _ error: ProtobufError) -> String {
+    private func line(_ key: [UInt8], _ type: MessageType?, _ problem: ReadProblem) -> String {
+        guard let type else { return "\(String(decoding: key, as: UTF8.self)) cannot be decoded (\(problem))" }
         let name = layout.objectName(of: key)
         let path = Self.path(of: type, name)
         let object = [name.namespace, name.name].compactMap { $0 }.joined(separator: "/")
-        return "the stored \(type.resource?.name ?? type.kind) \(object) cannot be decoded (\(error)) and "
-            + "is left out of lists and watches; to remove it: kubectl delete --raw "
+        return "the stored \(type.resource?.name ?? type.kind) \(object) cannot be decoded (\(problem)), so "
+            + "lists with it fail; to remove it: kubectl delete --raw "
             + "'\(path)?ignoreStoreReadErrorWithClusterBreakingPotential=true'"
     }
 

@@ -129,8 +129,11 @@ public final class WatchSession: Sendable {
         let own = namespace == nil ? events : events.filter { $0.namespace == namespace }
         guard !own.isEmpty else { return }
         wake { state in
+            guard !state.isOver else { return false }
             for event in own {
                 guard state.live.count < Self.waitingEventsMax, state.liveBytes < Self.waitingBytesMax else {
+                    // The client continues after the last revision that it has seen, so it gets all of one or nothing.
+                    while state.live.last?.revision == event.revision { state.live.removeLast() }
                     state.isOver = true
                     break
                 }
@@ -144,6 +147,8 @@ public final class WatchSession: Sendable {
     /// Advances the timer by a second. All changes up to `offered` have been added.
     func tick(_ offered: Revision) {
         wake { state in
+            // A bookmark would pass the changes that a watch has dropped.
+            guard !state.isOver else { return false }
             switch state.pace.tick() {
             case nil: return false
             case .timeout: state.isOver = true
@@ -289,16 +294,18 @@ public final class WatchSession: Sendable {
                 let oldest = hub.store.compactedRevision
                 // The previous value of a change may be compacted, which would change the type of the event.
                 if position < oldest { throw .compacted(requested: position, oldest: oldest) }
-                // Nor can the type be known of what cannot be decrypted. The client lists again.
-                if batch.hasUndecryptable { throw .compacted(requested: position, oldest: batch.through) }
                 history.add(batch)
             }
             let part = history.nextPart()
+            // Nor can the type be known of what cannot be read. The client lists again.
+            guard let events = hub.events(part.events) else {
+                throw .compacted(requested: state.withLock { $0.position }, oldest: part.through)
+            }
             state.withLock { state in
                 state.position = part.through
                 state.phase = part.through >= history.through ? .live : .history(history)
             }
-            let items = hub.events(part.events).compactMap(item)
+            let items = events.compactMap(item)
             return items.isEmpty ? nil : items
         } catch {
             guard case .compacted(let asked, let oldest) = error else {
@@ -421,15 +428,5 @@ struct WatchHistory {
         let part = events[..<end]
         events = events[end...]
         return (part, events.isEmpty ? readThrough : part.last?.revision ?? readThrough)
-    }
-}
-
-extension WatchBatch {
-    /// Whether the keys for an old or new version are not there.
-    fileprivate var hasUndecryptable: Bool {
-        events.contains { event in
-            event.entry.withValue(EncryptedValue.isEncrypted)
-                || event.previous?.withValue(EncryptedValue.isEncrypted) == true
-        }
     }
 }

@@ -11,6 +11,14 @@ public final class EtcdClient: Sendable {
         (self.configuration, connections) = (configuration, EtcdConnections(configuration, loops))
     }
 
+    // MARK: Connections
+
+    /// Returns the number of the connection in use, and makes one if there is none. Later ones have higher numbers.
+    public func connect() async throws(EtcdError) -> Int { try await connections.connection().number }
+
+    /// No response so far has come over a connection with a higher number.
+    public var newestConnection: Int { connections.newestNumber }
+
     // MARK: Reading
 
     /// Returns up to `limit` entries of a range.
@@ -20,41 +28,25 @@ public final class EtcdClient: Sendable {
         of range: EtcdRange, at revision: Int64 = 0, limit: Int = 0, isCount: Bool = false
     ) async throws(EtcdError) -> EtcdPage {
         let request = EtcdPage.request(range, at: revision, limit: limit, isCount: isCount)
-        let response = try await repeating { () async throws(EtcdError) in
-            try await self.call("KV/Range", request)
-        }
+        let response = try await call("KV/Range", request, isRepeatable: true)
         return try decoded { try EtcdPage(FieldReader(response)) }
     }
 
     /// Returns the revision of the newest write. Every write that was acknowledged before the call is included.
-    public func newestRevision() async throws(EtcdError) -> Int64 {
-        // A range without keys costs the least.
-        try await page(of: .key([0]), limit: 1, isCount: true).revision
-    }
-
-    /// A read can be repeated: each endpoint gets a chance.
-    private func repeating(
-        _ body: () async throws(EtcdError) -> [UInt8]
-    ) async throws(EtcdError) -> [UInt8] {
-        for _ in configuration.endpoints {
-            do throws(EtcdError) { return try await body() } catch {
-                switch error {
-                case .unavailable, .outcomeUnknown: continue
-                default: throw error
-                }
-            }
-        }
-        return try await body()
+    ///
+    /// - Parameter key: Any key that the user may read.
+    public func newestRevision(probing key: [UInt8]) async throws(EtcdError) -> Int64 {
+        try await page(of: .key(key), limit: 1, isCount: true).revision
     }
 
     // MARK: Writing
 
-    /// Executes a transaction once.
+    /// Executes a transaction at most once.
     ///
     /// - Throws: ``EtcdError/outcomeUnknown(_:)`` if it may have been executed.
     public func execute(_ transaction: EtcdTransaction) async throws(EtcdError) -> EtcdTransactionResult {
         let response = try await call("KV/Txn", transaction.message)
-        return try decoded { try EtcdTransactionResult(response) }
+        do { return try EtcdTransactionResult(response) } catch { throw .outcomeUnknown("an invalid answer: \(error)") }
     }
 
     /// Gives up history before a revision.
@@ -68,7 +60,7 @@ public final class EtcdClient: Sendable {
     public func grantLease(seconds: Int) async throws(EtcdError) -> Int64 {
         var request = FieldWriter()
         request.add(1, UInt64(seconds))
-        let response = try await call("Lease/LeaseGrant", request.bytes)
+        let response = try await call("Lease/LeaseGrant", request.bytes, isRepeatable: true)
         return try decoded {
             var (reader, lease) = (FieldReader(response), Int64(0))
             while let field = try reader.next() {
@@ -82,62 +74,89 @@ public final class EtcdClient: Sendable {
 
     /// Calls `receive` with the changes of a range from a revision on, until it returns false or the watch ends.
     ///
-    /// - Parameter started: Called when the watch exists, with what ends it.
+    /// - Parameters:
+    ///   - number: Of the connection, from ``connect()``. The watch fails if another one is in use.
+    ///   - started: Called when the watch is requested, with what closes its connection.
     /// - Throws: ``EtcdError/compacted`` if the revision is too old; why the watch has ended.
     public func watch(
-        _ range: EtcdRange, from revision: Int64,
-        started: (_ end: @escaping @Sendable () async -> Void) -> Void = { _ in },
+        _ range: EtcdRange, from revision: Int64, onConnection number: Int,
+        started: (_ end: @escaping @Sendable () async -> Void) -> Void,
         receive: (EtcdChanges) async -> Bool
     ) async throws(EtcdError) {
         let connection = try await connections.connection()
-        var failure: EtcdError?
+        guard connection.number == number else { throw .unavailable("the connection was replaced") }
+        var end: Result<Void, EtcdError>?
         do throws(GRPCStatus) {
             // A member that has lost its leader ends the watch, so that another one is asked.
             var metadata = connection.metadata
             metadata.add("hasleader", "true")
             let call = try await connection.client.begin("/etcdserverpb.Watch/Watch", metadata: metadata)
+            await connection.add(watch: call)
+            started { [connections] in await connections.drop(connection) }
             try await call.send(EtcdChanges.creation(range, from: revision))
             try await call.forEachMessage { message in
-                guard failure == nil else { return }
+                guard end == nil else { return }
                 do throws(EtcdError) {
                     let changes = try decoded { try EtcdChanges(message) }
-                    if changes.isCreated { started { await call.cancel() } }
                     if changes.compactRevision > 0 { throw .compacted }
-                    if let end = changes.end { throw .unavailable(end.isEmpty ? "the watch was cancelled" : end) }
-                    if await !receive(changes) { throw .unavailable("the watch is not needed any more") }
-                } catch {
-                    failure = error
-                    await call.cancel()
-                }
+                    if let reason = changes.end {
+                        let status = GRPCStatus(.unavailable, reason.isEmpty ? "the watch was cancelled" : reason)
+                        throw EtcdError(status, wasSent: false)
+                    }
+                    if await !receive(changes) { end = .success(()) }
+                } catch { end = .failure(error) }
+                if end != nil { await call.cancel() }
             }
-        } catch {
-            if failure == .compacted { throw .compacted }
-            await connections.drop(connection)
-            throw failure ?? EtcdError(error, wasSent: false)
-        }
+        } catch { end = end ?? .failure(EtcdError(error, wasSent: false)) }
+        guard case .failure(let failure) = end ?? .failure(.unavailable("etcd has ended the watch")) else { return }
+        if failure != .compacted { await connections.retire(connection, changesMember: !failure.isAboutToken) }
+        throw failure
     }
 
     // MARK: Calls
 
-    private func call(_ method: String, _ request: [UInt8]) async throws(EtcdError) -> [UInt8] {
-        let connection = try await connections.connection()
-        do throws(GRPCStatus) {
-            return try await connection.client.call(
-                "/etcdserverpb.\(method)", request, metadata: connection.metadata,
-                timeout: configuration.requestTimeout)
-        } catch {
-            let failure = EtcdError(error, wasSent: true)
+    /// Logins that one call may need. etcd's users can change again between a login and the call.
+    private static let loginsMax = 3
+
+    /// Makes a call. Repeats it with a new token, or at each of the other members, if etcd has not executed it.
+    ///
+    /// - Parameter isRepeatable: Whether it is repeated even if etcd may have executed it.
+    private func call(
+        _ method: String, _ request: [UInt8], isRepeatable: Bool = false
+    ) async throws(EtcdError) -> [UInt8] {
+        var membersLeft = configuration.endpoints.count
+        var loginsLeft = configuration.login == nil ? 0 : Self.loginsMax
+        while true {
+            let connection = try await connections.connection()
+            let failure: EtcdError
+            do throws(GRPCStatus) {
+                return try await connection.client.call(
+                    "/etcdserverpb.\(method)", request, metadata: connection.metadata,
+                    timeout: configuration.requestTimeout)
+            } catch { failure = EtcdError(error, wasSent: true) }
             switch failure {
-            case .unavailable, .outcomeUnknown, .refused:
-                // Another member may answer, and a token that has expired is replaced with the connection.
+            case .tokenRejected where loginsLeft > 0:
+                // Each connection logs in.
+                await connections.retire(connection, changesMember: false)
+                loginsLeft -= 1
+            case .unavailable:
+                await connections.retire(connection, changesMember: true)
+                membersLeft -= 1
+            case .outcomeUnknown:
                 await connections.drop(connection)
-            default: break
+                guard isRepeatable else { throw failure }
+                membersLeft -= 1
+            default: throw failure
             }
-            throw failure
+            guard membersLeft >= 0 else { throw failure }
         }
     }
 
     private func decoded<Value>(_ body: () throws -> Value) throws(EtcdError) -> Value {
         do { return try body() } catch { throw .other("an invalid answer: \(error)") }
     }
+}
+
+extension EtcdError {
+    fileprivate var isAboutToken: Bool { if case .tokenRejected = self { true } else { false } }
 }

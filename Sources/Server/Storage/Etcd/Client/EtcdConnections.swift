@@ -3,9 +3,40 @@ import Synchronization
 import Transport
 
 /// A connection to one member, and the name under which it knows the client.
-struct EtcdConnection: Sendable {
+final class EtcdConnection: Sendable {
     let client: GRPCClient
     let metadata: HTTPHeaders
+    /// Counts the client's connections, from 1.
+    let number: Int
+    private let state = Mutex<(watch: GRPCClientCall?, isRetired: Bool)>((nil, false))
+
+    init(_ client: GRPCClient, token: String?, number: Int) {
+        self.client = client
+        self.number = number
+        metadata = token.map { ["token": $0] } ?? [:]
+    }
+
+    /// Lets a watch end when the connection is retired.
+    func add(watch: GRPCClientCall) async {
+        let isRetired = state.withLock { state in
+            state.watch = watch
+            return state.isRetired
+        }
+        if isRetired { await watch.cancel() }
+    }
+
+    /// Ends the watch now, and closes the connection when the other calls have had their time.
+    func retire(after timeout: Duration) async {
+        let watch = state.withLock { state in
+            state.isRetired = true
+            return state.watch
+        }
+        await watch?.cancel()
+        Task { [client] in
+            do { try await Task.sleep(for: timeout) } catch {}  // Nobody cancels this task.
+            await client.close()
+        }
+    }
 }
 
 /// Keeps a connection to one of the members, and moves on to the next one after a failure.
@@ -13,7 +44,8 @@ actor EtcdConnections {
     private let configuration: EtcdConfiguration
     private let loops: HTTPClientLoops
     /// The endpoint to ask first.
-    private var next: Int
+    nonisolated private let next: Mutex<Int>
+    nonisolated private let count = Atomic<Int>(0)
     private var connecting: Task<Result<EtcdConnection, EtcdError>, Never>?
     /// In use, if there is one.
     nonisolated private let current = Mutex<EtcdConnection?>(nil)
@@ -23,7 +55,7 @@ actor EtcdConnections {
     init(_ configuration: EtcdConfiguration, _ loops: HTTPClientLoops) {
         (self.configuration, self.loops) = (configuration, loops)
         // Members share the load of many clients.
-        next = .random(in: configuration.endpoints.indices)
+        next = Mutex(.random(in: configuration.endpoints.indices))
     }
 
     /// Returns the connection in use, or makes one.
@@ -34,25 +66,45 @@ actor EtcdConnections {
         return try await connected().get()
     }
 
-    /// The connection has failed, or its member cannot do what was asked.
+    /// The number of the newest connection; 0 before the first one.
+    nonisolated var newestNumber: Int { count.load(ordering: .acquiring) }
+
+    /// The connection has failed, or its member does not answer. Its calls fail.
     nonisolated func drop(_ connection: EtcdConnection) async {
-        let isCurrent = current.withLock { current in
-            guard current?.client === connection.client else { return false }
-            current = nil
-            return true
-        }
-        if isCurrent { await moveOn() }
+        release(connection, changesMember: true)
         await connection.client.close()
     }
 
-    private func moveOn() { next = (next + 1) % configuration.endpoints.count }
+    /// The connection is of no use for new calls. Those in flight can finish.
+    ///
+    /// - Parameter changesMember: Whether the next connection is made to another member.
+    nonisolated func retire(_ connection: EtcdConnection, changesMember: Bool) async {
+        guard release(connection, changesMember: changesMember) else { return }
+        await connection.retire(after: configuration.requestTimeout)
+    }
+
+    /// Returns whether the connection was the one in use.
+    @discardableResult
+    nonisolated private func release(_ connection: EtcdConnection, changesMember: Bool) -> Bool {
+        current.withLock { current in
+            guard current === connection else { return false }
+            // Before others see that there is no connection.
+            if changesMember { moveOn() }
+            current = nil
+            return true
+        }
+    }
+
+    nonisolated private func moveOn() { next.withLock { $0 = ($0 + 1) % configuration.endpoints.count } }
 
     private func connected() async -> Result<EtcdConnection, EtcdError> {
         if let connection = current.withLock({ $0 }) { return .success(connection) }
         if let connecting { return await connecting.value }
-        let task = Task { await connect() }
+        let task = Task {
+            defer { connecting = nil }
+            return await connect()
+        }
         connecting = task
-        defer { connecting = nil }
         return await task.value
     }
 
@@ -60,7 +112,7 @@ actor EtcdConnections {
     private func connect() async -> Result<EtcdConnection, EtcdError> {
         var problems: [String] = []
         for _ in configuration.endpoints {
-            let endpoint = configuration.endpoints[next]
+            let endpoint = configuration.endpoints[next.withLock { $0 }]
             do throws(EtcdError) {
                 let connection = try await connect(to: endpoint)
                 current.withLock { $0 = connection }
@@ -86,18 +138,23 @@ actor EtcdConnections {
             client = try await GRPCClient(
                 address, loops: loops, userAgent: "martlet", messageBytesMax: Self.messageBytesMax)
         } catch { throw EtcdError(error, wasSent: false) }
-        guard let login = configuration.login else { return EtcdConnection(client: client, metadata: [:]) }
+        guard let login = configuration.login else { return numbered(client, token: nil) }
         var request = FieldWriter()
         request.add(1, login.user)
         request.add(2, login.password)
         do throws(GRPCStatus) {
             let response = try await client.call(
                 "/etcdserverpb.Auth/Authenticate", request.bytes, timeout: configuration.requestTimeout)
-            return EtcdConnection(client: client, metadata: ["token": try Self.token(in: response)])
+            return numbered(client, token: try Self.token(in: response))
         } catch {
+            if error.message.contains("authentication is not enabled") { return numbered(client, token: nil) }
             await client.close()
             throw EtcdError(error, wasSent: false)
         }
+    }
+
+    private func numbered(_ client: GRPCClient, token: String?) -> EtcdConnection {
+        EtcdConnection(client, token: token, number: count.add(1, ordering: .releasing).newValue)
     }
 
     private static func token(in response: [UInt8]) throws(GRPCStatus) -> String {

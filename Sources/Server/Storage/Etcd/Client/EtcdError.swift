@@ -1,4 +1,5 @@
 import GRPC
+import Transport
 
 /// Why an etcd did not do what it was asked; one case for each different reaction of a caller.
 public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
@@ -17,6 +18,8 @@ public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
     case overloaded
     /// The user, the password or the certificate is not accepted.
     case refused(String)
+    /// Nothing has happened: the token has expired, or etcd's users have changed since it was issued.
+    case tokenRejected(String)
     /// Anything else, in the server's words.
     case other(String)
 
@@ -25,9 +28,15 @@ public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
         func says(_ words: String) -> Bool { text.contains(words) }
         self =
             switch status.code {
+            // The codes of these two differ between versions of etcd.
+            case _ where Self.tokenRejections.contains(where: says): .tokenRejected(text)
+            case _ where says("not supported for learner"): .unavailable(text)
+            case .unavailable where text == HTTPClientError.refusedRequest.description: .unavailable(text)
             case .outOfRange where says("compacted"): .compacted
             case .outOfRange: .future
             case .resourceExhausted where says("space exceeded"): .noSpace
+            // gRPC has a size limit of its own, above etcd's.
+            case .resourceExhausted where says("larger than max"): .tooLarge
             case .resourceExhausted: .overloaded
             case .invalidArgument where says("too large"): .tooLarge
             // Said before the request is proposed.
@@ -40,9 +49,16 @@ public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
             }
     }
 
+    /// - Source: shouldRefreshToken in etcd's client/v3/retry_interceptor.go.
+    private static let tokenRejections: [String] = [
+        "invalid auth token", "revision of auth store is old", "revision in header is old", "user name is empty",
+    ]
+
     public var description: String {
         switch self {
-        case .unavailable(let text), .outcomeUnknown(let text), .refused(let text), .other(let text): text
+        case .unavailable(let text), .outcomeUnknown(let text), .refused(let text), .tokenRejected(let text),
+            .other(let text):
+            text
         case .compacted: "etcdserver: mvcc: required revision has been compacted"
         case .future: "etcdserver: mvcc: required revision is a future revision"
         case .noSpace: "etcdserver: mvcc: database space exceeded"

@@ -145,16 +145,13 @@ public struct EtcdPage: Equatable, Sendable {
     }
 }
 
-/// Changes that a watch reports, in the order of their revisions.
+/// Changes that a watch reports, in the order of their revisions. A revision is never divided.
 public struct EtcdChanges: Equatable, Sendable {
     public var changes: [Change] = []
-    /// Whether the next message has more changes of the last revision.
-    public var continues = false
     /// Why the watch has ended; nil if it goes on.
     var end: String?
     /// The oldest revision that the store still has, if that is why the watch has ended.
     var compactRevision: Int64 = 0
-    var isCreated = false
 
     public struct Change: Equatable, Sendable {
         public var isDeletion = false
@@ -177,24 +174,21 @@ public struct EtcdChanges: Equatable, Sendable {
         var reader = FieldReader(bytes)
         while let field = try reader.next() {
             switch field.number {
-            case 3: isCreated = try reader.flag(field)
             case 4: if try reader.flag(field) { end = end ?? "" }
             case 5: compactRevision = Int64(bitPattern: try reader.number(field))
             case 6: end = try reader.text(field)
-            case 7: continues = try reader.flag(field)
             case 11: changes.append(try Change(reader.message(field)))
             default: break
             }
         }
     }
 
-    /// Begins a watch, which may divide large sets of changes.
+    /// Begins a watch. It asks for no fragments: the time that etcd takes for them grows with the square of a revision.
     static func creation(_ range: EtcdRange, from revision: Int64) -> [UInt8] {
         var writer = FieldWriter()
         writer.addMessage(1) {
             range.write(to: &$0)
             $0.add(3, UInt64(bitPattern: revision))
-            $0.add(8, true)
         }
         return writer.bytes
     }

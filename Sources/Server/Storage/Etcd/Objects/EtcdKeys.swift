@@ -21,6 +21,9 @@ public struct EtcdKeys: Sendable {
         ownPrefix = Array("/registry/\(cluster)/".utf8)
     }
 
+    /// A key that is no object's. A write to it only raises etcd's revision.
+    public var markKey: [UInt8] { prefix + Array("martlet/position".utf8) }
+
     /// A resource, or what else Kubernetes keeps together, and the rest of the key: `shop/front`.
     struct Parts: Equatable {
         var collection: Collection
@@ -68,7 +71,7 @@ public struct EtcdKeys: Sendable {
     }
 
     /// Returns the key under which the store keeps what is not an object; nil if it is not below the prefix.
-    func storeKey(ofOther key: [UInt8]) -> [UInt8]? {
+    public func storeKey(ofOther key: [UInt8]) -> [UInt8]? {
         key.starts(with: prefix) ? Self.otherPrefix + key.dropFirst(prefix.count) : nil
     }
 

@@ -11,7 +11,7 @@ public import Wire
 public final class EtcdObjects: Sendable {
     public let keys: EtcdKeys
     private let encryption: (any EtcdEncryption)?
-    private let applyDefaults: @Sendable (inout Message) -> Void
+    private let complete: @Sendable (inout Message) -> Void
     private let state = Mutex(State())
 
     private struct State {
@@ -23,13 +23,13 @@ public final class EtcdObjects: Sendable {
 
     /// - Parameters:
     ///   - encryption: Nil if values are as they are.
-    ///   - applyDefaults: Completes an object from etcd. kube-apiserver does that whenever it reads one, as earlier versions
-    ///     may have stored it.
+    ///   - complete: Converts an object from etcd to the store's version, if the API serves several, and applies defaults.
+    ///     kube-apiserver does that whenever it reads one, as earlier versions may have stored it.
     public init(
         keys: EtcdKeys = EtcdKeys(), encryption: (any EtcdEncryption)? = nil,
-        applyDefaults: @escaping @Sendable (inout Message) -> Void = { _ in }
+        complete: @escaping @Sendable (inout Message) -> Void = { _ in }
     ) {
-        (self.keys, self.encryption, self.applyDefaults) = (keys, encryption, applyDefaults)
+        (self.keys, self.encryption, self.complete) = (keys, encryption, complete)
     }
 
     /// A key with its value.
@@ -42,56 +42,76 @@ public final class EtcdObjects: Sendable {
 
     /// An entry of etcd in the store's form.
     public struct Translation: Equatable, Sendable {
+        /// Has etcd's value, unchanged, if there is a problem.
         public var entry: Entry
-        /// Why the entry is kept as it is, and is not served as an object; nil if it is one.
-        public var problem: String?
+        public var problem: Problem?
     }
 
-    /// Returns the value of a translated entry for a store that is a copy of the etcd: encrypted with the key that etcd has.
+    /// Why an entry of etcd is not served as an object.
+    public enum Problem: Error, Equatable, Sendable, CustomStringConvertible {
+        /// The key is not that of a resource that Martlet knows. The store has the entry outside of its objects.
+        case unknownKind
+        /// The entry is below a custom group and is no custom object, as those of extension API servers.
+        case foreign(kind: String)
+        /// - Parameter value: What the encryption gives readers for it.
+        case encrypted(value: [UInt8])
+        case undecodable(String)
+
+        public var description: String {
+            switch self {
+            case .unknownKind: "its kind is unknown"
+            case .foreign(let kind): "it is a \(kind) of an unknown resource"
+            case .encrypted: "no provider of the --encryption-provider-config decrypts it"
+            case .undecodable(let reason): reason
+            }
+        }
+    }
+
+    /// Returns the value of a readable entry for a store that is a copy of the etcd: encrypted with the key that etcd has.
     ///
     /// So the copy knows which objects have to be written again after a change of keys.
-    public func copiedValue(_ translation: Translation, of entry: Entry) -> [UInt8] {
-        let stored = translation.entry
-        guard let encryption, translation.problem == nil else { return stored.value }
-        return encryption.encrypted(stored.value, of: stored.key, like: entry.value)
+    public func copiedValue(_ stored: Entry, like entry: Entry) -> [UInt8] {
+        encryption?.encrypted(stored.value, of: stored.key, like: entry.value) ?? stored.value
     }
 
     // MARK: From etcd
 
-    /// Returns when the keys of encrypted entries are there, or a key management service refuses to decrypt them.
-    ///
-    /// Without it, entries are unreadable while the service does not answer.
-    public func learnKeys(of entries: some Sequence<Entry>) async {
-        guard let encryption else { return }
-        for entry in entries where entry.value.starts(with: Self.serviceMark) {
+    /// Whether a key management service has the key of an entry.
+    public func needsKeyService(_ entry: EtcdEntry) -> Bool {
+        encryption != nil && entry.value.starts(with: Self.serviceMark)
+    }
+
+    /// Returns when key management services have been asked for the keys of the entries.
+    public func learnKeys(of entries: [EtcdEntry]) async {
+        for entry in entries where needsKeyService(entry) {
             guard let parts = keys.parts(ofEtcdKey: entry.key) else { continue }
-            await encryption.learnKey(of: entry.value, of: keys.storeKey(parts))
+            await encryption?.learnKey(of: entry.value, of: keys.storeKey(parts))
         }
     }
 
     private static let serviceMark = Array("k8s:enc:kms:".utf8)
 
     /// Returns the store's form of an entry; nil for a key that is not below the prefix.
+    ///
+    /// An unreadable object has the key of the object, since it exists.
     public func stored(_ entry: Entry) -> Translation? {
-        guard let otherKey = keys.storeKey(ofOther: entry.key) else { return nil }
-        let problem: String
-        if let parts = keys.parts(ofEtcdKey: entry.key) {
-            do throws(Unreadable) {
-                let key = keys.storeKey(parts)
-                let value = encryption?.decrypted(entry.value, of: key, storedAt: entry.key) ?? entry.value
-                var object = try object(value, of: parts.collection)
-                applyDefaults(&object)
-                return Translation(entry: Entry(key: key, value: ObjectCodec.bytes(object)))
-            } catch { problem = error.reason }
-        } else {
-            problem = "its kind is unknown"
+        guard let parts = keys.parts(ofEtcdKey: entry.key) else {
+            return keys.storeKey(ofOther: entry.key).map {
+                Translation(entry: Entry(key: $0, value: entry.value), problem: .unknownKind)
+            }
         }
-        return Translation(entry: Entry(key: otherKey, value: entry.value), problem: problem)
+        let key = keys.storeKey(parts)
+        let value = encryption?.decrypted(entry.value, of: key, storedAt: entry.key) ?? entry.value
+        do throws(Problem) {
+            var object = try object(value, of: parts.collection)
+            complete(&object)
+            return Translation(entry: Entry(key: key, value: ObjectCodec.bytes(object)))
+        } catch { return Translation(entry: Entry(key: key, value: entry.value), problem: error) }
     }
 
-    /// Returns the keys under which the store may have an entry of etcd: as an object, or as it is.
-    public func storedKeys(_ key: [UInt8]) -> [[UInt8]] {
-        [keys.parts(ofEtcdKey: key).map(keys.storeKey), keys.storeKey(ofOther: key)].compactMap { $0 }
+    /// Returns the store's key for one of etcd; nil if it is not below the prefix.
+    public func storedKey(_ key: [UInt8]) -> [UInt8]? {
+        keys.parts(ofEtcdKey: key).map(keys.storeKey) ?? keys.storeKey(ofOther: key)
     }
 
     /// Returns etcd's key for one of the store; nil if Kubernetes has no such thing.
@@ -99,41 +119,34 @@ public final class EtcdObjects: Sendable {
         keys.parts(ofStoreKey: stored).map(keys.etcdKey) ?? keys.etcdKey(ofOther: stored)
     }
 
-    private struct Unreadable: Error {
-        let reason: String
-    }
-
-    private func object(_ value: [UInt8], of collection: EtcdKeys.Collection) throws(Unreadable) -> Message {
-        guard !value.starts(with: "k8s:enc:".utf8) else {
-            throw Unreadable(reason: "it is encrypted, and no key fits")
-        }
+    private func object(_ value: [UInt8], of collection: EtcdKeys.Collection) throws(Problem) -> Message {
+        guard !value.starts(with: "k8s:enc:".utf8) else { throw .encrypted(value: value) }
         let isJSON = value.first == UInt8(ascii: "{")
         do {
             let (apiVersion, kind) = isJSON ? try JSONHeader.kind(of: value) : try Envelope.kind(of: value)
             guard let type = StoredKinds.types[collection] else {
-                guard isJSON else { throw Unreadable(reason: "it is a \(kind) of an unknown resource") }
+                guard isJSON else { throw Problem.foreign(kind: kind) }
                 return try custom(value, apiVersion, kind, in: collection)
             }
-            guard StoredKinds.isReadable(apiVersion, kind, as: type) else {
-                throw Unreadable(reason: "\(type.kind) of \(apiVersion) has another form than \(type.apiVersion)")
+            guard let version = StoredVersion(apiVersion, kind, of: type) else {
+                throw Problem.undecodable(
+                    "\(kind) of \(apiVersion) is no version of \(type.kind) that Kubernetes reads")
             }
-            guard isJSON else {
-                return try ObjectCodec.message(Array(value[try Envelope(value).raw]), as: type)
-            }
-            let form = Schema.kind(apiVersion, kind) ?? type
-            let object = try ObjectCodec.decode(value, .json, default: form, apiVersion: apiVersion).object
-            let served =
-                ApiextensionsV1beta1.CustomResourceDefinition(object)
-                .map { ApiextensionsV1.CustomResourceDefinition($0).tree } ?? object
-            learnKind(from: served)
-            return served
-        } catch let error as Unreadable { throw error } catch { throw Unreadable(reason: "\(error)") }
+            let object =
+                isJSON ? try version.object(json: value) : try version.object(Array(value[try Envelope(value).raw]))
+            learnKind(from: object)
+            return object
+        } catch let problem as Problem { throw problem } catch { throw .undecodable("\(error)") }
     }
 
     private func custom(
         _ value: [UInt8], _ apiVersion: String, _ kind: String, in collection: EtcdKeys.Collection
     ) throws -> Message {
-        state.withLock { $0.kinds[collection] = kind }
+        guard !kind.isEmpty, apiVersion.hasPrefix("\(collection.group)/") else {
+            throw Problem.undecodable("it has no kind of the group \(collection.group)")
+        }
+        // The definition decides, if it is known.
+        state.withLock { $0.kinds[collection] = $0.kinds[collection] ?? kind }
         return try ObjectCodec.decode(value, .json, default: type(apiVersion, kind, in: collection)).object
     }
 
@@ -240,7 +253,7 @@ public protocol EtcdEncryption: Sendable {
     /// Encrypts a value for the store itself, with the key of etcd's value; returns it as it is if that is not encrypted.
     func encrypted(_ value: [UInt8], of key: [UInt8], like other: [UInt8]) -> [UInt8]
 
-    /// Returns when the key of a value of etcd is there, or a key management service refuses to decrypt it.
+    /// Returns when a key management service has been asked for the key of a value of etcd.
     func learnKey(of stored: [UInt8], of key: [UInt8]) async
 
     /// Returns nil for a value that is not encrypted, or whose key is missing.

@@ -48,22 +48,4 @@ enum StoredKinds {
         "MutatingAdmissionPolicy": "admissionregistration.k8s.io/v1beta1",
         "MutatingAdmissionPolicyBinding": "admissionregistration.k8s.io/v1beta1",
     ]
-
-    /// Versions with a form of their own. Objects of all others can be read as those of the present version.
-    private static let otherForms: Set = [
-        "autoscaling/v1/HorizontalPodAutoscaler", "autoscaling/v2beta1/HorizontalPodAutoscaler",
-        "discovery.k8s.io/v1beta1/EndpointSlice", "networking.k8s.io/v1beta1/Ingress",
-        "node.k8s.io/v1alpha1/RuntimeClass",
-        "rbac.authorization.k8s.io/v1alpha1/ClusterRole", "rbac.authorization.k8s.io/v1alpha1/ClusterRoleBinding",
-        "rbac.authorization.k8s.io/v1alpha1/Role", "rbac.authorization.k8s.io/v1alpha1/RoleBinding",
-        "resource.k8s.io/v1beta1/ResourceClaim", "resource.k8s.io/v1beta1/ResourceClaimTemplate",
-        "resource.k8s.io/v1beta1/ResourceSlice",
-    ]
-
-    /// Whether an object with this kind and version can be read as one of `type`.
-    static func isReadable(_ apiVersion: String, _ kind: String, as type: MessageType) -> Bool {
-        guard apiVersion != type.apiVersion else { return kind == type.kind }
-        let group = apiVersion.split(separator: "/").dropLast().joined()
-        return kind == type.kind && group == type.group && !otherForms.contains("\(apiVersion)/\(kind)")
-    }
 }

@@ -48,7 +48,7 @@ package enum Conversion: Sendable {
     }
 
     /// Converts an object to the stored type. Returns an object of that type unchanged.
-    func stored(_ tree: Message) -> Message {
+    package func stored(_ tree: Message) -> Message {
         switch self {
         case .events: EventsV1.Event(tree).map { CoreV1.Event($0).tree } ?? tree
         case .autoscalers:

@@ -101,7 +101,7 @@ public final class EncryptionAtRest: ValueEncryption {
         return cipher.isOutdated(stored.array, path: path, keyServices)
     }
 
-    /// Returns when the key of another store's value is there, or will not be. Waits for a service without an answer.
+    /// Returns when a key management service has been asked for the key of another store's value.
     public func learnKey(of stored: [UInt8], of key: [UInt8]) async {
         for case let cipher? in state.withLock({ $0.current }).ciphers(ofObjectAt: key)
         where stored.starts(with: cipher.prefix) {
