@@ -47,6 +47,20 @@ struct GarbageTests {
         let isSameStill = graph.touch(type, try mark(3), at: ResourceVersion(3))
         #expect(!isSameStill)
     }
+
+    @Test("leaves nothing in the graph when it and its owner are deleted")
+    func deleted() {
+        var graph = OwnerGraph()
+        let owner = MetaV1.ObjectMeta { $0.uid = "owner" }
+        let dependent = MetaV1.ObjectMeta {
+            $0.uid = "dependent"
+            $0.ownerReferences = [MetaV1.OwnerReference { $0.uid = "owner" }]
+        }
+        for metadata in [owner, dependent] { _ = graph.put(CoreV1.ConfigMap.messageType, metadata) }
+        #expect(!graph.isEmpty)
+        for metadata in [owner, dependent] { _ = graph.remove(metadata.uid) }
+        #expect(graph.isEmpty)
+    }
 }
 
 extension StoredObject {

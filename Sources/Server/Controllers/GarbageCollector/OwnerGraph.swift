@@ -69,6 +69,11 @@ struct OwnerGraph: Sendable {
 
     var count: Int { nodes.count }
 
+    /// Whether nothing is left of the objects that were added.
+    var isEmpty: Bool {
+        nodes.isEmpty && dependents.isEmpty && dependentsByKind.isEmpty && recentOwners.isEmpty && uidsByType.isEmpty
+    }
+
     func node(_ uid: String) -> Node? { nodes[uid] }
     func dependents(of uid: String) -> Set<String> { dependents[uid] ?? [] }
     func isAbsent(_ owner: OwnerAddress) -> Bool { absent.contains(owner) }
@@ -133,7 +138,7 @@ struct OwnerGraph: Sendable {
         }
         if let before, before.type !== node.type {
             // A custom kind that is now watched in another version.
-            uidsByType[before.type]?.remove(uid)
+            remove(uid, of: before.type)
             unlisted[before.type]?.remove(uid)
         }
         nodes[uid] = node
@@ -173,7 +178,7 @@ struct OwnerGraph: Sendable {
     /// Removes a deleted object.
     mutating func remove(_ uid: String) -> [Task] {
         guard let node = nodes.removeValue(forKey: uid) else { return [] }
-        uidsByType[node.type]?.remove(uid)
+        remove(uid, of: node.type)
         var tasks = dependents(of: uid).map(Task.examine)
         for owner in node.owners {
             unlink(uid, from: owner)
@@ -182,6 +187,12 @@ struct OwnerGraph: Sendable {
             }
         }
         return tasks
+    }
+
+    private mutating func remove(_ uid: String, of type: MessageType) {
+        uidsByType[type]?.remove(uid)
+        // The key would keep the type of a deleted CustomResourceDefinition.
+        if uidsByType[type]?.isEmpty == true { uidsByType[type] = nil }
     }
 
     /// Starts a list of a type. Its objects are added with `put`.
@@ -199,7 +210,10 @@ struct OwnerGraph: Sendable {
 
     private mutating func unlink(_ uid: String, from owner: MetaV1.OwnerReference) {
         dependents[owner.uid]?.remove(uid)
-        if dependents[owner.uid]?.isEmpty == true { dependents[owner.uid] = nil }
+        if dependents[owner.uid]?.isEmpty == true {
+            dependents[owner.uid] = nil
+            recentOwners[owner.uid] = nil
+        }
         guard let kind = OwnerKind(owner) else { return }
         dependentsByKind[kind]?.remove(uid)
         if dependentsByKind[kind]?.isEmpty == true { dependentsByKind[kind] = nil }

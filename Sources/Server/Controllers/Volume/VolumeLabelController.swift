@@ -110,16 +110,19 @@ public final class VolumeLabelController: Controller {
 
 /// The metric of the conflicts that the `selinux-warning-controller` has found.
 public final class VolumeConflictMetrics: Sendable {
-    private let conflicts = Mutex<(@Sendable () -> Set<VolumeLabels.Conflict>)?>(nil)
+    private struct Source { let conflicts: @Sendable () -> Set<VolumeLabels.Conflict> }
+
+    private let source = Mutex<Source?>(nil)
 
     public init() {}
 
     func show(_ conflicts: @escaping @Sendable () -> Set<VolumeLabels.Conflict>) {
-        self.conflicts.withLock { $0 = conflicts }
+        source.withLock { $0 = Source(conflicts: conflicts) }
     }
 
     public var families: [MetricFamily] {
-        let found = (conflicts.withLock { $0 }?() ?? []).sorted { ($0.pod, $0.property) < ($1.pod, $1.property) }
+        let conflicts = source.withLock { $0 }?.conflicts() ?? []
+        let found = conflicts.sorted { ($0.pod, $0.property) < ($1.pod, $1.property) }
         return [
             MetricFamily(
                 "selinux_warning_controller_selinux_volume_conflict", .gauge,

@@ -18,18 +18,20 @@ public final class HostServices: Sendable {
     /// Libraries stay mapped, and so do their services.
     public static let shared = HostServices()
 
-    private let writer = Mutex<(@Sendable (Level, String, _ strategy: String) -> Void)?>(nil)
+    private struct Writer { let write: @Sendable (Level, String, _ strategy: String) -> Void }
+
+    private let writer = Mutex<Writer?>(nil)
     private let values = Mutex<[Counter: UInt64]>([:])
 
     /// - Parameter write: Receives the lines from now on.
     public func setLog(_ write: @escaping @Sendable (Level, String, _ strategy: String) -> Void) {
-        writer.withLock { $0 = write }
+        writer.withLock { $0 = Writer(write: write) }
     }
 
     public var counters: [Counter: UInt64] { values.withLock { $0 } }
 
     func log(_ level: Level, _ line: String, _ strategy: String) {
-        writer.withLock { $0 }?(level, line, strategy)
+        writer.withLock { $0 }?.write(level, line, strategy)
     }
 
     func add(_ amount: UInt64, to counter: Counter) {

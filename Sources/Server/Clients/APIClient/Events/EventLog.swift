@@ -1,5 +1,5 @@
 import Kubernetes
-import Wire
+internal import Wire
 
 /// Decides what is written for a new event. The limits are those of Kubernetes' clients:
 ///
@@ -25,6 +25,8 @@ struct EventLog: Sendable {
     static let burstMax = 25
     /// Interval between further events about such an object.
     static let pauseAfterBurst = Duration.seconds(300)
+    /// Interval between two removals of entries that have no effect any more.
+    static let cleanUpInterval = Duration.seconds(60)
 
     fileprivate struct Subject: Hashable {
         let kind: String
@@ -63,6 +65,10 @@ struct EventLog: Sendable {
     private struct Budget {
         var count: Double
         var since: Timestamp
+
+        func count(at now: Timestamp) -> Double {
+            min(Double(burstMax), count + max(.zero, now - since) / pauseAfterBurst)
+        }
     }
 
     private var written: [Key: Written] = [:]
@@ -70,9 +76,14 @@ struct EventLog: Sendable {
     private var budgets: [Subject: Budget] = [:]
     /// Nanoseconds since 1970 in the name of the last new event.
     private var lastMoment: UInt64 = 0
+    private var cleanedUpAt: Timestamp?
+
+    /// The number of entries in all tables.
+    var entryCount: Int { written.count + messages.count + budgets.count }
 
     /// Returns the event to write for `note`; nil if there were too many about its object.
     mutating func entry(for note: EventNote, component: String, now: Timestamp) -> Entry? {
+        cleanUp(now)
         let regarding = note.regarding
         let subject = Subject(
             kind: regarding.kind, namespace: regarding.namespace, name: regarding.name, uid: regarding.uid,
@@ -103,12 +114,20 @@ struct EventLog: Sendable {
 
     mutating func forget(_ entry: Entry) { written[entry.key] = nil }
 
+    /// Most entries are about objects that are gone. Kept until the tables are full, they would let memory grow for days.
+    private mutating func cleanUp(_ now: Timestamp) {
+        if let cleanedUpAt, (.zero..<Self.cleanUpInterval).contains(now - cleanedUpAt) { return }
+        cleanedUpAt = now
+        written = written.filter { now - $0.value.last < Self.memory }
+        messages = messages.filter { now - $0.value.last <= Self.memory }
+        budgets = budgets.filter { $0.value.count(at: now) < Double(Self.burstMax) }
+    }
+
     /// Returns whether another event about an object can be written now.
     private mutating func spend(_ subject: Subject, _ now: Timestamp) -> Bool {
         Self.makeRoom(&budgets)
         var budget = budgets[subject] ?? Budget(count: Double(Self.burstMax), since: now)
-        let gained = max(.zero, now - budget.since) / Self.pauseAfterBurst
-        budget = Budget(count: min(Double(Self.burstMax), budget.count + gained), since: now)
+        budget = Budget(count: budget.count(at: now), since: now)
         let isEnough = budget.count >= 1
         if isEnough { budget.count -= 1 }
         budgets[subject] = budget

@@ -23,8 +23,9 @@ protocol DigestColumn: Sendable {
 
 struct Digests<Digest: ObjectDigest>: DigestColumn {
     private var values: [Digest?] = []
-    /// The digest of the newest object of some owners, by their uid. Objects of one owner are often alike.
-    private var newest: [String: Digest] = [:]
+    /// The slot of the newest object of some owners, by the hash of their uid. Objects of one owner are often alike.
+    /// The slot may be another object's by now, which only shares less.
+    private var newest: [Int: Int32] = [:]
     private static var ownersMax: Int { 1024 }
 
     mutating func set(_ slot: Int32, _ object: Message, _ stored: StoredObject) {
@@ -33,10 +34,10 @@ struct Digests<Digest: ObjectDigest>: DigestColumn {
         if let before = values[Int(slot)] {
             digest.share(with: before)
         } else {
-            let owner = object.objectMeta.ownerReferences.first?.uid ?? ""
-            if let sibling = newest[owner] { digest.share(with: sibling) }
+            let owner = object.objectMeta.ownerReferences.first?.uid.hashValue ?? 0
+            if let sibling = newest[owner].flatMap({ self[$0] }) { digest.share(with: sibling) }
             if newest.count >= Self.ownersMax { newest = [:] }
-            newest[owner] = digest
+            newest[owner] = slot
         }
         values[Int(slot)] = digest
     }

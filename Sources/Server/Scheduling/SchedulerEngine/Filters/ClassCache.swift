@@ -313,7 +313,9 @@ struct ClassCaches {
         if let cache = pod.cache, cache.fits(table) { return cache }
         if caches.contains(where: { !$0.fits(table) }) { caches.removeAll { !$0.fits(table) } }
         let cache: ClassCache
-        if caches.count < Self.cachesMax {
+        if let unused = caches.first(where: { $0.owner == nil }) {
+            cache = unused
+        } else if caches.count < Self.cachesMax {
             cache = ClassCache(table)
             caches.append(cache)
         } else {

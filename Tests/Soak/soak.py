@@ -1,0 +1,194 @@
+"""Keeps two clusters under steady churn, and checks that the memory of each member levels off.
+
+`tools/stress soak` runs it. One cluster has the built-in store, and the other has etcd. Both have three members.
+"""
+import argparse
+import os
+import pathlib
+import random
+import shutil
+import signal
+import sys
+import tempfile
+import threading
+import time
+from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "EndToEnd"))
+
+from churn import Churn  # noqa: E402
+from client import ClusterError, Endpoint  # noqa: E402
+from etcd import Etcd  # noqa: E402
+from members import Members, free_ports  # noqa: E402
+from memory import measure  # noqa: E402
+from plane import ControlPlane  # noqa: E402
+from trend import SLOPE_MAX_MB_PER_MINUTE, Sample, levels_off, slope  # noqa: E402
+
+# Fractions of the run. The member that runs the controllers is dead between the first two.
+KILL_AT = 0.1
+RESTART_AT = 0.35
+JUDGED_FROM = 0.6
+#: Events and history are kept for this fraction of the run, so that both reach their full size early.
+RETENTION = 1 / 30
+ROUND_SECONDS = 2.5
+SAMPLES = 240
+PROGRESS_LINES = 20
+
+
+class Soak:
+    """The run of one cluster."""
+
+    def __init__(self, store: str, folder: pathlib.Path, minutes: float, seed: int, stop: threading.Event) -> None:
+        self.store = store
+        self.folder = folder
+        self.minutes = minutes
+        self.chance = random.Random(seed)
+        self.stop = stop
+        self.planes: list[ControlPlane] = []
+        self.etcd: Etcd | None = None
+        self.dead: ControlPlane | None = None
+        self.samples: dict[ControlPlane, list[Sample]] = {}
+        self.summary = ""
+
+    def start(self) -> None:
+        self.folder.mkdir()
+        retention = f"{max(1, round(self.minutes * 60 * RETENTION))}s"
+        flags = ["--simulated-nodes", "4", "--event-ttl", retention, "--etcd-compaction-interval", retention]
+        if self.store == "built-in":
+            members = Members(self.folder, 3, *flags)
+            self.planes = members.planes
+            members.start()
+            return
+        self.etcd = Etcd(self.folder)
+        for number, port in enumerate(free_ports(3), 1):
+            folder = self.folder / f"n{number}"
+            folder.mkdir()
+            if self.planes:
+                # The servers of one cluster share their CA and their key for tokens.
+                (folder / "data/pki").mkdir(parents=True)
+                for name in ("ca.crt", "ca.key", "sa.key"):
+                    shutil.copy(self.planes[0].data / "pki" / name, folder / "data/pki")
+            self.planes.append(ControlPlane(
+                folder, "--name", folder.name, "--listen", f"127.0.0.1:{port}", "--etcd-servers", self.etcd.urls,
+                *flags))
+            self.planes[-1].start()
+
+    def close(self) -> None:
+        for plane in self.planes:
+            if plane.process is not None:
+                plane.kill()
+        if self.etcd is not None:
+            self.etcd.stop()
+
+    @property
+    def running(self) -> list[ControlPlane]:
+        return [plane for plane in self.planes if plane is not self.dead]
+
+    @property
+    def endpoints(self) -> list[Endpoint]:
+        return [Endpoint(int(plane.url.rsplit(":", 1)[1]), str(plane.data / "pki/ca.crt")) for plane in self.running]
+
+    def controller_member(self) -> ControlPlane:
+        if self.etcd is None:
+            return next((plane for plane in self.planes if "etcd_server_is_leader 1\n" in plane.curl("/metrics")[1]),
+                        self.planes[0])
+        lease = self.planes[0].get("/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager")
+        holder = lease["spec"]["holderIdentity"]
+        return next(plane for plane in self.planes if holder.startswith(plane.folder.name))
+
+    def run(self) -> None:
+        self.start()
+        self.samples = {plane: [] for plane in self.planes}
+        churn = Churn(self.endpoints, self.chance)
+        begin = time.monotonic()
+        was_killed = False
+        samples = 0
+        while (fraction := (time.monotonic() - begin) / 60 / self.minutes) < 1 and not self.stop.is_set():
+            round_end = time.monotonic() + ROUND_SECONDS
+            if fraction >= KILL_AT and not was_killed:
+                was_killed = True
+                self.dead = self.controller_member()
+                self.dead.kill()
+            elif fraction >= RESTART_AT and self.dead is not None:
+                self.dead.start()
+                self.dead = None
+            churn.client.endpoints = self.endpoints
+            churn.step()
+            if fraction * SAMPLES >= samples:
+                self.measure(fraction * self.minutes, says_progress=samples % (SAMPLES // PROGRESS_LINES) == 0)
+                samples += 1
+            self.stop.wait(round_end - time.monotonic())
+        self.summary = (f"{self.store}: {churn.round} rounds, {churn.client.requests} requests, "
+                        f"{churn.client.retries} retries, {churn.completed_jobs} of {churn.jobs} jobs completed")
+        if churn.completed_jobs <= churn.jobs / 2 and not self.stop.is_set():
+            raise ClusterError(f"{self.summary}, which is too few")
+
+    def measure(self, minute: float, says_progress: bool) -> None:
+        for plane in self.running:
+            if plane.process.poll() is not None:
+                raise ClusterError(f"{self.store} {plane.folder.name} exited with status {plane.process.returncode}")
+            self.samples[plane].append(Sample(minute, sum(measure(plane.process.pid))))
+        if says_progress:
+            sizes = ["  dead" if plane is self.dead else f"{self.samples[plane][-1].resident_mb:6.1f}"
+                     for plane in self.planes]
+            print(f"minute {minute:4.1f}  {self.store:8} {' '.join(sizes)} MB", file=sys.stderr, flush=True)
+
+    def report(self) -> bool:
+        """Prints a row for each member, and returns whether the memory of all has levelled off."""
+        verdicts = []
+        for plane, samples in self.samples.items():
+            judged = [sample for sample in samples if sample.minute >= JUDGED_FROM * self.minutes]
+            if len(judged) < 2:
+                raise ClusterError("the run was too short to measure a slope: raise --minutes")
+            verdicts.append(levels_off(judged))
+            descriptors = len(os.listdir(f"/proc/{plane.process.pid}/fd"))
+            segments = measure(plane.process.pid).segments
+            print(f"{self.store:8} {plane.folder.name:6} {samples[0].resident_mb:8.1f} {judged[0].resident_mb:12.1f} "
+                  f"{judged[-1].resident_mb:8.1f} {max(sample.resident_mb for sample in samples):8.1f} "
+                  f"{slope(judged):+10.3f} {segments:8.1f} {descriptors:11}  "
+                  f"{'level' if verdicts[-1] else 'GROWS'}")
+        return all(verdicts)
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="tools/stress soak")
+    parser.add_argument("--minutes", type=float, default=60)
+    parser.add_argument("--store", choices=["built-in", "etcd"])
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
+    options = parser.parse_args()
+    if not 0 < options.minutes < float("inf"):
+        parser.error("--minutes must be a positive number")
+    folder = pathlib.Path(tempfile.mkdtemp(prefix="martlet-soak-"))
+    print(f"seed {options.seed}; logs and data in {folder}", file=sys.stderr, flush=True)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    stop = threading.Event()
+    soaks = [Soak(store, folder / store, options.minutes, options.seed, stop)
+             for store in ([options.store] if options.store else ["built-in", "etcd"])]
+    try:
+        with ThreadPoolExecutor() as threads:
+            runs = [threads.submit(soak.run) for soak in soaks]
+            try:
+                wait(runs, return_when=FIRST_EXCEPTION)
+            finally:
+                stop.set()
+        for run in runs:
+            run.result()
+        print(*(soak.summary for soak in soaks), sep="\n")
+        judged = f"minute {JUDGED_FROM * options.minutes:.3g}"
+        print("Resident memory in MB: heap, stacks and the mapped segments of the store, without code.")
+        print(f"The slope is from {judged} on, and its limit is {SLOPE_MAX_MB_PER_MINUTE}.")
+        print(f"store    member    start {judged:>12}      end     peak  MB/minute segments descriptors")
+        is_level = all([soak.report() for soak in soaks])
+    except ClusterError as error:
+        print(error, file=sys.stderr)
+        is_level = False
+    finally:
+        for soak in soaks:
+            soak.close()
+    if is_level:
+        shutil.rmtree(folder)
+    return 0 if is_level else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
