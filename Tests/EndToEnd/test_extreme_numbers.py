@@ -1,17 +1,24 @@
 """No number in a stored object ends the server, whose controllers, scheduler and simulated nodes compute with it."""
 
+import base64
+import functools
 import http.client
+import itertools
+import json
+import subprocess
 
 import pytest
 
 from conftest import eventually
-from extremes import BASES, variants
+from extremes import BASES, NAMED, NEVER_STORED, find, numbers, schemas_of, variants, version_path
 from members import ask, connect
 from plane import ControlPlane
 
 DEFAULT = "/api/v1/namespaces/default"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 SIMULATED = {"kubernetes.io/hostname": "node-1"}
+ANY_POD = {"containers": [{"name": "a", "image": "c"}]}
+TIMES = NAMED["Time"] + NAMED["MicroTime"]
 
 
 def create(connection, path, name, **fields):
@@ -50,41 +57,105 @@ def prepare(connection, pods_max):
     roll_out(connection, "first")
 
 
-def store(connection, base, objects):
-    """Creates the objects, writes their status, and deletes them with the longest grace period.
+def write(connection, base, stored):
+    """Creates or replaces an object, and writes its subresources. Returns its path, and the first refusal."""
+    path = f"{base['path']}/{stored['metadata']['name']}"
+    created = json.loads(json.dumps(stored))
+    subresources = ["status"] if "status" in stored else []
+    if created.get("spec", {}).pop("ephemeralContainers", None):
+        subresources.append("ephemeralcontainers")
+    status, body = ask(connection, "POST", base["path"], created)
+    if status == 409:
+        status, body = patch(connection, path, created)
+    assert status in (200, 201, 400, 403, 422), body
+    if status > 201:
+        return None, body["message"]
+    for subresource in subresources:
+        status, body = patch(connection, f"{path}/{subresource}", stored)
+        assert status in (200, 400, 403, 422), body
+        if status != 200:
+            return path, body["message"]
+    return path, None
 
-    Returns how many were accepted."""
+
+def patch(connection, path, content):
+    headers = {"Authorization": "Bearer admin-token", "Content-Type": "application/merge-patch+json"}
+    connection.request("PATCH", path, json.dumps(content), headers)
+    response = connection.getresponse()
+    return response.status, json.loads(response.read())
+
+
+def store(plane, connection, base, names, obstacles):
+    """Writes the variants of a base. Returns the paths of those that were accepted.
+
+    `obstacles` gets None for a field whose number was stored or rejected, and otherwise the error about the rest."""
     paths = []
-    for stored in objects:
-        name = stored["metadata"]["name"]
-        status, body = ask(connection, "POST", base["path"], stored)
-        assert status in (201, 400, 403, 422), body
-        if status != 201:
-            continue
-        paths.append(f"{base['path']}/{name}")
-        if "status" in stored:
-            assert ask(connection, "PUT", paths[-1] + "/status", stored)[0] in (200, 403, 422)
-        if base["kind"] == "ResourceClaim":
-            spec = {
-                "resourceClaims": [{"name": "c", "resourceClaimName": name}],
-                "containers": [{"name": "a", "image": "c"}],
-            }
-            create(connection, DEFAULT + "/pods", name, spec=spec)
-    create(connection, DEFAULT + "/pods", "on-any-node", spec={"containers": [{"name": "a", "image": "c"}]})
-    roll_out(connection, "second")
-    for path in paths:
-        assert ask(connection, "DELETE", path, {"gracePeriodSeconds": 2**63 - 1})[0] in (200, 404)
-    roll_out(connection, "third")
-    return len(paths)
+    for field, variant in variants(plane, base):
+        name = next(names)
+        text = json.dumps([{**variant, "metadata": {"name": base.get("name", "NAME")}}, base.get("then")])
+        stored, then = json.loads(text.replace("NAME", name).replace("REQUEST", signing_request()))
+        path, refusal = write(connection, base, stored)
+        assert field or not refusal, refusal
+        if field:
+            last = [key for key in field.split(".") if key not in ("*", "a")][-1]
+            is_reached = not refusal or last.lower() in refusal.lower()
+            key = f"{base['kind']} {field}"
+            obstacles[key] = None if is_reached else obstacles.get(key, refusal)
+        if path and then:
+            assert ask(connection, "POST", then.pop("path"), {"metadata": {"name": name}, **then})[0] < 500
+        if path and base.get("alone"):
+            assert ask(connection, "DELETE", path)[0] == 200
+        elif path and "NAME" in base.get("name", "NAME"):
+            paths.append(path)
+    return paths
 
 
-@pytest.mark.parametrize("base", BASES, ids=lambda base: base["kind"])
-def test_the_server_survives(tmp_path, base):
-    plane = ControlPlane(tmp_path, "--simulated-nodes", "3", "--unsafe-no-fsync=true").start()
+@functools.cache
+def signing_request():
+    words = ["openssl", "req", "-new", "-newkey", "ed25519", "-nodes", "-keyout", "/dev/null", "-subj", "/CN=a"]
+    return base64.b64encode(subprocess.run(words, check=True, capture_output=True).stdout).decode()
+
+
+def start(folder):
+    return ControlPlane(
+        folder,
+        *("--simulated-nodes", "3", "--unsafe-no-fsync=true"),
+        *("--runtime-config", "api/all=true", "--feature-gates", "AllAlpha=true,AllBeta=true"),
+    ).start()
+
+
+@pytest.mark.parametrize("group", BASES)
+def test_the_server_survives(tmp_path, group):
+    plane = start(tmp_path)
     connection = connect(plane, 120)
+    names = (f"extreme-{number}" for number in itertools.count())
+    obstacles = {}
     try:
-        prepare(connection, 1000 if base["kind"] == "Pod" else 100)
-        assert store(connection, base, [variant for _, variant in variants(plane, base)]) > 0
+        prepare(connection, 2000 if group == "pods" else 100)
+        paths = [path for base in BASES[group] for path in store(plane, connection, base, names, obstacles)]
+        ask(connection, "POST", DEFAULT + "/pods", {"metadata": {"name": "on-any-node"}, "spec": ANY_POD})
+        roll_out(connection, "second")
+        for path in paths:
+            assert ask(connection, "DELETE", path, {"gracePeriodSeconds": 2**63 - 1})[0] in (200, 404)
+        roll_out(connection, "third")
     except (OSError, http.client.HTTPException):
         pytest.fail(f"status {plane.process.poll()}: {(tmp_path / 'stderr.txt').read_text()[-2000:]}")
+    assert plane.stop() == 0
+    untested = [f"{key}: {error}" for key, error in obstacles.items() if error and not NEVER_STORED.match(key)]
+    assert not untested, "add a base or a skeleton for:\n" + "\n".join(untested)
+
+
+def test_every_stored_kind_with_a_number_has_a_base(tmp_path):
+    plane = start(tmp_path)
+    covered = {(version_path(base), base["kind"]) for group in BASES.values() for base in group}
+    missing = []
+    groups = plane.get("/apis")["groups"]
+    for path in ["/api/v1", *(f"/apis/{version['groupVersion']}" for group in groups for version in group["versions"])]:
+        stored = [found["kind"] for found in plane.get(path)["resources"] if {"create", "list"} <= set(found["verbs"])]
+        schemas = schemas_of(plane, path) if stored else {}
+        for kind in stored:
+            has_number = any(values[0] not in TIMES for _, values in numbers(schemas, find(schemas, kind), {}))
+            if has_number and (path, kind) not in covered:
+                missing.append((path, kind))
+    assert missing == []
     assert plane.stop() == 0

@@ -162,6 +162,9 @@ def test_strategies_are_exchanged_and_replaced_when_they_fail(plane_with_strateg
     plane.launch()
     assert plane.process.wait(60) != 0
     plane.start()
+    blamed = "in the scheduling strategy misbehaving, working on Pod default/steady-"
+    assert f"crash {blamed}" in (plane.folder / "stderr.txt").read_text()
+    assert (plane.data / "crashes").read_text().count("\tmisbehaving\n") == 2
     eventually(lambda: all(found := nodes_of(kubectl, "default", "steady")) and found)
     said = "strategy misbehaving was in use when the server ended unexpectedly twice within ten minutes"
     assert refusal(kubectl).startswith(said)

@@ -17,6 +17,8 @@ struct ComponentFlags: ParsableArguments {
     @OptionGroup var tls: TLSFlags
     @Option(help: "Whether to act only while no other program holds this one's lease.")
     var leaderElect = true
+    @Option(help: "File that records crashes, so that an object is skipped after it has caused two. Default: none.")
+    var crashHistoryFile: String?
     @Option(name: .shortAndLong, help: "Log verbosity, 0 to 9.")
     var v = 0
 }

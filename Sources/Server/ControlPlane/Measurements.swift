@@ -2,16 +2,25 @@ import APIClient
 import Controllers
 import Monitoring
 import Scheduler
+import Synchronization
 
 /// The metrics of the process, for /metrics.
-struct Measurements: Sendable {
+final class Measurements: Sendable {
     let disk: MeasuredDisk
     let workQueues = WorkQueueMetrics()
     let volumeConflicts = VolumeConflictMetrics()
     let scheduler = SchedulerMetrics()
     let features: MetricFamily
+    /// Set when there is an API server for its events.
+    let crashGuard = Mutex<CrashGuard?>(nil)
+
+    init(disk: MeasuredDisk, features: MetricFamily) {
+        self.disk = disk
+        self.features = features
+    }
 
     var families: [MetricFamily] {
         disk.families + workQueues.families + volumeConflicts.families + scheduler.families + [features]
+            + (crashGuard.withLock { $0 }?.families ?? [])
     }
 }

@@ -1,3 +1,5 @@
+import APIClient
+
 /// Work that runs in the background of a control plane until its task is cancelled.
 struct Service: Sendable {
     enum Scope {
@@ -12,6 +14,11 @@ struct Service: Sendable {
     init(on scope: Scope, _ run: @escaping @Sendable () async -> Void) {
         self.scope = scope
         self.run = run
+    }
+
+    /// The same service as a component whose crashes are recorded and contained.
+    func guarded(as component: String) -> Service {
+        Service(on: scope) { await CrashGuard.run(component: component, run) }
     }
 }
 

@@ -41,14 +41,22 @@ struct Component: Sendable {
         do throws(ListenError) { _ = try await health.start() } catch {
             throw SettingError("--secure-port", "\(flags.bindAddress):\(port) cannot be had: \(error.reason)")
         }
+        let crashGuard = flags.crashHistoryFile.map { CrashGuard(path: $0, client: client, time: time) }
         let working = Task {
-            guard flags.leaderElect else { return await work() }
-            await LeasedTask(client: client, time: time, lease: name, holder: Settings.hostName, work: work).run()
+            guard let crashGuard else { return await lead(work) }
+            await crashGuard.protect { await lead(work) }
         }
         await signals.wait()
         working.cancel()
         await working.value
         await health.shutdown(grace: Self.stopGrace)
+    }
+
+    private func lead(_ work: @escaping @Sendable () async -> Void) async {
+        await CrashGuard.run(component: String(name.trimmingPrefix("kube-"))) {
+            guard flags.leaderElect else { return await work() }
+            await LeasedTask(client: client, time: time, lease: name, holder: Settings.hostName, work: work).run()
+        }
     }
 
     /// A certificate that nobody checks, as Kubernetes' programs make it.

@@ -47,7 +47,7 @@ public struct APIServiceController: Sendable {
         }
         await withDiscardingTaskGroup { group in
             group.addTask { await services.run() }
-            await names.run(count: Self.workers) { name in await reconcile(name) }
+            await names.run(count: Self.workers, object: { services.object($0.subject) }) { await reconcile($0) }
             group.cancelAll()
         }
     }

@@ -43,7 +43,7 @@ public struct FlowSchemaController: Sendable {
             group.addTask { await levels.run() }
             await schemas.waitUntilSynced()
             await levels.waitUntilSynced()
-            await names.run(count: 1) { name in await reconcile(name) }
+            await names.run(count: 1, object: { schemas.object($0.subject) }) { await reconcile($0) }
             group.cancelAll()
         }
     }

@@ -287,3 +287,11 @@ private final class GraphState: Sendable {
 
     func markAbsent(_ owner: OwnerAddress) { graph.withLock { $0.markAbsent(owner) } }
 }
+
+extension OwnerGraph.Task: WorkKey {
+    var subject: ObjectKey {
+        switch self {
+        case .examine(let uid), .orphan(let uid): ObjectKey(name: uid)
+        }
+    }
+}

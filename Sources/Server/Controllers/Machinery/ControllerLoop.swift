@@ -89,7 +89,9 @@ final class ControllerLoop: Sendable {
             return (feed.informer, id)
         }
         for feed in feeds { await feed.informer.waitUntilSynced() }
-        await workers.run(count: workerCount) { [self] key in
+        // The first informer of a loop has its objects.
+        let object: @Sendable (ObjectKey) -> Message? = { feeds.first?.informer.object($0) }
+        await workers.run(count: workerCount, object: object) { [self] key in
             if workers.resetDropped() { addAll(feeds) }
             do throws(APIError) {
                 return try await work(key).map { .requeue(after: $0) } ?? .done

@@ -66,7 +66,7 @@ public final class ControllerSet: Sendable {
                 switch order {
                 case .start(let name):
                     guard tasks[name] == nil, let type = Self.find(name) else { continue }
-                    tasks[name] = Task { await self.run(type) }
+                    tasks[name] = Task { await CrashGuard.run(component: name) { await self.run(type) } }
                 case .stop(let name):
                     tasks.removeValue(forKey: name)?.cancel()
                 }

@@ -1,4 +1,5 @@
 import APIClient
+import Crashes
 import Kubernetes
 import Logging
 import SchedulerEngine
@@ -94,7 +95,9 @@ extension SchedulerEngine {
     mutating func apply(_ input: EngineDriver.Input, now: Duration) {
         for node in input.nodeVolumes { update(node.volumes, ofNode: node.name) }
         for node in input.nodes {
-            if let description = node.description { upsert(description) } else { remove(node: node.name) }
+            Activity.run(kind: "Node", namespace: "", name: node.name) {
+                if let description = node.description { upsert(description) } else { remove(node: node.name) }
+            }
         }
         for namespace in input.namespaces { update(namespace: namespace.name, labels: namespace.description) }
         for service in input.services { update(service: service.name, selector: service.description) }
@@ -102,7 +105,9 @@ extension SchedulerEngine {
         for group in input.podGroups { update(group: group.description, named: group.name, now: now) }
         apply(input.devices, now: now)
         for pod in input.pods {
-            if let description = pod.description { upsert(description, now: now) } else { remove(pod: pod.name) }
+            Activity.run(kind: "Pod", namespace: pod.name.namespace, name: pod.name.name) {
+                if let description = pod.description { upsert(description, now: now) } else { remove(pod: pod.name) }
+            }
         }
     }
 }

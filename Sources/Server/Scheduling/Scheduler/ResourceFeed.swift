@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import Crashes
 import Kubernetes
 import Logging
 import Synchronization
@@ -61,8 +62,10 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
             try put(object)
             advance(to: object.resourceVersion)
         case .remove(let object):
-            let name = name(try object.metadata())
+            let metadata = try object.metadata()
+            let name = name(metadata)
             updates.withLock { $0.remove(name) }
+            if let activity = Self.activity(about: metadata) { CrashGuard.forget(activity) }
             advance(to: object.resourceVersion)
         case .advance(let revision): advance(to: revision)
         }
@@ -75,7 +78,16 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
     /// Adds an object as if it had been listed. Ignores other kinds.
     func add(_ object: Message) {
         guard let view = Kind(object) else { return }
-        let (name, description) = (name(view.tree.objectMeta), describe(view))
+        let metadata = view.tree.objectMeta
+        let name = name(metadata)
+        let activity = Self.activity(about: metadata)
+        // The engine never sees an object that has crashed it.
+        if let activity, !CrashGuard.admits(activity, object) { return updates.withLock { $0.remove(name) } }
+        let description = activity?.run { describe(view) } ?? describe(view)
         updates.withLock { $0.put(name, description) }
+    }
+
+    private static func activity(about metadata: MetaV1.ObjectMeta) -> Activity? {
+        Activity.current?.about(kind: Kind.messageType.kind, namespace: metadata.namespace, name: metadata.name)
     }
 }

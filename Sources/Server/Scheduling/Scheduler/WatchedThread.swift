@@ -1,5 +1,6 @@
-import Glibc
+import Crashes
 import Synchronization
+import Threads
 
 /// A thread for work that may never return. A waiting caller can abandon it.
 ///
@@ -11,14 +12,15 @@ final class WatchedThread<State>: Sendable {
     }
 
     private let inbox = Mutex(Inbox())
-    private let jobs = Semaphore()
+    private let jobs = CountingSemaphore()
 
     /// - Parameter make: Called on the thread.
     init(_ make: @escaping @Sendable () -> State) {
-        startThread { [self] in
+        let isStarted = startThread { [self] in
             let state = make()
             while let job = nextJob() { job(state) }
         }
+        precondition(isStarted, "no thread can be made")
     }
 
     /// Runs `body` on the thread and waits for it, even if the task is cancelled. Allows one call at a time.
@@ -29,11 +31,12 @@ final class WatchedThread<State>: Sendable {
         _ body: @escaping @Sendable (State) -> Result,
         unless isStuck: @escaping @Sendable () async -> Bool
     ) async -> Result? {
+        let activity: Activity? = Activity.current
         var watch: Task<Void, Never>?
         defer { watch?.cancel() }
         return await withCheckedContinuation { continuation in
             let reply = Reply(continuation)
-            inbox.withLock { $0.job = { state in reply.send(body(state)) } }
+            inbox.withLock { $0.job = { state in reply.send(activity?.run { body(state) } ?? body(state)) } }
             jobs.signal()
             watch = Task { if await isStuck() { reply.send(nil) } }
         }
@@ -72,48 +75,5 @@ final class Reply<Value: Sendable>: Sendable {
             return waiting
         }
         waiting?.resume(returning: value)
-    }
-}
-
-private final class ThreadBody {
-    let run: @Sendable () -> Void
-    init(_ run: @escaping @Sendable () -> Void) { self.run = run }
-}
-
-/// Runs `body` on a new detached thread.
-private func startThread(_ body: @escaping @Sendable () -> Void) {
-    let argument = unsafe Unmanaged.passRetained(ThreadBody(body)).toOpaque()
-    var thread = pthread_t()
-    let code = unsafe pthread_create(
-        &thread, nil,
-        { argument in
-            guard let argument = unsafe argument else { return nil }
-            // Balances the retain by the creating thread.
-            unsafe Unmanaged<ThreadBody>.fromOpaque(argument).takeRetainedValue().run()
-            return nil
-        }, argument)
-    precondition(code == 0, "no thread can be made")
-    pthread_detach(thread)
-}
-
-/// A counting semaphore. Owns its memory.
-@safe private final class Semaphore: @unchecked Sendable {
-    private let semaphore: UnsafeMutablePointer<sem_t>
-
-    init() {
-        unsafe semaphore = .allocate(capacity: 1)
-        unsafe sem_init(semaphore, 0, 0)
-    }
-
-    deinit {
-        unsafe sem_destroy(semaphore)
-        unsafe semaphore.deallocate()
-    }
-
-    func signal() { unsafe sem_post(semaphore) }
-
-    func wait() {
-        // sem_wait fails only if a signal handler interrupts it.
-        while unsafe sem_wait(semaphore) != 0 {}
     }
 }

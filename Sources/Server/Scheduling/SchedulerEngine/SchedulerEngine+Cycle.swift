@@ -1,3 +1,5 @@
+import Crashes
+
 /// A decision to bind a pod to a node.
 public struct Placement: Equatable, Sendable {
     public var pod: PodName
@@ -31,11 +33,14 @@ extension SchedulerEngine {
         retryAfterChanges(now: now)
         while let entry = queue.popNext() {
             entry.state = .ignored
-            if entry.description.group == nil {
-                entry.beginAttempt(now: now)
-                return schedulePod(entry, now: now)
+            if entry.description.group == nil || !awaitsGroup(entry.description) {
+                let pod = entry.description.name
+                return Activity.run(kind: "Pod", namespace: pod.namespace, name: pod.name) {
+                    guard entry.description.group == nil else { return .group(scheduleGroup(of: entry, now: now)) }
+                    entry.beginAttempt(now: now)
+                    return schedulePod(entry, now: now)
+                }
             }
-            if !awaitsGroup(entry.description) { return .group(scheduleGroup(of: entry, now: now)) }
             // Others of its group were deleted since it entered the queue.
             nominate(entry, to: nil)
             attach(entry, now: now)

@@ -1,3 +1,4 @@
+import Crashes
 internal import CSchedulerABI
 public import SchedulerEngine
 
@@ -162,7 +163,7 @@ extension PluginHost {
 
     /// Returns the parts of a node's score; nil if the strategy does not provide them.
     public func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]? {
-        strategy?.explain(node, input)
+        strategy.flatMap { strategy in Activity.run(strategy: strategy.id) { strategy.explain(node, input) } }
     }
 
     public func didSelect(_ node: Int, _ input: StrategyInput) {
@@ -200,7 +201,7 @@ extension PluginHost {
         if strategy.isContained { return body() }
         calls.begin(role)
         defer { calls.end() }
-        return body()
+        return Activity.run(strategy: strategy.id, body)
     }
 
     private func problem(

@@ -1,3 +1,4 @@
+import Crashes
 internal import Glibc
 
 /// Finds strategies in a directory. The file of strategy ID is `libmartlet-ID.so`.
@@ -34,9 +35,13 @@ public struct PluginLoader: Sendable {
         _ id: String, config: [UInt8]? = nil,
         prepare: (_ sha256: String) throws(PluginRefusal) -> Void = { _ in }
     ) throws(PluginRefusal) -> LoadedStrategy {
-        let file = try file(of: id)
-        try prepare(file.sha256)
-        return try LoadedStrategy(try PluginImage.load(file, as: id), config: config ?? Array("{}".utf8))
+        try Activity.run(strategy: id) {
+            Result { () throws(PluginRefusal) in
+                let file = try file(of: id)
+                try prepare(file.sha256)
+                return try LoadedStrategy(try PluginImage.load(file, as: id), config: config ?? Array("{}".utf8))
+            }
+        }.get()
     }
 
     /// Runs a strategy on a simulated cluster in a process of its own, if it did not come with Martlet.

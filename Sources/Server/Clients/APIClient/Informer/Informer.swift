@@ -1,4 +1,5 @@
 import APIErrors
+internal import Crashes
 public import Logging
 import Kubernetes
 import Synchronization
@@ -58,6 +59,7 @@ public final class Informer: Sendable {
     /// order.
     @discardableResult
     public func onChange(_ handler: @escaping Handler) -> HandlerID {
+        let handler = guarded(handler)
         let (id, known) = state.withLock { state in
             state.handlerCount += 1
             let id = HandlerID(number: state.handlerCount)
@@ -66,6 +68,17 @@ public final class Informer: Sendable {
         }
         for object in known { handler(ObjectChange(old: nil, new: object.knownTree)) }
         return id
+    }
+
+    /// Makes a handler a part of the calling component, whichever task calls it.
+    private func guarded(_ handler: @escaping Handler) -> Handler {
+        guard let component = Activity.current else { return handler }
+        return { [kind = type.kind] change in
+            let key = change.key
+            let activity = component.about(kind: kind, namespace: key.namespace, name: key.name)
+            if CrashGuard.admits(activity, change.object) { activity.run { handler(change) } }
+            if change.new == nil { CrashGuard.forget(activity) }
+        }
     }
 
     /// Removes a handler.

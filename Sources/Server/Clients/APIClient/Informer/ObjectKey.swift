@@ -34,9 +34,11 @@ public struct ObjectChange: Sendable {
     public let old: Message?
     /// Nil if the object was deleted.
     public let new: Message?
+    public let key: ObjectKey
 
     public init(old: Message?, new: Message?) {
-        precondition(old != nil || new != nil, "a change of nothing")
+        guard let object = new ?? old else { preconditionFailure("a change of nothing") }
+        key = ObjectKey(of: object)
         self.old = old
         self.new = new
     }
@@ -46,6 +48,4 @@ public struct ObjectChange: Sendable {
         guard let object = new ?? old else { preconditionFailure("checked by init") }
         return object
     }
-
-    public var key: ObjectKey { ObjectKey(of: object) }
 }

@@ -1,6 +1,6 @@
 import DequeModule
 import HeapModule
-import Monitoring
+internal import Monitoring
 
 /// A queue of keys with delays and backoff. Uses no tasks and no clock.
 ///

@@ -1,7 +1,9 @@
+internal import Crashes
 import Synchronization
+public import Wire
 
 /// Processes the keys of a ``WorkQueue`` concurrently.
-public final class Workers<Key: Hashable & Sendable>: Sendable {
+public final class Workers<Key: WorkKey>: Sendable {
     /// The result of processing a key.
     public enum Outcome: Sendable {
         case done
@@ -53,14 +55,27 @@ public final class Workers<Key: Hashable & Sendable>: Sendable {
     }
 
     /// Runs until the task is cancelled. At most one worker calls `work` for a key at a time.
-    public func run(count: Int, _ work: @escaping @Sendable (Key) async -> Outcome) async {
+    ///
+    /// - Parameter object: Returns the object of a key that has caused crashes; see ``CrashGuard``.
+    public func run(
+        count: Int, object: @escaping @Sendable (Key) -> Message? = { _ in nil },
+        _ work: @escaping @Sendable (Key) async -> Outcome
+    ) async {
+        let component: Activity? = Activity.current
+        let guarded: @Sendable (Key) async -> Outcome = { key in
+            let subject = key.subject
+            guard let activity = component?.about(kind: "", namespace: subject.namespace, name: subject.name) else {
+                return await work(key)
+            }
+            return CrashGuard.admits(activity, object(key)) ? await activity.run { await work(key) } : .done
+        }
         state.withLock { $0.isStopped = false }
         await withTaskCancellationHandler {
             await withDiscardingTaskGroup { group in
                 for _ in 0..<count {
                     group.addTask {
                         while let key = await self.next() {
-                            self.finish(key, await work(key))
+                            self.finish(key, await guarded(key))
                         }
                     }
                 }

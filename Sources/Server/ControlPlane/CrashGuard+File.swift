@@ -1,0 +1,35 @@
+import APIClient
+import Crashes
+import Logging
+import Posix
+import Wire
+
+extension CrashGuard {
+    /// Reads the crashes in a file, logs them, and has further ones recorded there. Errors of the file are logged.
+    ///
+    /// - Parameter client: Writes the events.
+    package convenience init(path: String, client: any APIClient, time: any TimeSource) {
+        let logger = Logger(label: "crashes")
+        var history = CrashHistory()
+        do throws(FileError) {
+            let bytes: [UInt8] = try Files.exists(path) ? Files.read(path) : []
+            history = CrashHistory(String(decoding: bytes, as: UTF8.self), nowSeconds: time.now.seconds)
+        } catch { logger.warning("earlier crashes are not known: \(error)") }
+        if history.damagedCount > 0 { logger.warning("\(path) has \(history.damagedCount) damaged lines") }
+        for crash in history.crashes {
+            logger.warning("the process crashed at \(Timestamp(seconds: crash.seconds).rfc3339) in \(crash.activity)")
+        }
+        let save: @Sendable (CrashHistory) -> Void = { history in
+            do throws(FileError) { try Files.write(Array(history.text.utf8), to: path) } catch {
+                logger.warning("\(error)")
+            }
+        }
+        // Drops old lines, and one that was cut off, so that the next crash has a line of its own.
+        if Files.exists(path) { save(history) }
+        FatalSignals.recordCrashes(in: path)
+        self.init(
+            history, path: path,
+            events: EventRecorder(client: client, component: "martlet", time: time, logger: logger),
+            logger: logger, save: save)
+    }
+}
