@@ -103,6 +103,27 @@ struct SimulatedNodesTests {
         }
     }
 
+    @Test("keep the addresses that another process gave to pods, and do not give them to new pods")
+    func foreignAddresses() async throws {
+        func addresses() -> [String] { api.all(CoreV1.Pod.self).map(\.status.podIP) }
+        func assign(_ address: String, to name: String) async throws {
+            var pod = try await api.get(CoreV1.Pod.self, namespace: "default", name: name)
+            pod.status.podIP = address
+            pod.status.phase = "Pending"
+            _ = try await api.updateStatus(pod)
+        }
+        func areRunning() -> Bool { api.all(CoreV1.Pod.self).allSatisfy { $0.status.phase == "Running" } }
+        for name in ["a", "b"] { _ = try await api.create(pod(name, on: "node-1")) }
+        try await assign("10.128.0.1", to: "b")
+        try await running(1) {
+            #expect(await eventually { areRunning() })
+            #expect(addresses() == ["10.128.0.2", "10.128.0.1"])
+            try await assign("10.128.0.9", to: "a")
+            #expect(await eventually { areRunning() })
+            #expect(addresses() == ["10.128.0.9", "10.128.0.1"])
+        }
+    }
+
     @Test("stay deleted, as nodes do, until somebody creates them")
     func deregistration() async throws {
         try await running(1) {

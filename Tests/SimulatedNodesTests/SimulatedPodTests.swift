@@ -53,12 +53,12 @@ struct SimulatedPodTests {
     @Test("each has an address of its own in its node's network")
     func addresses() {
         var pool = AddressPool(numberMax: 254)
-        let numbers = (0..<254).map { pool.allocate("uid-\($0)", wanted: nil) }
+        let numbers = (0..<254).map { pool.allocate("uid-\($0)") }
         #expect(Set(numbers).count == 254 && !numbers.contains(nil))
-        #expect(pool.allocate("one-more", wanted: nil) == nil)
+        #expect(pool.allocate("one-more") == nil)
         pool.release("uid-7")
-        #expect(pool.allocate("one-more", wanted: nil) == numbers[7])
-        #expect(pool.allocate("uid-9", wanted: nil) == numbers[9])
+        #expect(pool.allocate("one-more") == numbers[7])
+        #expect(pool.allocate("uid-9") == numbers[9])
     }
 
     @Test("nodes have addresses and networks of their own")

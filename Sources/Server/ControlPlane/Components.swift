@@ -3,6 +3,7 @@ import APIClient
 import Authentication
 import BuiltInObjects
 import Controllers
+import Crashes
 import InProcess
 import Kubernetes
 import Logging
@@ -18,7 +19,8 @@ struct Components: Sendable {
     let server: APIServer
     let backend: any StorageBackend
     let settings: Settings
-    let identity: ClusterIdentity
+    let identity: ClusterIdentity?
+    let tokenKeys: TokenKeys
     let measurements: Measurements
     let advisor: PlacementAdvisor
     let time: SystemTime
@@ -27,17 +29,20 @@ struct Components: Sendable {
         // Simulated nodes can share the informers of controllers that run as long as the process.
         let controllers = settings.runsControllers && !backend.isShared ? makeControllers() : nil
         var services = [
-            Service(on: .everyMember) { await advisor.run(clients(.component("kube-scheduler"))) },
+            Service(on: .everyMember) {
+                // Has an engine like the scheduler's, which the same objects crash.
+                await Activity(component: "scheduler").run { await advisor.run(clients(.component("kube-scheduler"))) }
+            },
             Service(on: .leader) {
                 await DefinitionController(
                     client: clients(.server), time: time, logger: Logger(label: "custom-resources")
                 ).run()
-            },
+            }.guarded(as: "crd-controller"),
             Service(on: .leader) {
                 await APIServiceController(client: clients(.server), time: time, logger: Logger(label: "aggregation")) {
                     await server.availability(of: $0)
                 }.run()
-            },
+            }.guarded(as: "apiservice-controller"),
         ]
         // Without controllers, objects stay as they are.
         if settings.runsControllers {
@@ -49,21 +54,37 @@ struct Components: Sendable {
                     await FlowSchemaController(
                         client: clients(.server), time: time, logger: Logger(label: "priority and fairness")
                     ).run()
-                },
-                exclusive(as: "kube-controller-manager") { await (controllers ?? makeControllers()).run() },
+                }.guarded(as: "flowschema-controller"),
+                exclusive(as: "kube-controller-manager") { await (controllers ?? makeControllers()).run() }
+                    .guarded(as: "controller-manager"),
             ]
         }
-        if settings.runsScheduler { services.append(exclusive(as: "kube-scheduler") { await makeScheduler().run() }) }
-        if settings.simulatedNodes > 0 {
-            services.append(
-                Service(on: .everyMember) {
-                    await SimulatedNodes(
-                        count: settings.simulatedNodes, shape: settings.nodeTemplate, clients: clients,
-                        informers: controllers?.informers, time: time, logger: Logger(label: "nodes")
-                    ).run()
-                })
+        if settings.runsScheduler {
+            services.append(exclusive(as: "kube-scheduler") { await makeScheduler().run() }.guarded(as: "scheduler"))
         }
-        return services
+        return services + simulatedNodes(informers: controllers?.informers).map { $0.guarded(as: "simulated-nodes") }
+    }
+
+    /// Of the members that ask for simulated nodes, the one that holds a Lease runs the nodes of all.
+    private func simulatedNodes(informers: InformerSet?) -> [Service] {
+        let logger = Logger(label: "nodes")
+        let run: @Sendable (Int) async -> Void = { count in
+            await SimulatedNodes(
+                count: count, shape: settings.nodeTemplate, clients: clients, informers: informers, time: time,
+                logger: logger
+            ).run()
+        }
+        let ownCount = settings.simulatedNodes
+        guard backend.isShared else { return ownCount > 0 ? [Service(on: .everyMember) { await run(ownCount) }] : [] }
+        let client = clients(.server)
+        let count = ClusterNodeCount(member: settings.name, count: ownCount, client: client, time: time, logger: logger)
+        let recording = Service(on: .everyMember) { await count.record() }
+        guard ownCount > 0 else { return [recording] }
+        // The store's leader may be a member that does not ask for nodes.
+        let leased = LeasedTask(client: client, time: time, lease: ClusterNodeCount.name, holder: settings.name) {
+            await count.follow(run)
+        }
+        return [recording, Service(on: .everyMember) { await leased.run() }]
     }
 
     private var clients: ClientFactory { { [server] in InProcessClient(server: server, as: UserInfo($0)) } }
@@ -77,13 +98,13 @@ struct Components: Sendable {
 
     private func makeControllers() -> ControllerSet {
         var controllerSettings = settings.controllers
-        controllerSettings.rootCertificates = String(decoding: identity.authorityPEM, as: UTF8.self)
+        controllerSettings.rootCertificates = String(decoding: identity?.authorityPEM ?? [], as: UTF8.self)
         (controllerSettings.workQueues, controllerSettings.volumeConflicts) = (
             measurements.workQueues, measurements.volumeConflicts
         )
         controllerSettings.timeZone = TimeZones.find
-        controllerSettings.certificateAuthority = identity.authority
-        controllerSettings.signToken = { [key = settings.tokenKey(identity)] claims in
+        controllerSettings.certificateAuthority = identity?.authority
+        controllerSettings.signToken = { [key = tokenKeys.signing] claims in
             try JSONWebToken.sign(claims: claims.json, key: key)
         }
         controllerSettings.optionalAPIs = settings.optionalAPIs

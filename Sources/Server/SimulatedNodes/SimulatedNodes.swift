@@ -84,7 +84,9 @@ public final class SimulatedNodes: Sendable {
             group.addTask { [devices] in await devices.run() }
             // At the priority of all other work: nodes that wait for it are lost, which makes more of that work.
             group.addTask { [self] in await heartbeats.run(count: Self.workers) { await self.beat($0) } }
-            await podWork.run(count: Self.workers) { await self.work(on: $0) }
+            // New pods must not get the addresses of pods that are not listed yet.
+            await pods.waitUntilSynced()
+            await podWork.run(count: Self.workers, object: { [pods] in pods.object($0) }) { await self.work(on: $0) }
             group.cancelAll()
         }
         pods.remove(handler)
@@ -98,6 +100,8 @@ public final class SimulatedNodes: Sendable {
         }
         if change.new == nil || pod.hasEnded {
             state.withLock { $0.pools[index].release(pod.metadata.uid) }
+        } else if let number = places[index].network.number(of: pod.status.podIP) {
+            state.withLock { $0.pools[index].record(number, of: pod.metadata.uid) }
         }
         if change.new != nil { podWork.add(change.key) }
     }
@@ -141,8 +145,14 @@ public final class SimulatedNodes: Sendable {
         if pod.hasEnded || pod.metadata.deletionTimestamp != nil, !pod.status.podIP.isEmpty {
             return pod.status.podIP
         }
-        let known = place.network.number(of: pod.status.podIP)
-        let number = state.withLock { $0.pools[index].allocate(pod.metadata.uid, wanted: known) }
+        // A pod keeps its address, whoever assigned it, so that two processes never overwrite each other's.
+        if place.network.number(of: pod.status.podIP) != nil { return pod.status.podIP }
+        let uid = pod.metadata.uid
+        let number = state.withLock { $0.pools[index].allocate(uid) }
+        // The pod's deletion may have been noticed since it was read.
+        if pods.view(CoreV1.Pod.self, ObjectKey(pod.metadata))?.metadata.uid != uid {
+            state.withLock { $0.pools[index].release(uid) }
+        }
         return number.map(place.network.address)
     }
 
