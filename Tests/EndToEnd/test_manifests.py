@@ -1,4 +1,5 @@
 """The programs of a control plane by their names, with the flags of the manifests that kubeadm 1.36 writes."""
+import json
 import subprocess
 
 import pytest
@@ -6,7 +7,7 @@ import pytest
 from conftest import KUBECTLS, eventually
 from etcd import Etcd
 from members import free_ports
-from plane import BIN
+from plane import BIN, ControlPlane
 from test_envtest import make_authority, openssl, sign
 
 SERVER = "subjectAltName=DNS:localhost,IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth"
@@ -132,3 +133,41 @@ def test_the_manifests_of_kubeadm_run_a_cluster(machine):
     holders = machine.kubectl("get", "leases", "-n", "kube-system", "-o", "jsonpath={.items[*].metadata.name}")
     assert {"kube-controller-manager", "kube-scheduler"} <= set(holders.split())
     assert machine.stop() == [0, 0, 0]
+
+
+def trusted_by_extensions(machine):
+    return json.loads(machine.kubectl(
+        "get", "configmap", "-n", "kube-system", "extension-apiserver-authentication", "-o", "json"))["data"]
+
+
+def test_a_server_with_given_cas_creates_and_trusts_no_others(machine):
+    machine.start_server()
+    eventually(lambda: machine.healthy(machine.port, "/readyz"))
+    trusted, pki = trusted_by_extensions(machine), machine.folder / "pki"
+    assert trusted["client-ca-file"] == (pki / "ca.crt").read_text()
+    assert trusted["requestheader-client-ca-file"] == (pki / "front-proxy-ca.crt").read_text()
+    assert len(json.loads(machine.kubectl("get", "--raw", "/openid/v1/jwks"))["keys"]) == 1
+    files = [path for path in (machine.folder / "run").rglob("*") if path.is_file()]
+    assert [path for path in files if path.suffix in (".crt", ".key", ".kubeconfig")] == []
+
+
+def test_a_ca_that_an_earlier_start_left_is_not_trusted(machine):
+    """Also without a serving certificate, which is then self-signed, and without a front proxy."""
+    earlier = ControlPlane(machine.folder, "--disable", "controllers,scheduler")
+    earlier.data, earlier.options = machine.folder / "run/martlet", {}
+    earlier.data.parent.mkdir()
+    assert earlier.start().stop() == 0
+    subprocess.run(["rm", "-r", earlier.data / "log"], check=True)
+    pki, url = machine.folder / "pki", f"https://127.0.0.1:{machine.port}"
+    machine.start(
+        "kube-apiserver", f"--client-ca-file={pki}/ca.crt", f"--etcd-servers={machine.etcd.urls}",
+        f"--etcd-cafile={pki}/etcd/ca.crt", f"--etcd-certfile={pki}/etcd/client.crt",
+        f"--etcd-keyfile={pki}/etcd/client.key", f"--secure-port={machine.port}", f"--cert-dir={machine.folder}/run")
+    eventually(lambda: machine.healthy(machine.port, "/readyz"))
+    server = ["--server", url, "--certificate-authority", machine.folder / "run/apiserver.crt"]
+    trusted = machine.kubectl(
+        *server, "get", "configmap", "-n", "kube-system", "extension-apiserver-authentication", "-o", "json")
+    assert json.loads(trusted)["data"] == {"client-ca-file": (pki / "ca.crt").read_text()}
+    refused = subprocess.run([KUBECTLS["new"], "--kubeconfig", earlier.kubeconfig, *server, "get", "nodes"],
+                             capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
+    assert "system:anonymous" in refused.stderr or "logged in" in refused.stderr, refused.stderr

@@ -14,24 +14,31 @@ import Wire
 struct APIListener: Sendable {
     let http: HTTPServer
     let address: HTTPServer.Address
-    let kubeconfig: AdminKubeconfig
+    /// Nil if the server has no CA of its own.
+    let kubeconfig: AdminKubeconfig?
     private let renewal: CertificateRenewal
     private let tls: TLSConfiguration
 
     /// Listens, and writes the kubeconfig.
-    init(_ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity, _ time: SystemTime) async throws {
+    init(_ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity?, _ time: SystemTime) async throws {
         renewal = CertificateRenewal(
             identity: identity, files: settings.certificates, policy: settings.tlsPolicy, time: time,
             logger: Logger(label: "certificates"))
         tls = try renewal.configuration()
+        let port = settings.port == 0 ? Restart.earlierPort ?? 0 : settings.port
         http = try HTTPServer(
             ServerConfiguration(
-                host: settings.host, port: settings.port, tls: tls, limits: OpenFiles.serverLimits(),
+                host: settings.host, port: port, tls: tls, limits: OpenFiles.serverLimits(),
                 onNotice: { Logger(label: "api").warning("\($0)") }),
             handler: try RequestRouter(server: server, frontProxies: settings.frontProxies))
         do throws(ListenError) { address = try await http.start() } catch {
             throw SettingError(
                 "--listen", "\(settings.host):\(settings.port) cannot be had: \(error.reason)")
+        }
+        if settings.port == 0 { Restart.keep(port: address.port) }
+        guard let identity else {
+            kubeconfig = nil
+            return
         }
         var kubeconfig = AdminKubeconfig(
             path: settings.dataDirectory + "/admin.kubeconfig", server: Self.url(of: address))
@@ -46,7 +53,7 @@ struct APIListener: Sendable {
     }
 
     /// The server's URL for clients on this machine.
-    var url: String { kubeconfig.server }
+    var url: String { Self.url(of: address) }
 
     /// Renews the certificates and the kubeconfig.
     ///

@@ -23,18 +23,14 @@ extension APIServer {
 
     /// Creates the API server with a registry and the settings.
     convenience init(
-        _ settings: Settings, _ identity: ClusterIdentity, _ registry: Registry, _ backend: any StorageBackend,
+        _ settings: Settings, _ ownKeys: TokenKeys, _ registry: Registry, _ backend: any StorageBackend,
         _ time: SystemTime, _ startup: Startup, forwarding: ForwardingSettings, advisor: PlacementAdvisor,
         measurements: Measurements
     ) throws {
         let store = backend.store
-        let key = settings.tokenKey(identity)
         let (issuers, audiences) = (settings.serviceAccountIssuers, settings.audiences)
-        var keys = [try TokenKey(key.publicKey)]
-        // Tokens of an earlier start without --service-account-signing-key-file stay good.
-        if settings.serviceAccountSigningKey != nil {
-            keys.append(try TokenKey(identity.serviceAccountKey.publicKey))
-        }
+        var keys = [try TokenKey(ownKeys.signing.publicKey)]
+        if let earlier = ownKeys.earlier { keys.append(try TokenKey(earlier.publicKey)) }
         if !settings.serviceAccountKeys.isEmpty {
             keys += try PublicKey.all(pem: settings.serviceAccountKeys).map(TokenKey.init)
         }
@@ -104,11 +100,6 @@ extension Settings {
         let total = requestsMax + mutatingRequestsMax
         return hasPriorities && total > 0
             ? RequestLimits(dividing: total) : RequestLimits(reading: requestsMax, changing: mutatingRequestsMax)
-    }
-
-    /// The key that signs service account tokens.
-    func tokenKey(_ identity: ClusterIdentity) -> PrivateKey {
-        serviceAccountSigningKey ?? identity.serviceAccountKey
     }
 }
 

@@ -17,7 +17,7 @@ struct Bootstrap {
     private let settings: Settings
 
     init(
-        _ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity, _ outgoing: OutgoingIdentities,
+        _ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity?, _ outgoing: OutgoingIdentities,
         _ time: SystemTime
     ) throws {
         self.settings = settings
@@ -44,17 +44,17 @@ struct Bootstrap {
     }
 
     private static func builtInSettings(
-        _ settings: Settings, _ identity: ClusterIdentity, _ outgoing: OutgoingIdentities
+        _ settings: Settings, _ identity: ClusterIdentity?, _ outgoing: OutgoingIdentities
     ) throws -> BuiltInObjects.Settings {
         var builtIn = BuiltInObjects.Settings()
         let clientCAsPEM = try settings.certificates.read().clientCAsPEM
-        builtIn.clientAuthorities = String(
-            decoding: identity.authorityPEM + clientCAsPEM, as: UTF8.self)
+        let ownPEM = identity?.authorityPEM ?? []
+        builtIn.clientAuthorities = String(decoding: ownPEM + [UInt8(ascii: "\n")] + clientCAsPEM, as: UTF8.self)
         builtIn.frontProxies = settings.frontProxies
         builtIn.frontProxyAuthorities = String(decoding: outgoing.frontProxyAuthorityPEM, as: UTF8.self)
         builtIn.simulatedNodesUser = SimulatedNodes.watcher.user
         if settings.simulatedNodes > 0 { builtIn.volumeProvisioner = HostPathProvisioner.name }
-        builtIn.servingAuthority = String(decoding: identity.authorityPEM, as: UTF8.self)
+        builtIn.servingAuthority = String(decoding: ownPEM, as: UTF8.self)
         builtIn.podRange = settings.controllers.nodeNetworks?.description
         builtIn.runsControllers = settings.runsControllers
         builtIn.runsScheduler = settings.runsScheduler

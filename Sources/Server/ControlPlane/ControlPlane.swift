@@ -10,6 +10,7 @@ import Registry
 import Scheduler
 import Store
 import StrategyHost
+import Synchronization
 import Transport
 import Wire
 
@@ -25,7 +26,8 @@ package struct ControlPlane {
     private static let stopGrace = Duration.seconds(5)
 
     package var url: String { listener.url }
-    package var kubeconfigPath: String { listener.kubeconfig.path }
+    /// Nil if the server has no CA of its own.
+    package var kubeconfigPath: String? { listener.kubeconfig?.path }
 
     /// Starts all components, and returns when the API is available.
     ///
@@ -35,10 +37,8 @@ package struct ControlPlane {
         let pki = settings.dataDirectory + "/pki"
         let newMember = NewMember(plan: settings.cluster, directory: pki)
         try await newMember.fetchSecrets()
-        let identity = try ClusterIdentity(
-            directory: pki, extraNames: settings.servingNames(settings.services ?? .standard),
-            nowSeconds: time.now.seconds,
-            logger: Logger(label: "certificates"), disk: settings.disk)
+        let (settings, identity) = try establishTrust(settings, directory: pki, time)
+        let tokenKeys = try TokenKeys(settings, identity, directory: pki)
         let measurements = Measurements(disk: MeasuredDisk(settings.disk), features: settings.features.family)
         let backend = try await settings.openBackend(identity, newMember, measurements.disk, time)
         try newMember.removeDetails()
@@ -46,20 +46,20 @@ package struct ControlPlane {
         let outgoing = try OutgoingIdentities(
             identity, directory: pki, kubelets: settings.kubelets, frontProxy: settings.frontProxy,
             nowSeconds: time.now.seconds)
-        let registry = try Registry(settings, identity, backend.store, time)
+        let registry = try Registry(settings, tokenKeys, backend.store, time)
         let advisor = PlacementAdvisor(
             time: time, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
             logger: Logger(label: "placements"))
         let startup = Startup()
         let server = try APIServer(
-            settings, identity, registry, backend, time, startup, forwarding: outgoing.forwarding(settings.kubelets),
+            settings, tokenKeys, registry, backend, time, startup, forwarding: outgoing.forwarding(settings.kubelets),
             advisor: advisor, measurements: measurements)
 
         let bootstrap = try Bootstrap(server, settings, identity, outgoing, time)
         let range = try await bootstrap.createObjects(registry)
         // The certificate must contain the address of the service `kubernetes` in this cluster.
         let listener = try await APIListener(
-            server, settings, identity.serving(extraNames: settings.servingNames(range)), time)
+            server, settings, identity?.serving(extraNames: settings.servingNames(range)), time)
         let publication = listener.publication(settings, range, backend)
         startup.recordListening(at: publication.address?.url ?? listener.url)
         try await bootstrap.createService(publication)
@@ -67,8 +67,8 @@ package struct ControlPlane {
 
         let lease = memberLease(server, backend.store, holder: settings.name, at: publication.address, time)
         let components = Components(
-            server: server, backend: backend, settings: settings, identity: identity, measurements: measurements,
-            advisor: advisor, time: time)
+            server: server, backend: backend, settings: settings, identity: identity, tokenKeys: tokenKeys,
+            measurements: measurements, advisor: advisor, time: time)
         var services = [
             listener.renewing(rereads: rereads),
             Service(on: .everyMember) { await server.followRemoteAPIs() },
@@ -78,11 +78,32 @@ package struct ControlPlane {
             Service(on: .everyMember) { await settings.encryption?.follow(time) },
             Service(on: .everyMember) { await lease?.keepAlive() },
             Service(on: .everyMember) { await bootstrap.builtIn.record(registry.tokenUses) },
-            Service(on: .leader) { await bootstrap.builtIn.maintain(publication) },
+            Service(on: .leader) { await bootstrap.builtIn.maintain(publication) }.guarded(as: "built-in-objects"),
+            Service(on: .everyMember) { await FreeMemory.keepReturning(time) },
         ]
         services += backend.services(settings, address: publication.address, time)
-        let work = Task { [services] in await (services + components.services).run(leads: backend.leads) }
+        let crashGuard = CrashGuard(
+            path: settings.dataDirectory + "/crashes", client: InProcessClient(server: server, as: .system), time: time)
+        measurements.crashGuard.withLock { $0 = crashGuard }
+        let work = Task { [services] in
+            await crashGuard.protect { await (services + components.services).run(leads: backend.leads) }
+        }
         return ControlPlane(backend: backend, server: server, listener: listener, lease: lease, work: work)
+    }
+
+    /// Returns the settings with a serving certificate, or the identity that issues one.
+    private static func establishTrust(
+        _ settings: Settings, directory: String, _ time: SystemTime
+    ) throws -> (Settings, ClusterIdentity?) {
+        switch settings.trust {
+        case .givenOnly(let certificateDirectory):
+            return (try settings.servingSelfSigned(in: certificateDirectory), nil)
+        case .ownAuthority:
+            let identity = try ClusterIdentity(
+                directory: directory, extraNames: settings.servingNames(settings.services ?? .standard),
+                nowSeconds: time.now.seconds, logger: Logger(label: "certificates"), disk: settings.disk)
+            return (settings, identity)
+        }
     }
 
     /// Returns nil for a store without members, and for a server that other machines cannot reach.

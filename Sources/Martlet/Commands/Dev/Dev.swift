@@ -106,7 +106,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     ) async throws -> Int32 {
         guard mergeKubeconfig else { return try await runCommand(plane, signals, inherited, since: started) }
         let file = try UserKubeconfig { name in unsafe getenv(name).map { unsafe String(cString: $0) } }
-        let context = KubeconfigContext(try Value(yaml: Files.read(plane.kubeconfigPath)))
+        let context = KubeconfigContext(try Value(yaml: Files.read(plane.adminKubeconfig)))
         let original = try await file.update { context.added(to: $0) }
         let result: Result<Int32, any Error>
         do { result = .success(try await runCommand(plane, signals, inherited, since: started)) } catch {
@@ -121,7 +121,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     ) async throws -> Int32 {
         guard !command.isEmpty else {
             LogOutput.writeLine(
-                "\(plane.readyLine(since: started))\nexport KUBECONFIG=\(plane.kubeconfigPath)", to: STDOUT_FILENO)
+                "\(plane.readyLine(since: started))\nexport KUBECONFIG=\(plane.adminKubeconfig)", to: STDOUT_FILENO)
             _ = await signals.next()
             return 0
         }
@@ -130,7 +130,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         let child: ChildProcess
         do throws(FileError) {
             child = try ChildProcess(
-                command, environment: environment + ["KUBECONFIG=\(plane.kubeconfigPath)"], inherited: inherited)
+                command, environment: environment + ["KUBECONFIG=\(plane.adminKubeconfig)"], inherited: inherited)
         } catch {
             // As in a shell.
             LogOutput.writeLine("\(error)")
@@ -142,5 +142,12 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         // The process may not get signals any more when it has ended.
         defer { signals.release() }
         return await child.exitStatus()
+    }
+}
+
+extension ControlPlane {
+    fileprivate var adminKubeconfig: String {
+        guard let kubeconfigPath else { preconditionFailure("martlet dev has a CA of its own") }
+        return kubeconfigPath
     }
 }

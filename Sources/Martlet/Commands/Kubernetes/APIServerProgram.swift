@@ -11,6 +11,9 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
         discussion: """
             Runs the API server of martlet serve without controllers, scheduler and nodes, on the etcd of a cluster. In a
             folder for Kubernetes' envtest, it uses the data directory of the program etcd in the same folder.
+
+            With --client-ca-file, --requestheader-client-ca-file or a serving certificate, it trusts only the given CAs,
+            and creates no CA and no admin.kubeconfig.
             """, shouldDisplay: false)
 
     @Option(help: "IP address of the API server. Default: all of the machine's, or 127.0.0.1 with envtest.")
@@ -47,6 +50,8 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
                 (serve.flags.tlsCertFile, serve.flags.tlsPrivateKeyFile) = (certificate, certDir + "/apiserver.key")
             }
         } catch { throw ExitReason(error) }
-        try await serve.run()
+        let authorities = [flags.clientCaFile, flags.frontProxy.requestheaderClientCaFile, serve.flags.tlsCertFile]
+        let isGiven = authorities.contains { $0 != nil }
+        try await serve.run(trusting: isGiven ? .givenOnly(certificateDirectory: certDir) : .ownAuthority)
     }
 }

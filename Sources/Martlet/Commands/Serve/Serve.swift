@@ -45,11 +45,14 @@ struct Serve: AsyncParsableCommand, ServingCommand {
     var simulatedNodes = 0
     @OptionGroup var flags: ServerFlags
 
-    mutating func run() async throws {
+    mutating func run() async throws { try await run(trusting: .ownAuthority) }
+
+    func run(trusting trust: Settings.Trust) async throws {
         let started = ContinuousClock.now
         let signals = Signals()
         do {
-            let settings = try Settings(self)
+            var settings = try Settings(self)
+            settings.trust = trust
             settings.startLogging()
             let readiness = Readiness()
             let ending = Task {
@@ -80,7 +83,7 @@ extension ControlPlane {
     /// Says where the API is and how long the start took.
     func readyLine(since started: ContinuousClock.Instant) -> String {
         let seconds = Self.seconds(ContinuousClock.now - started)
-        return "ready \(url) kubeconfig=\(kubeconfigPath) after \(seconds) s"
+        return "ready \(url)\(kubeconfigPath.map { " kubeconfig=\($0)" } ?? "") after \(seconds) s"
     }
 
     /// Formats seconds with three decimals.

@@ -16,21 +16,24 @@ extension BuiltInObject {
     static func authenticationConfiguration(
         authorities: String, frontProxy: String, _ proxies: FrontProxies = .standard
     ) -> BuiltInObject {
-        let bundles = ["client-ca-file": authorities, "requestheader-client-ca-file": frontProxy]
-        let headers = [
+        let bundles: [String: String] = ["client-ca-file": authorities, "requestheader-client-ca-file": frontProxy]
+            .mapValues { certificates($0).joined() }.filter { !$0.value.isEmpty }
+        var headers = [
             "requestheader-allowed-names": list(proxies.allowedNames),
             "requestheader-extra-headers-prefix": list(proxies.extraPrefixes),
             "requestheader-group-headers": list(proxies.groupFields),
             "requestheader-uid-headers": list(proxies.uidFields),
             "requestheader-username-headers": list(proxies.userFields),
         ]
+        // A server without a front proxy CA has nothing to say about them.
+        if frontProxy.isEmpty { headers = [:] }
         return BuiltInObject(
             CoreV1.ConfigMap {
                 $0.metadata.namespace = "kube-system"
                 $0.metadata.name = "extension-apiserver-authentication"
                 $0.data = bundles.merging(headers) { own, _ in own }
             },
-            revise: { stored in
+            revise: { [headers] stored in
                 for (key, authorities) in bundles {
                     let known = certificates(stored.data[key] ?? "")
                     let missing = certificates(authorities).filter { !known.contains($0) }
@@ -43,14 +46,14 @@ extension BuiltInObject {
     /// A list of texts in JSON.
     private static func list(_ texts: [String]) -> String { "[\(texts.map(\.quoted).joined(separator: ","))]" }
 
-    /// Splits a PEM text into certificates, each with its final newline.
+    /// Splits a PEM text into different certificates, each with its final newline.
     private static func certificates(_ pem: String) -> [String] {
         var certificates: [String] = []
         var lines = ""
         for line in pem.split(separator: "\n") {
             if line.hasPrefix("-----BEGIN") { lines = "" }
             lines += "\(line)\n"
-            if line.hasPrefix("-----END") { certificates.append(lines) }
+            if line.hasPrefix("-----END"), !certificates.contains(lines) { certificates.append(lines) }
         }
         return certificates
     }

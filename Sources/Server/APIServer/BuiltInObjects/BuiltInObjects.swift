@@ -246,6 +246,8 @@ public struct BuiltInObjects: Sendable {
                 } catch  where error.isNotFound || error.isConflict { continue }
             }
         }
+        // Without a CA of its own, the server does not know what its clients trust.
+        guard !settings.servingAuthority.isEmpty else { return try await publish(addresses) }
         let others = addresses.subtracting([publication.address].compactMap { $0 }).sorted().map(\.url)
         _ = try await ensure([
             ClusterInfo.object(

@@ -18,11 +18,11 @@ struct LogBackend: StorageBackend {
     static let transferLeadershipMax = Duration.seconds(1)
 
     static func open(
-        _ settings: Settings, _ identity: ClusterIdentity, _ newMember: NewMember, options: StoreOptions,
+        _ settings: Settings, _ identity: ClusterIdentity?, _ newMember: NewMember, options: StoreOptions,
         _ time: SystemTime
     ) async throws -> LogBackend {
         let (leads, leading) = AsyncStream.makeStream(of: Bool.self)
-        let clusterNetwork = try ClusterNetwork(settings, identity, time)
+        let clusterNetwork = try identity.flatMap { try ClusterNetwork(settings, $0, time) }
         try await clusterNetwork?.start()
         var options = options
         options.cluster = try clusterNetwork?.options(

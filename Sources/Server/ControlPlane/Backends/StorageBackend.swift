@@ -41,11 +41,13 @@ protocol StorageBackend: Sendable {
 extension Settings {
     /// Opens the store's own log, or the etcd of `--etcd-servers`.
     func openBackend(
-        _ identity: ClusterIdentity, _ newMember: NewMember, _ disk: MeasuredDisk, _ time: SystemTime
+        _ identity: ClusterIdentity?, _ newMember: NewMember, _ disk: MeasuredDisk, _ time: SystemTime
     ) async throws -> any StorageBackend {
         let options = Self.storeOptions(self, disk)
         guard let etcd else { return try await LogBackend.open(self, identity, newMember, options: options, time) }
         await encryption?.start()
+        // All resources arrive through one watch.
+        encryption?.stopWaitingForKeys()
         return try await EtcdBackend.open(
             etcd, in: dataDirectory + "/etcd", options: options, encryption: encryption?.encryption,
             eventTTL: eventTTL, nodePorts: nodePorts, time)

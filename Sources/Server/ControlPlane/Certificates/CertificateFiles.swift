@@ -11,7 +11,7 @@ package struct CertificateFiles: Equatable, Sendable {
         var proxyCAsPEM: [UInt8] = []
     }
 
-    private let serving: Serving?
+    private var serving: Serving?
     private let clientCAs: String?
     private let proxyCAs: String?
 
@@ -34,6 +34,10 @@ package struct CertificateFiles: Equatable, Sendable {
         }
         (self.clientCAs, self.proxyCAs) = (clientCAs, proxyCAs)
     }
+
+    var hasServing: Bool { serving != nil }
+
+    mutating func serve(certificate: String, key: String) { serving = Serving(certificate: certificate, key: key) }
 
     /// Returns the current contents of the files.
     ///

@@ -5,7 +5,8 @@ import Wire
 
 /// Renews the server's own certificates before they expire, and reloads certificate files that have changed.
 struct CertificateRenewal: Sendable {
-    let identity: ClusterIdentity
+    /// Nil if the files have the serving certificate and all CAs.
+    let identity: ClusterIdentity?
     let files: CertificateFiles
     let policy: TLSPolicy
     let time: SystemTime
@@ -18,13 +19,12 @@ struct CertificateRenewal: Sendable {
     /// - Throws: One sentence that names the file.
     func configuration() throws -> TLSConfiguration {
         let contents = try files.read()
-        let (certificatePEM, keyPEM) =
-            try contents.serving
-            ?? identity.serving(nowSeconds: time.now.seconds)
+        guard let (certificatePEM, keyPEM) = try contents.serving ?? identity?.serving(nowSeconds: time.now.seconds)
+        else { preconditionFailure("a server without a CA has a certificate file") }
+        // A file may lack a line break at its end.
+        let ownPEM: [UInt8] = identity.map { $0.authorityPEM + [UInt8(ascii: "\n")] } ?? []
         return TLSConfiguration(
-            certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM,
-            // A file may lack a line break at its end.
-            clientCAsPEM: identity.authorityPEM + [UInt8(ascii: "\n")] + contents.clientCAsPEM,
+            certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM, clientCAsPEM: ownPEM + contents.clientCAsPEM,
             proxyCAsPEM: contents.proxyCAsPEM, policy: policy)
     }
 
@@ -32,7 +32,7 @@ struct CertificateRenewal: Sendable {
     ///
     /// - Parameter shown: The configuration that `server` was started with.
     func run(
-        server: HTTPServer, shown: TLSConfiguration, kubeconfig: AdminKubeconfig,
+        server: HTTPServer, shown: TLSConfiguration, kubeconfig: AdminKubeconfig?,
         requests: AsyncStream<Void>
     ) async {
         let (checks, check) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
@@ -55,7 +55,7 @@ struct CertificateRenewal: Sendable {
                     logger.notice("certificates were read again: new connections get the new ones")
                 }
                 kubeconfigProblem.log(to: logger) {
-                    try kubeconfig.renew(identity, nowSeconds: time.now.seconds)
+                    if let identity { try kubeconfig?.renew(identity, nowSeconds: time.now.seconds) }
                 }
             }
         }

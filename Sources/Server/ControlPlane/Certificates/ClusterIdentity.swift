@@ -27,7 +27,7 @@ struct ClusterIdentity: Sendable {
     /// A certificate is renewed when it expires within this time.
     static let renewalSeconds = 90 * daySeconds
     /// Host names and addresses of every server, in addition to its own addresses.
-    private static let names = [
+    static let names = [
         "localhost", "kubernetes", "kubernetes.default", "kubernetes.default.svc",
         "kubernetes.default.svc.cluster.local", "127.0.0.1", "::1",
     ]

@@ -14,14 +14,17 @@ package struct OutgoingIdentities {
     package static let frontProxyName = "front-proxy-client"
 
     /// Reads the files `front-proxy-ca.*`, and creates missing ones. The certificates are issued at each start.
+    /// Without an identity, the server has only the certificates that it was given.
     ///
     /// - Throws: ``KeyFileError``, ``FileError``.
     init(
-        _ identity: ClusterIdentity, directory: String, kubelets: KubeletFiles, frontProxy: FrontProxyFiles?,
+        _ identity: ClusterIdentity?, directory: String, kubelets: KubeletFiles, frontProxy: FrontProxyFiles?,
         nowSeconds: Int64
     ) throws {
         if let frontProxy, let own = frontProxy.identity {
             (frontProxyAuthorityPEM, identities[.frontProxy]) = (frontProxy.authorityPEM, own)
+        } else if identity == nil {
+            frontProxyAuthorityPEM = frontProxy?.authorityPEM ?? []
         } else {
             // A CA of its own: whoever has a certificate of the cluster's CA must not be believed.
             let authority = try KeyFiles(directory: directory).authority(
@@ -34,13 +37,13 @@ package struct OutgoingIdentities {
         if let client = kubelets.client {
             identities[.kubeletClient] = HTTPForwarder.Identity(
                 certificateChainPEM: client.certificatePEM, privateKeyPEM: client.keyPEM)
-        } else if identity.canSign {
+        } else if let identity, identity.canSign {
             let (certificatePEM, keyPEM) = try identity.client(
                 named: "kube-apiserver-kubelet-client", organizations: ["system:masters"], nowSeconds: nowSeconds,
                 validSeconds: 10 * Self.yearSeconds)
             identities[.kubeletClient] = HTTPForwarder.Identity(
                 certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM)
-        } else {
+        } else if identity != nil {
             Logger(label: "certificates").warning(
                 "there is no client certificate for kubelets, which refuse logs and commands without")
         }

@@ -33,6 +33,14 @@ package struct Settings: Sendable {
         var level: Logger.Level { verbosity >= 4 ? .debug : verbosity == 0 && isQuiet ? .warning : .info }
     }
 
+    package enum Trust: Sendable {
+        /// The CA in the data directory, which the first start creates, and the given CAs.
+        case ownAuthority
+        /// The given CAs alone. The server has no CA and no administrator. A self-signed serving certificate goes into
+        /// the directory if none is given.
+        case givenOnly(certificateDirectory: String)
+    }
+
     package var dataDirectory: String
     package var host = "127.0.0.1"
     package var port = 0
@@ -54,6 +62,8 @@ package struct Settings: Sendable {
     /// The issuers of users' tokens.
     package var foreignIssuers: ForeignIssuers
     package var certificates: CertificateFiles
+    /// Where the certificates of the cluster come from.
+    package var trust = Trust.ownAuthority
     /// Where nodes reach the cluster, whichever members run; nil for an address of this server.
     package var endpoint: ServerURL?
     package var extraServingNames: [String] = []
