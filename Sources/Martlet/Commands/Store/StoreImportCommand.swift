@@ -116,6 +116,8 @@ struct ImportedObjects {
         (self.objects, self.encryption) = (objects, encryption)
     }
 
+    // If these two are inlined into an asynchronous function, the optimizer of Swift 6.3 crashes.
+    @inline(never)
     mutating func add(_ entry: EtcdEntry) throws {
         guard let translation = objects.stored(.init(key: entry.key, value: entry.value)) else { return }
         var stored = translation.entry
@@ -137,6 +139,7 @@ struct ImportedObjects {
                 version: entry.version))
     }
 
+    @inline(never)
     mutating func finish() throws -> Restoration.Made {
         try unreadable.check(outcome: "no store is created", removal: "delete them from etcd with etcdctl del KEY")
         guard objectCount > 0 else {
