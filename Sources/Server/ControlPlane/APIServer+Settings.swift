@@ -34,7 +34,9 @@ extension APIServer {
         if !settings.serviceAccountKeys.isEmpty {
             keys += try PublicKey.all(pem: settings.serviceAccountKeys).map(TokenKey.init)
         }
-        let tokenKeys = keys
+        // Installers name the signing key's public half among the further keys.
+        var known: Set<[UInt8]> = []
+        let tokenKeys = try keys.filter { known.insert(try $0.key.pem()).inserted }
         let accounts = ServiceAccountTokens(
             issuers: issuers, audiences: audiences,
             verify: { token in
