@@ -60,7 +60,9 @@ def test_an_object_is_skipped_after_its_second_crash_until_it_changes(server):
         deploy(server, name)
     create(server, PODS, "twice", SPEC)
     controller = ("deployment-controller", "", "default")
-    restart_after(server, [(*controller, "once"), *2 * [(*controller, "twice"), ("scheduler", "Pod", "default", "twice")]])
+    restart_after(
+        server, [(*controller, "once"), *2 * [(*controller, "twice"), ("scheduler", "Pod", "default", "twice")]]
+    )
 
     eventually(lambda: is_ready(server, "once") and len(reports(server)) == 2)
     said = reports(server)["Deployment", "twice"]

@@ -61,7 +61,9 @@ def test_an_object_that_becomes_unreadable_is_not_deleted(tmp_path, etcd, value)
     check_that_the_owner_exists(plane)
     events = plane.curl(f"{SECRETS}?watch=1&resourceVersion={version}&timeoutSeconds=1")[1]
     assert [json.loads(line)["type"] for line in events.splitlines()] == ["ERROR"]
-    assert plane.curl(f"{SECRETS}/owner?ignoreStoreReadErrorWithClusterBreakingPotential=true", "-X", "DELETE")[0] == 200
+    assert (
+        plane.curl(f"{SECRETS}/owner?ignoreStoreReadErrorWithClusterBreakingPotential=true", "-X", "DELETE")[0] == 200
+    )
     assert etcd.get(KEY) == []
     assert plane.get(SECRETS)["items"] == []
 

@@ -167,7 +167,9 @@ def conversion_webhook(plane, service):
         "group": "example.com",
         "scope": "Cluster",
         "names": {"plural": "ponds", "kind": "Pond"},
-        "versions": [{"name": name, "served": True, "storage": name == "v1", "schema": schema} for name in ("v1", "v2")],
+        "versions": [
+            {"name": name, "served": True, "storage": name == "v1", "schema": schema} for name in ("v1", "v2")
+        ],
         "conversion": {"strategy": "Webhook", "webhook": webhook},
     }
     create(plane, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "ponds.example.com", spec=spec)
