@@ -10,7 +10,6 @@ import OpenIDConnect
 import PKI
 import Posix
 import Registry
-import Scheduler
 import Store
 import Synchronization
 import Validation
@@ -43,7 +42,6 @@ extension Settings {
         try readAuthentication(serve)
         try readStorage(serve)
         try readFiles(serve)
-        try serve.installer.apply(to: &self)
     }
 
     private mutating func readNetwork(_ serve: Serve) throws(SettingError) {
@@ -87,7 +85,10 @@ extension Settings {
     }
 
     private mutating func readLog(_ serve: Serve) throws(SettingError) {
-        log = try Log(format: serve.logFormat, flag: "--log-format", verbosity: serve.v)
+        guard ["text", "json"].contains(serve.logFormat) else {
+            throw SettingError("--log-format", "takes text or json")
+        }
+        log = Log(isJSON: serve.logFormat == "json", verbosity: serve.v)
         audit = try serve.audit.settings(serve.auditWebhook)
         if let warning = serve.audit.warning(serve.auditWebhook) { warnings.append(("audit", warning)) }
         for field in audit?.policy.unknownFields ?? [] {
@@ -110,9 +111,6 @@ extension Settings {
         let runtimeConfig = try RuntimeConfig(serve.runtimeConfig)
         features = gates.features
         optionalAPIs = OptionalAPIs(features: runtimeConfig.effective(features))
-        guard !placesGangs || !scheduler.hasExtenders else {
-            throw SettingError("--config", "has extenders, which gang scheduling does not ask: disable one of them")
-        }
         for warning in [gates.warning].compactMap({ $0 }) + runtimeConfig.warnings(features) {
             warnings.append(("serve", warning))
         }
@@ -173,7 +171,7 @@ extension Settings {
                 notReadySeconds: serve.defaultNotReadyTolerationSeconds,
                 unreachableSeconds: serve.defaultUnreachableTolerationSeconds)
             if let path = serve.admissionControlConfigFile { try settings.configure(file: Files.absolute(path)) }
-            return (settings, AdmissionSettings.missing(among: enabled) + settings.unconfiguredPlugins)
+            return (settings, AdmissionSettings.missing(among: enabled))
         } catch { throw SettingError("--\(error.flag)", error.problem) }
     }
 
@@ -198,9 +196,8 @@ extension Settings {
                 throw SettingError("--token-auth-file", "\(file)\(error)")
             }
         }
-        for path in serve.serviceAccountKeyFile {
-            if !serviceAccountKeys.isEmpty { serviceAccountKeys.append(UInt8(ascii: "\n")) }
-            serviceAccountKeys += try SettingFile.read(path, "--service-account-key-file") {
+        if let path = serve.serviceAccountKeyFile {
+            serviceAccountKeys = try SettingFile.read(path, "--service-account-key-file") {
                 (pem) throws(PKIError) in _ = try PublicKey.all(pem: pem)
             }
         }
@@ -211,12 +208,6 @@ extension Settings {
             }
             serviceAccountSigningKey = key
         }
-    }
-
-    /// Parses a duration such as `5m0s`; nil for a flag that is not set.
-    static func duration(_ text: String?, flag: String) throws(SettingError) -> Duration? {
-        guard let text else { return nil }
-        return try interval(text, flag: flag) ?? .zero
     }
 
     /// Parses a duration such as `5m0s`; nil for 0.
@@ -253,12 +244,5 @@ extension Settings {
         var host = String(text[..<colon])
         if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
         return (host.isEmpty ? "0.0.0.0" : host, Int(port))
-    }
-}
-
-extension Settings.Log {
-    init(format: String, flag: String, verbosity: Int) throws(SettingError) {
-        guard ["text", "json"].contains(format) else { throw SettingError(flag, "takes text or json") }
-        self.init(isJSON: format == "json", verbosity: verbosity)
     }
 }

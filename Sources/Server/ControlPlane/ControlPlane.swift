@@ -21,7 +21,6 @@ package struct ControlPlane {
     private let listener: APIListener
     private let lease: MemberLease?
     private let work: Task<Void, Never>
-    private let shutdownDelay: Duration
 
     /// Time limit for requests in flight at shutdown.
     private static let stopGrace = Duration.seconds(5)
@@ -89,9 +88,7 @@ package struct ControlPlane {
         let work = Task { [services] in
             await crashGuard.protect { await (services + components.services).run(leads: backend.leads) }
         }
-        return ControlPlane(
-            backend: backend, server: server, listener: listener, lease: lease, work: work,
-            shutdownDelay: settings.shutdownDelay)
+        return ControlPlane(backend: backend, server: server, listener: listener, lease: lease, work: work)
     }
 
     /// Returns the settings with a serving certificate, or the identity that issues one.
@@ -133,10 +130,6 @@ package struct ControlPlane {
     /// Stops all components, lets requests in flight finish, and closes the store.
     package func stop() async {
         server.beginShutdown()
-        if shutdownDelay > .zero {
-            // A cancelled task has no reason to wait.
-            do { try await Task.sleep(for: shutdownDelay) } catch {}
-        }
         await backend.transferLeadership()
         work.cancel()
         await endLease()

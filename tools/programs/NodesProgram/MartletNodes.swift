@@ -26,7 +26,8 @@ public struct MartletNodes: AsyncParsableCommand {
                 simulated.martlet.dev/termination-delay: 3s  time until a deleted pod has ended
             """)
 
-    @OptionGroup var cluster: KubeconfigOptions
+    @Option(help: "Kubeconfig file of the cluster. (default: $KUBECONFIG)")
+    var kubeconfig: String?
 
     @Option(help: "Number of nodes.")
     var count: Int
@@ -69,9 +70,14 @@ public struct MartletNodes: AsyncParsableCommand {
         guard pods <= podsMax || podsMax == NodeTemplate.podsMax(nodeCount: 1) else {
             throw ValidationError("--pods: with \(count) nodes, each has addresses for \(podsMax) at most")
         }
+        guard let path = Kubeconfig.path(named: kubeconfig) else {
+            throw ValidationError("--kubeconfig is needed, or KUBECONFIG in the environment")
+        }
         let client: HTTPAPIClient
-        do { client = try HTTPAPIClient(try await cluster.load(), userAgent: "kubelet/martlet-nodes") } catch {
-            throw ValidationError(error is KubeconfigError ? "\(error)" : "--kubeconfig: \(error)")
+        do {
+            client = try HTTPAPIClient(try Kubeconfig(path: path))
+        } catch {
+            throw ValidationError("--kubeconfig: \(error)")
         }
         let nodes = SimulatedNodes(
             count: count, shape: shape, clients: { _ in client },

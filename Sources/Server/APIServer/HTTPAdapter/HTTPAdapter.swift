@@ -16,8 +16,6 @@ struct HTTPAdapter: RequestHandler {
 
     let server: APIServer
     let frontProxies: FrontProxies
-    /// `--request-timeout`
-    var requestTimeout: Duration = .seconds(60)
 
     func respond(to request: HTTPRequest) async -> HTTPResponse {
         if case .invalid(let error) = TimeoutParameter(of: request), !isWatch(request) {
@@ -65,6 +63,9 @@ extension HTTPRequest {
 // MARK: Time limits
 
 extension HTTPAdapter {
+    /// kube-apiserver's `--request-timeout`.
+    private static let requestTimeout = Duration.seconds(60)
+
     /// The value of the query parameter `timeout`.
     private enum TimeoutParameter {
         case none
@@ -98,9 +99,9 @@ extension HTTPAdapter {
         if request.target.utf8.starts(with: "/martlet/".utf8) { return nil }
         if RequestTarget.mayBeLongRunning(request.target), subresourceIsLongRunning(request) { return nil }
         guard case .duration(let duration) = TimeoutParameter(of: request), duration > .zero else {
-            return requestTimeout
+            return Self.requestTimeout
         }
-        return min(duration, requestTimeout)
+        return min(duration, Self.requestTimeout)
     }
 
     /// kube-apiserver sends this response as text and without `kind`.

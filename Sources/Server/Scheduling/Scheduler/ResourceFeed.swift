@@ -43,7 +43,10 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
             try apply(effect)
             notify()
         }
-        if isOptional { await reflector.runOrReportEmpty(sink) } else { await reflector.run(sink) }
+        guard isOptional else { return await reflector.run(sink) }
+        await reflector.runIfServed(sink)
+        updates.withLock { $0.endList() }
+        notify()
     }
 
     private func apply(_ effect: ReflectorState.Effect) throws(APIError) {

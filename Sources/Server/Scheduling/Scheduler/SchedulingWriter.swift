@@ -10,7 +10,6 @@ import Wire
 struct SchedulingWriter: Sendable {
     let client: any APIClient
     let events: ProfileEvents
-    let extenders: Extenders
     let time: any TimeSource
     let logger: Logger
 
@@ -29,11 +28,7 @@ struct SchedulingWriter: Sendable {
             CoreV1.Pod.messageType, namespace: pod.namespace, name: pod.name,
             subresource: "binding")
         do throws(APIError) {
-            let isBound: Bool
-            do throws(ExtenderFailure) { isBound = try await extenders.bind(placement) } catch {
-                throw APIError.noResponse("\(error)")
-            }
-            if !isBound { _ = try await client.create(binding.tree, at: address, WriteOptions()) }
+            _ = try await client.create(binding.tree, at: address, WriteOptions())
         } catch {
             await report(error, of: placement, step: .bind)
             return false

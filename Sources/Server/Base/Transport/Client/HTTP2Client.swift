@@ -6,8 +6,7 @@ import NIOPosix
 public final class HTTP2Client: Sendable {
     private let connection: HTTP2ClientConnection
     private let authority: String
-    /// Sent with every request.
-    private let commonHeaders: HTTPHeaders
+    private let bearerToken: String?
 
     /// Connects to the server of a configuration. Without TLS, the server has to expect HTTP/2.
     ///
@@ -18,8 +17,7 @@ public final class HTTP2Client: Sendable {
         if let tls = configuration.tls {
             do throws(TLSError) {
                 let context = try TLSContext.http2Client(
-                    serverCAsPEM: tls.serverCAsPEM, chainPEM: tls.certificateChainPEM, keyPEM: tls.privateKeyPEM,
-                    verifiesServer: tls.verifiesServer)
+                    serverCAsPEM: tls.serverCAsPEM, chainPEM: tls.certificateChainPEM, keyPEM: tls.privateKeyPEM)
                 session = try TLSSession(context, serverName: tls.serverName ?? configuration.host)
             } catch { throw .tls(error) }
         }
@@ -28,19 +26,11 @@ public final class HTTP2Client: Sendable {
         let host = configuration.host.contains(":") ? "[\(configuration.host)]" : configuration.host
         self.connection = connection
         authority = configuration.socketPath == nil ? "\(host):\(configuration.port)" : host
-        var headers = configuration.headers
-        if let token = configuration.bearerToken { headers.add("authorization", "Bearer \(token)") }
-        commonHeaders = headers
-        let proxy = configuration.proxy
-        if let problem = proxy?.problem { throw .proxy(problem) }
-        let tunnel = proxy.map { [authority] in
-            ProxyTunnel(to: authority, through: $0, timeout: configuration.connectTimeout)
-        }
+        bearerToken = configuration.bearerToken
         let bootstrap = ClientBootstrap(group: loop)
             .connectTimeout(TimeAmount(configuration.connectTimeout))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    if let tunnel { try channel.pipeline.syncOperations.addHandler(tunnel) }
                     try channel.pipeline.syncOperations.addHandler(connection)
                 }
             }
@@ -55,12 +45,10 @@ public final class HTTP2Client: Sendable {
                     .channelOption(.socketOption(.so_keepalive), value: 1)
                     .channelOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: keepAliveSeconds)
                     .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: keepAliveSeconds)
-                    .connect(host: proxy?.host ?? configuration.host, port: proxy?.port ?? configuration.port).get()
+                    .connect(host: configuration.host, port: configuration.port).get()
             }
         } catch { throw .unreachable(describe(error)) }
-        do throws(HTTPClientError) { try await connection.onLoop { await $0.handshake() }.get() } catch {
-            throw tunnel?.failure.map { .proxy($0) } ?? error
-        }
+        try await connection.onLoop { await $0.handshake() }.get()
     }
 
     /// Begins a request.
@@ -71,7 +59,7 @@ public final class HTTP2Client: Sendable {
         target: String, headers: HTTPHeaders, timeout: Duration? = nil
     ) async throws(HTTPClientError) -> HTTP2Call {
         var fields = headers
-        for (name, value) in commonHeaders { fields.add(name, value) }
+        if let bearerToken { fields.add("authorization", "Bearer \(bearerToken)") }
         let (headers, authority) = (fields, authority)
         let stream = try await connection.onLoop {
             $0.begin(target: target, authority: authority, headers: headers, timeout: timeout)

@@ -28,20 +28,8 @@ public struct EtcdEndpoint: Equatable, Sendable, CustomStringConvertible {
     public var port: Int
     public var isSecure: Bool
 
-    /// Of a Unix domain socket; nil for TCP.
-    public var socketPath: String?
-
-    /// Nil for anything but an address with http, https, unix or unixs.
+    /// Nil for anything but an address with http or https.
     public init?(_ text: String) {
-        if let scheme = ["unix:", "unixs:"].first(where: text.hasPrefix) {
-            let path = String(text.dropFirst(scheme.count).trimmingPrefix("//"))
-            guard !path.isEmpty else { return nil }
-            host = "localhost"
-            port = 0
-            isSecure = scheme == "unixs:"
-            socketPath = path
-            return
-        }
         guard let url = URL(string: text), let host = url.host, !host.isEmpty,
             ["http", "https"].contains(url.scheme), ["", "/"].contains(url.path), url.query == nil
         else { return nil }
@@ -50,7 +38,6 @@ public struct EtcdEndpoint: Equatable, Sendable, CustomStringConvertible {
     }
 
     public var description: String {
-        if let socketPath { return "\(isSecure ? "unixs" : "unix")://\(socketPath)" }
-        return "\(isSecure ? "https" : "http")://\(host.contains(":") ? "[\(host)]" : host):\(port)"
+        "\(isSecure ? "https" : "http")://\(host.contains(":") ? "[\(host)]" : host):\(port)"
     }
 }

@@ -1,8 +1,9 @@
+import APIClient
 import Kubernetes
 import Testing
 import Wire
 
-@testable import APIClient
+@testable import KubeClient
 
 @Suite("A request over HTTP")
 struct RequestTests {
@@ -45,7 +46,7 @@ struct RequestTests {
         for byte in writer.array() {
             reader.append([byte])
             while let frame = try reader.next() {
-                events.append(try ResponseDecoder(type: CoreV1.Pod.messageType, mediaType: .protobuf).event(frame))
+                events.append(try WatchEvent(frame, CoreV1.Pod.messageType))
             }
         }
         #expect(events.count == 2)

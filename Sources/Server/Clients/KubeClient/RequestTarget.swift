@@ -1,5 +1,6 @@
+import APIClient
 import Encodings
-internal import Wire
+import Wire
 
 extension ResourceAddress {
     /// `/apis/apps/v1/namespaces/default/deployments/web/status`
