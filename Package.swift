@@ -191,8 +191,9 @@ targets += group(
     "Sources/Server/Clients",
     [
         module(
-            "APIClient", uses: "APIErrors Crashes DequeModule HeapModule Kubernetes Logging Monitoring Timeouts Wire"),
-        module("KubeClient", uses: "APIClient APIErrors Encodings Kubernetes Transport Wire"),
+            "APIClient",
+            uses: "APIErrors Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring Timeouts Wire"),
+        module("KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Posix Transport Wire"),
     ])
 
 // MARK: Access
@@ -208,7 +209,9 @@ targets += group(
         module("AuditBackends", uses: "Audit KubeClient Posix Timeouts Transport Wire", onCallersExecutor),
         module(
             "AuthorizationWebhooks",
-            uses: "APIErrors Authentication Authorization CEL KubeClient Monitoring Timeouts Transport Wire"),
+            uses:
+                "APIErrors Authentication Authorization CEL KubeClient Kubernetes Monitoring PKI Timeouts Transport Wire"
+        ),
         module("FlowControl", uses: "Monitoring", onCallersExecutor),
         module("OpenIDConnect", uses: "APIErrors Authentication CEL Encodings Logging PKI Timeouts Transport Wire"),
     ])
@@ -271,7 +274,7 @@ targets += group(
                 API APIClient APIErrors Authentication Authorization Bulk Encodings GRPC Kubernetes PKI Registry
                 Transport Wire
                 """, onCallersExecutor),
-        module("InProcess", uses: "API APIClient APIErrors Authentication Registry StoreCore Wire"),
+        module("InProcess", uses: "API APIClient APIErrors Authentication Registry StoreCore Timeouts Wire"),
     ])
 
 // MARK: Scheduling
@@ -284,8 +287,8 @@ targets += group(
         module(
             "Scheduler",
             uses: """
-                APIClient APIErrors CEL Crashes Encodings Kubernetes Logging Monitoring PKI SchedulerEngine
-                StrategyHost Threads Wire
+                APIClient APIErrors CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI Posix
+                SchedulerEngine StrategyHost Threads Transport Wire
                 """),
     ])
 
@@ -317,7 +320,7 @@ targets += group(
         cModule("CConsolePage"),
         module(
             "Console",
-            uses: "Authorization CConsolePage Encodings KubeClient Kubernetes PKI Transport WebSockets Wire"),
+            uses: "APIClient Authorization CConsolePage Encodings KubeClient Kubernetes PKI Transport WebSockets Wire"),
     ])
 targets += group(
     "tools/programs",
@@ -325,7 +328,7 @@ targets += group(
         // The code of both is in `martlet` too, which acts as the program by whose name it is called.
         module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging SimulatedNodes Transport Wire"),
         program("martlet-nodes", uses: "ArgumentParser NodesProgram", linker: standalone),
-        module("WireProgram", uses: "ArgumentParser CZlib GRPC KubeClient Transport Wire"),
+        module("WireProgram", uses: "APIClient APIErrors ArgumentParser CZlib GRPC KubeClient Transport Wire"),
         program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone),
     ])
 targets += directory(
@@ -334,8 +337,8 @@ targets += directory(
         "martlet",
         uses: """
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
-            AuthorizationWebhooks Console Controllers ControlPlane Encodings Etcd Forwarding Joining KubeClient
-            Kubernetes Logging NodesProgram OpenIDConnect PKI Posix Registry Scheduler SchedulerEngine SimulatedNodes
+            AuthorizationWebhooks Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
+            KubeClient Kubernetes Logging Monitoring NodesProgram OpenIDConnect PKI Posix Registry Scheduler SchedulerEngine SimulatedNodes
             Store StoreCore StrategyHost Transport Validation Wire WireProgram
             """, onCallersExecutor, linker: standalone))
 
@@ -390,7 +393,7 @@ targets += group(
 targets += group(
     "Tests",
     [
-        tests("APIClient", uses: "APIClient APIErrors FakeAPI Kubernetes Logging Wire"),
+        tests("APIClient", uses: "APIClient APIErrors FakeAPI Kubernetes Logging SeededRandomness Wire"),
         tests(
             "API",
             uses: """
@@ -445,7 +448,7 @@ targets += group(
         tests("GRPC", uses: "GRPC PKI Transport"),
         tests("Joining", uses: "Joining"),
         tests("KeyManagement", uses: "KeyManagement PKI"),
-        tests("KubeClient", uses: "APIClient KubeClient Kubernetes Transport Wire"),
+        tests("KubeClient", uses: "KubeClient Transport"),
         tests(
             "Martlet",
             uses: """

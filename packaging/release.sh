@@ -43,6 +43,7 @@ install_release() { # release prefix
     mv -f "$prefix/bin/.martlet.new" "$prefix/bin/martlet"
     for program in "${programs[@]:1}"; do ln -sfn martlet "$prefix/bin/$program"; done
     "$here/tools/install-plugins" "$release" "$prefix/lib/martlet/plugins"
+    install -D -m 0644 -t "$prefix/share/martlet" "$here"/packaging/kubernetes/*.yaml
     # For Kubernetes' envtest: KUBEBUILDER_ASSETS=PREFIX/lib/martlet/envtest.
     mkdir -p "$prefix/lib/martlet/envtest"
     ln -sfn ../../../bin/martlet "$prefix/lib/martlet/envtest/etcd"

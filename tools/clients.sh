@@ -18,6 +18,14 @@ need_python() { # modules package...
     "$clients/venv/bin/python" -c "import $1" 2>/dev/null || "$clients/venv/bin/pip" install -q "${@:2}"
 }
 
+# Kubernetes' own components, from conda-forge.
+fetch_kubernetes() {
+    [ -z "${MARTLET_KUBERNETES:-}" ] && [ ! -x "$clients/kubernetes/bin/kube-apiserver" ] || return 0
+    command -v micromamba >/dev/null \
+        && micromamba create --yes --quiet --prefix "$clients/kubernetes" --override-channels --channel conda-forge \
+            'kubernetes-server=1.34' >/dev/null
+}
+
 fetch_clients() {
     local suite program
     fetch_kubectl bookworm kubernetes-client "$clients/kubectl-1.20" || missing_client "kubectl 1.20"
@@ -28,6 +36,7 @@ fetch_clients() {
         grpcio grpcio-tools grpcio-health-checking grpcio-reflection || missing_client "the gRPC client"
     need_python "helm_python, kopf, kr8s, lightkube" helm-python-sdk kopf kr8s lightkube \
         || missing_client "Helm or an operator library"
+    fetch_kubernetes || missing_client "Kubernetes (put micromamba on the PATH, or set MARTLET_KUBERNETES)"
     for suite in bookworm:3.4 trixie:3.5; do
         for program in server:etcd client:etcdctl; do
             fetch_program "${suite%:*}" "etcd-${program%:*}" "$clients/etcd-${suite#*:}" "${program#*:}" \

@@ -34,6 +34,7 @@ struct Martlet: AsyncParsableCommand {
         version: version,
         subcommands: [
             Serve.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self, SchedulerCommand.self,
+            MigrateCommand.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
         ])
 
@@ -106,7 +107,7 @@ struct Martlet: AsyncParsableCommand {
     /// - Throws: ``SettingError`` for invalid arguments; ArgumentParser's error for a request for help or the
     ///   version.
     static func parsed(_ words: [String]) throws -> any ParsableCommand {
-        let words = try UnsupportedFlags.removed(from: words)
+        let words = try GoCommandLine.translated(words, for: words.first)
         let command: any ParsableCommand
         do { command = try parseCommand(words) } catch { throw SettingError.of(error) }
         guard let path = (command as? any ServingCommand)?.flags.config else { return command }

@@ -9,7 +9,7 @@ struct LeaseClaimTests {
     private let now = Timestamp(seconds: 1_000_000, nanoseconds: 0)
 
     private func claim(_ identity: String) -> LeaseClaim {
-        LeaseClaim(namespace: "kube-system", name: "kube-scheduler", identity: identity)
+        LeaseClaim(LeaseSettings(name: "kube-scheduler"), identity: identity)
     }
 
     /// The Lease as the server returns it.

@@ -13,7 +13,8 @@ struct LeaseElectionTests {
         let time = ManualTime()
         let api = FakeAPI(time: time)
         let changes = Mutex<[Bool]>([])
-        let election = LeaseElection(client: api, time: time, logger: Logger(label: "test"), name: "it", identity: "me")
+        let election = LeaseElection(
+            client: api, time: time, logger: Logger(label: "test"), LeaseSettings(name: "it"), identity: "me")
         let running = Task { await election.run { isHeld in changes.withLock { $0.append(isHeld) } } }
         #expect(await eventually { changes.withLock { $0 } == [true] })
         api.stall(verb, "leases")

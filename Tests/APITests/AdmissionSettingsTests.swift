@@ -81,7 +81,7 @@ struct AdmissionSettingsTests {
     @Test("are refused where they say nothing that is known")
     func refusals() {
         let texts = [
-            ("EventRateLimit", "{}", #"plugin "EventRateLimit" cannot be configured"#),
+            ("LimitRanger", "{}", #"plugin "LimitRanger" cannot be configured"#),
             (
                 "ResourceQuota", #"{"kind":"Configuration"}"#,
                 #"plugin "ResourceQuota": takes a ResourceQuotaConfiguration of apiserver.config.k8s.io/v1"#

@@ -95,7 +95,7 @@ private struct GarbageScript {
                         })
                 }
                 return tell(tasks + graph.endList(of: type))
-            case "define": return tell(graph.setDefinition(.widgets, "widgets.example.com").tasks)
+            case "define": return tell(graph.setKind(Definition.widgets.servedTypes, "widgets.example.com"))
             case "absent": graph.markAbsent(address(line.name, line))
             case "judge":
                 let existing = line.list("existing").map { address($0, line) }

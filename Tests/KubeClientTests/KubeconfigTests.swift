@@ -28,23 +28,15 @@ struct KubeconfigTests {
             token: secret
         """
 
-    @Test("is the one that a flag names, else the first of KUBECONFIG")
-    func path() {
-        #expect(Kubeconfig.path(named: "a", environment: ["KUBECONFIG": "b"]) == "a")
-        #expect(Kubeconfig.path(named: nil, environment: ["KUBECONFIG": "b:c"]) == "b")
-        #expect(Kubeconfig.path(named: nil, environment: ["KUBECONFIG": ""]) == nil)
-        #expect(Kubeconfig.path(named: nil, environment: [:]) == nil)
-    }
-
     @Test("tells where the cluster is and who we are, by its current context")
-    func reads() throws {
+    func reads() async throws {
         let config = try Kubeconfig(yaml: Array(text.utf8), folder: "")
         #expect(config.host == "127.0.0.1" && config.port == 6443)
         #expect(config.pathPrefix == "/some/prefix")
         #expect(config.tls?.serverCAsPEM == Array("CA".utf8))
         #expect(config.tls?.certificateChainPEM == Array("CERT".utf8))
         #expect(config.tls?.privateKeyPEM == Array("KEY".utf8))
-        #expect(config.bearerToken == "secret")
+        #expect(try await config.credentials.current().authorization == "Bearer secret")
     }
 
     @Test(
@@ -60,6 +52,11 @@ struct KubeconfigTests {
             ("Q0E=", "x$x", "certificate-authority-data: not base64"),
             ("client-key-data: S0VZ", "client-key: /no/such", "client-key: cannot read /no/such"),
             ("server:", "insecure-skip-tls-verify: true\n    server:", "insecure-skip-tls-verify"),
+            ("server:", "proxy-url: socks5://a:1\n    server:", "proxy-url: the proxy has the scheme socks5"),
+            ("token: secret", "auth-provider: {name: oidc}", "auth-provider: oidc is not supported"),
+            ("token: secret", "as-groups: [a]", "need a user in as"),
+            ("token: secret", "token: secret\n    username: a", "username: the user also has a token"),
+            ("client-key-data: S0VZ", "", "client-certificate and client-key go together"),
         ])
     func refuses(_ part: String, _ wrong: String, _ reason: String) {
         let broken = text.replacing(part, with: wrong)
@@ -87,8 +84,8 @@ struct KubeconfigTests {
         #expect(try Kubeconfig(yaml: bytes, folder: "").port == 6443)
     }
 
-    @Test("may name a file with a token, which is read again each time")
-    func tokenFile() throws {
+    @Test("may name a file with a token, which is read again when the token is rejected")
+    func tokenFile() async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("kubeconfig-\(UUID())")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(at: folder) } }
@@ -98,12 +95,10 @@ struct KubeconfigTests {
         try write("first\n", to: "token")
         try write(text.replacing("token: secret", with: "tokenFile: token"), to: "config")
         let config = try Kubeconfig(path: folder.appendingPathComponent("config").path)
-        #expect(config.currentToken() == "first")
+        let first = try await config.credentials.current()
+        #expect(first.authorization == "Bearer first")
         try write("second\n", to: "token")
-        #expect(config.currentToken() == "second")
-        // Whoever replaces it may have emptied it first.
-        try write("", to: "token")
-        #expect(config.currentToken() == "first")
+        #expect(try await config.credentials.current(replacing: first).authorization == "Bearer second")
     }
 
     @Test("may name an IPv6 address, and no port")

@@ -41,7 +41,7 @@ struct SettingsTests {
         let taken = try settings("--profiling=False", "--max-requests-inflight=7", "--storage-backend=etcd3").get()
         #expect(taken.requestsMax == 7)
         let command = ["dev", "--", "program", "--profiling=true"]
-        #expect(try UnsupportedFlags.removed(from: command) == command)
+        #expect(try GoCommandLine.translated(command, for: "dev") == command)
     }
 
     @Test(
@@ -177,14 +177,13 @@ struct SettingsTests {
                 "--audit-webhook-config-file=/nowhere/logs",
                 "--audit-webhook-config-file /nowhere/logs: kubeconfig: cannot read /nowhere/logs"
             ),
-            ("--audit-webhook-batch-throttle-qps=9", "--audit-webhook-batch-throttle-qps is not built yet"),
             ("--profiling", "--profiling has one value here: write --profiling=false, or leave it out"),
             ("--tls-min-version=VersionTLS11", "--tls-min-version takes VersionTLS12 or VersionTLS13"),
             (
                 "--tls-cipher-suites=AES128-SHA",
                 "--tls-cipher-suites takes names such as TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256, not \"AES128-SHA\""
             ),
-            ("--tracing-config-file=a", "--tracing-config-file is not built yet"),
+            ("--tracing-config-file=a", "--tracing-config-file is not supported: Martlet writes no traces"),
             ("--audit-log-mode=never", "--audit-log-mode takes batch, blocking or blocking-strict"),
             ("--audit-log-version=v2", "--audit-log-version takes audit.k8s.io/v1"),
             ("--audit-log-maxage=-1", "--audit-log-maxage -1 can't be a negative number"),
@@ -423,9 +422,9 @@ struct ConfigFileTests {
             #expect(scheduler.profiles.keys.sorted() == ["tight"])
         }
         let error = #expect(throws: SettingError.self) {
-            try ConfigFile.scheduler(of: Array((configuration + "\nextenders: []").utf8), path: "f")
+            try ConfigFile.scheduler(of: Array((configuration + "\nplugins: []").utf8), path: "f")
         }
-        #expect(error.map { "\($0)" } == "--config f: extenders: is not supported")
+        #expect(error.map { "\($0)" } == "--config f: plugins: is not supported")
     }
 
     @Test("counts for less than the command line")
@@ -446,7 +445,7 @@ struct ConfigFileTests {
                 "--config f: listen takes a text, a number, true, false or a list of these"
             ),
             ("config: g", "--config f: a file of settings names no other one"),
-            ("tracing-config-file: a", "--tracing-config-file is not built yet"),
+            ("tracing-config-file: a", "--tracing-config-file is not supported: Martlet writes no traces"),
             (
                 "{kind: KubeletConfiguration}",
                 "--config f: settings of the kind KubeletConfiguration are not built yet"

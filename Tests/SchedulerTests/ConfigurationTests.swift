@@ -13,7 +13,7 @@ struct SchedulerConfigurationTests {
     @Test("has one default profile if it names none")
     func empty() throws {
         #expect(try configuration("").profiles == ["default-scheduler": SchedulerProfile()])
-        #expect(try configuration("leaderElection: {leaderElect: true}").unusedSettings == ["leaderElection"])
+        #expect(try configuration("leaderElection: {leaderElect: false}").electsLeader == false)
     }
 
     @Test("limits the time in which drivers prepare devices")
@@ -85,11 +85,11 @@ struct SchedulerConfigurationTests {
     @Test(
         "refuses by name what is not supported",
         arguments: [
-            ("extenders: []", "extenders: is not supported"),
+            ("plugins: []", "plugins: is not supported"),
             ("profiles: default", "profiles: must be a list"),
             ("percentageOfNodesToScore: 101", "percentageOfNodesToScore: must be a whole number from 0 to 100"),
             ("profiles: [{}, {}]", "profiles[0].schedulerName: is needed"),
-            ("profiles: [{plugins: {bind: {}}}]", "profiles[0].plugins.bind: is not supported"),
+            ("profiles: [{plugins: {bind: {enabled: []}}}]", "profiles[0].plugins.bind.enabled: is not supported"),
             (
                 "profiles: [{plugins: {score: {enabled: [{name: Coscheduling}]}}}]",
                 "profiles[0].plugins.score.enabled[0].name: there is no plugin \"Coscheduling\""
@@ -103,12 +103,12 @@ struct SchedulerConfigurationTests {
                 "profiles[0].pluginConfig[0].args.bindingTimeout: must be at least 1 second"
             ),
             (
-                "profiles: [{pluginConfig: [{name: VolumeBinding, args: {bindTimeoutSeconds: 5}}]}]",
-                "profiles[0].pluginConfig[0].name: the plugin \"VolumeBinding\" has no settings here"
+                "profiles: [{pluginConfig: [{name: NodePorts, args: {}}]}]",
+                "profiles[0].pluginConfig[0].name: the plugin \"NodePorts\" has no settings here"
             ),
             (
-                "profiles: [{pluginConfig: [{name: NodeResourcesFit, args: {ignoredResources: [a]}}]}]",
-                "profiles[0].pluginConfig[0].args.ignoredResources: is not supported"
+                "profiles: [{pluginConfig: [{name: NodeResourcesFit, args: {resources: [a]}}]}]",
+                "profiles[0].pluginConfig[0].args.resources: is not supported"
             ),
         ])
     func refusals(yaml: String, expected: String) {

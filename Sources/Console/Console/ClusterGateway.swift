@@ -15,25 +15,15 @@ final class ClusterGateway: Sendable {
     ]
 
     let config: Kubeconfig
-    let http: HTTPClient
+    let http: ClusterConnection
 
     /// - Throws: `TLSError` if the certificates or the key are invalid.
     init(_ config: Kubeconfig) throws(TLSError) {
         self.config = config
-        http = try HTTPClient(
-            HTTPClientConfiguration(host: config.host, port: config.port, tls: config.tls), threadCount: 2)
+        http = try ClusterConnection(config, userAgent: "martlet-console", loops: HTTPClientLoops(threadCount: 2))
     }
 
     func shutdown() async { await http.shutdown() }
-
-    /// Returns the request with the credentials.
-    func request(_ method: HTTPMethod, _ target: String, _ headers: HTTPHeaders, body: [UInt8] = [])
-        -> HTTPClientRequest
-    {
-        var headers = headers
-        if let token = config.currentToken() { headers.add("authorization", "Bearer \(token)") }
-        return HTTPClientRequest(method, config.pathPrefix + target, headers: headers, body: body)
-    }
 
     func respond(to request: HTTPRequest, _ query: PageQuery) async -> HTTPResponse {
         let body: [UInt8]
@@ -43,7 +33,7 @@ final class ClusterGateway: Sendable {
         var headers = HTTPHeaders()
         for name in Self.requestFields { if let value = request.headers[name] { headers.add(name, value) } }
         guard query.fields.isEmpty else { return await partialList(query) }
-        var passed = self.request(request.method, query.target, headers, body: body)
+        var passed = HTTPClientRequest(request.method, query.target, headers: headers, body: body)
         // Watches and logs last until the page ends them.
         passed.timeout = nil
         do throws(HTTPClientError) { return HTTPResponse(try await http.send(passed)) } catch {
@@ -55,7 +45,9 @@ final class ClusterGateway: Sendable {
     private func partialList(_ query: PageQuery) async -> HTTPResponse {
         let headers: HTTPHeaders = ["accept": MediaType.protobuf.rawValue]
         let response: HTTPClientResponse
-        do throws(HTTPClientError) { response = try await http.send(request(.get, query.target, headers)) } catch {
+        do throws(HTTPClientError) {
+            response = try await http.send(HTTPClientRequest(.get, query.target, headers: headers))
+        } catch {
             return unreachable(error)
         }
         do {

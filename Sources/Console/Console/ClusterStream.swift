@@ -1,3 +1,4 @@
+import APIClient
 import KubeClient
 import Transport
 import WebSockets
@@ -83,7 +84,7 @@ struct ClusterStream: Sendable {
     /// Returns the response's body after an empty message, which tells the page that the cluster has accepted the stream.
     private func open(accept: String, _ writer: any ResponseWriter) async throws -> HTTPClientBody {
         let response: HTTPClientResponse
-        var request = gateway.request(.get, query.target, ["accept": accept])
+        var request = HTTPClientRequest(.get, query.target, headers: ["accept": accept])
         // Lasts until the page ends it.
         request.timeout = nil
         do throws(HTTPClientError) {

@@ -1,3 +1,4 @@
+import KubeClient
 import Transport
 import WebSockets
 import Wire
@@ -14,7 +15,7 @@ struct PodTerminal: Sendable {
         for name in Self.fields { if let value = request.headers[name] { headers.add(name, value) } }
         let names = AccessCheck.protocols(request.headers).filter { !$0.hasPrefix(AccessCheck.keyProtocol) }
         headers.add("sec-websocket-protocol", names.joined(separator: ", "))
-        let outgoing = gateway.request(.get, target, headers)
+        let outgoing = HTTPClientRequest(.get, target, headers: headers)
         let upload = HTTPClientUpload(.upgrade(to: "websocket"), next: upgrade.input.reader())
         let answer: HTTPClientResponse
         do throws(HTTPClientError) { answer = try await gateway.http.send(outgoing, upload) } catch {

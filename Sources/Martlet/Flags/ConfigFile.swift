@@ -73,7 +73,7 @@ enum ConfigFile {
                 words.append("\(flag)=\(text)")
             }
         }
-        return try UnsupportedFlags.removed(from: words)
+        return try GoCommandLine.translated(words, for: "serve")
     }
 
     private static func text(_ value: Value) -> String? {

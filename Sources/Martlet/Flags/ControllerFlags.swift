@@ -39,7 +39,8 @@ struct ControllerFlags: ParsableArguments {
     var configureCloudRoutes = false
     @Option(help: "IPv4 range of pod addresses, and an IPv6 one if pods have both: 10.244.0.0/16,fd00:10:244::/48.")
     var clusterCidr: String?
-    @Option(help: "Prefix length of each node's IPv4 pod network.")
+    @Option(
+        name: [.long, .customLong("node-cidr-mask-size-ipv4")], help: "Prefix length of each node's IPv4 pod network.")
     var nodeCidrMaskSize = 24
     @Option(help: "Prefix length of each node's IPv6 pod network.")
     var nodeCidrMaskSizeIpv6 = 64

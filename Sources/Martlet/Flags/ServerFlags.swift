@@ -32,8 +32,8 @@ struct ServerFlags: ParsableArguments {
     var advertiseAddress: String?
     @Option(help: "Node address types for connections to kubelets, in order of preference.")
     var kubeletPreferredAddressTypes = "InternalIP,ExternalIP,Hostname"
-    @Option(help: "PEM file of additional public keys that verify service account tokens.")
-    var serviceAccountKeyFile: String?
+    @Option(help: "PEM file of additional public keys that verify service account tokens. May be repeated.")
+    var serviceAccountKeyFile: [String] = []
     @Option(help: "PEM file with the private key that signs service account tokens. Default: pki/sa.key.")
     var serviceAccountSigningKeyFile: String?
     @Option(
@@ -56,6 +56,7 @@ struct ServerFlags: ParsableArguments {
     var serviceClusterIpRange: String?
     @Option(help: "Range of node ports. Services keep ports that they got from an earlier range.")
     var serviceNodePortRange = NodePortRange.standard.description
+    @OptionGroup var installer: InstallerFlags
     @OptionGroup(title: "Audit log")
     var audit: AuditFlags
     @OptionGroup(title: "Audit webhook")
@@ -144,7 +145,7 @@ struct ServerFlags: ParsableArguments {
     var unsafeNoFsync = false
     @Option(help: "Time after its last change at which an event is deleted; 0 for never.")
     var eventTtl = "1h"
-    @Option(help: "Format of the log on standard error: text or json.")
+    @Option(name: [.long, .customLong("logging-format")], help: "Format of the log on standard error: text or json.")
     var logFormat = "text"
     @Option(name: .shortAndLong, help: "Log verbosity, 0 to 9.")
     var v = 0

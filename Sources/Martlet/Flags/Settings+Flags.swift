@@ -10,6 +10,7 @@ import OpenIDConnect
 import PKI
 import Posix
 import Registry
+import Scheduler
 import Store
 import Synchronization
 import Validation
@@ -42,6 +43,7 @@ extension Settings {
         try readAuthentication(serve)
         try readStorage(serve)
         try readFiles(serve)
+        try serve.installer.apply(to: &self)
     }
 
     private mutating func readNetwork(_ serve: Serve) throws(SettingError) {
@@ -85,10 +87,7 @@ extension Settings {
     }
 
     private mutating func readLog(_ serve: Serve) throws(SettingError) {
-        guard ["text", "json"].contains(serve.logFormat) else {
-            throw SettingError("--log-format", "takes text or json")
-        }
-        log = Log(isJSON: serve.logFormat == "json", verbosity: serve.v)
+        log = try Log(format: serve.logFormat, flag: "--log-format", verbosity: serve.v)
         audit = try serve.audit.settings(serve.auditWebhook)
         if let warning = serve.audit.warning(serve.auditWebhook) { warnings.append(("audit", warning)) }
         for field in audit?.policy.unknownFields ?? [] {
@@ -111,6 +110,9 @@ extension Settings {
         let runtimeConfig = try RuntimeConfig(serve.runtimeConfig)
         features = gates.features
         optionalAPIs = OptionalAPIs(features: runtimeConfig.effective(features))
+        guard !placesGangs || !scheduler.hasExtenders else {
+            throw SettingError("--config", "has extenders, which gang scheduling does not ask: disable one of them")
+        }
         for warning in [gates.warning].compactMap({ $0 }) + runtimeConfig.warnings(features) {
             warnings.append(("serve", warning))
         }
@@ -171,7 +173,7 @@ extension Settings {
                 notReadySeconds: serve.defaultNotReadyTolerationSeconds,
                 unreachableSeconds: serve.defaultUnreachableTolerationSeconds)
             if let path = serve.admissionControlConfigFile { try settings.configure(file: Files.absolute(path)) }
-            return (settings, AdmissionSettings.missing(among: enabled))
+            return (settings, AdmissionSettings.missing(among: enabled) + settings.unconfiguredPlugins)
         } catch { throw SettingError("--\(error.flag)", error.problem) }
     }
 
@@ -196,8 +198,9 @@ extension Settings {
                 throw SettingError("--token-auth-file", "\(file)\(error)")
             }
         }
-        if let path = serve.serviceAccountKeyFile {
-            serviceAccountKeys = try SettingFile.read(path, "--service-account-key-file") {
+        for path in serve.serviceAccountKeyFile {
+            if !serviceAccountKeys.isEmpty { serviceAccountKeys.append(UInt8(ascii: "\n")) }
+            serviceAccountKeys += try SettingFile.read(path, "--service-account-key-file") {
                 (pem) throws(PKIError) in _ = try PublicKey.all(pem: pem)
             }
         }
@@ -208,6 +211,12 @@ extension Settings {
             }
             serviceAccountSigningKey = key
         }
+    }
+
+    /// Parses a duration such as `5m0s`; nil for a flag that is not set.
+    static func duration(_ text: String?, flag: String) throws(SettingError) -> Duration? {
+        guard let text else { return nil }
+        return try interval(text, flag: flag) ?? .zero
     }
 
     /// Parses a duration such as `5m0s`; nil for 0.
@@ -244,5 +253,12 @@ extension Settings {
         var host = String(text[..<colon])
         if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
         return (host.isEmpty ? "0.0.0.0" : host, Int(port))
+    }
+}
+
+extension Settings.Log {
+    init(format: String, flag: String, verbosity: Int) throws(SettingError) {
+        guard ["text", "json"].contains(format) else { throw SettingError(flag, "takes text or json") }
+        self.init(isJSON: format == "json", verbosity: verbosity)
     }
 }

@@ -30,7 +30,8 @@ struct APIListener: Sendable {
             ServerConfiguration(
                 host: settings.host, port: port, tls: tls, limits: OpenFiles.serverLimits(),
                 onNotice: { Logger(label: "api").warning("\($0)") }),
-            handler: try RequestRouter(server: server, frontProxies: settings.frontProxies))
+            handler: try RequestRouter(
+                server: server, frontProxies: settings.frontProxies, requestTimeout: settings.requestTimeout))
         do throws(ListenError) { address = try await http.start() } catch {
             throw SettingError(
                 "--listen", "\(settings.host):\(settings.port) cannot be had: \(error.reason)")
@@ -75,6 +76,7 @@ struct APIListener: Sendable {
             nodeURL: AdvertisedAddress.isOpenToOthers(listeningAt: address.host) ? reachable?.url ?? url : url,
             endpointURL: settings.endpoint.map { "https://\($0.authority)" }, hasOthers: settings.cluster.opensPeerPort)
         publication.hostsOfAll = backend.apiServerHosts
+        publication.hasEndpoints = settings.maintainsEndpoints
         return publication
     }
 

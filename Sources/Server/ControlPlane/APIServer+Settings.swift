@@ -4,6 +4,7 @@ import Audit
 import AuditBackends
 import Authentication
 import Authorization
+import AuthorizationWebhooks
 import Logging
 import Monitoring
 import OpenIDConnect
@@ -49,11 +50,17 @@ extension APIServer {
         let audit = try settings.audit.map { try AuditLog($0, time) }
         let limits = settings.limits
         let bootstrapSecrets: Authenticator.BootstrapSecrets = { try registry.bootstrapSecret($0) }
+        let foreignUsers: Authenticator.ForeignUsers = {
+            [issuers = settings.foreignIssuers, webhook = settings.tokenWebhook] token, now async throws(Authenticator
+                .Refusal) in
+            if let user = try await issuers.user(of: token, now: now) { return user }
+            return try await webhook?.user(of: token)
+        }
         self.init(
             authenticator: Authenticator(
                 bootstrapSecrets: settings.acceptsBootstrapTokens ? bootstrapSecrets : nil,
                 tokens: settings.tokens ?? StaticTokens(), serviceAccounts: accounts,
-                foreignUsers: settings.foreignIssuers.user, allowsAnonymous: settings.allowsAnonymous,
+                foreignUsers: foreignUsers, allowsAnonymous: settings.allowsAnonymous,
                 anonymousPaths: settings.anonymousPaths, audiences: audiences),
             nonResourceEndpoints: NonResourceEndpoints(
                 jsonWebKeys: try PublicKey.jsonWebKeySet(tokenKeys.map(\.key)), issuer: issuers[0],

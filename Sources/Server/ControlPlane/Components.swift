@@ -81,7 +81,9 @@ struct Components: Sendable {
         let recording = Service(on: .everyMember) { await count.record() }
         guard ownCount > 0 else { return [recording] }
         // The store's leader may be a member that does not ask for nodes.
-        let leased = LeasedTask(client: client, time: time, lease: ClusterNodeCount.name, holder: settings.name) {
+        let leased = LeasedTask(
+            client: client, time: time, lease: LeaseSettings(name: ClusterNodeCount.name), holder: settings.name
+        ) {
             await count.follow(run)
         }
         return [recording, Service(on: .everyMember) { await leased.run() }]
@@ -93,7 +95,8 @@ struct Components: Sendable {
     private func exclusive(as program: String, _ work: @escaping @Sendable () async -> Void) -> Service {
         backend.exclusive(
             LeasedTask(
-                client: clients(.component(program)), time: time, lease: program, holder: settings.name, work: work))
+                client: clients(.component(program)), time: time, lease: LeaseSettings(name: program),
+                holder: settings.name, work: work))
     }
 
     private func makeControllers() -> ControllerSet {

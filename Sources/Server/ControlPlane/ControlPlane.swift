@@ -21,6 +21,7 @@ package struct ControlPlane {
     private let listener: APIListener
     private let lease: MemberLease?
     private let work: Task<Void, Never>
+    private let shutdownDelay: Duration
 
     /// Time limit for requests in flight at shutdown.
     private static let stopGrace = Duration.seconds(5)
@@ -88,7 +89,9 @@ package struct ControlPlane {
         let work = Task { [services] in
             await crashGuard.protect { await (services + components.services).run(leads: backend.leads) }
         }
-        return ControlPlane(backend: backend, server: server, listener: listener, lease: lease, work: work)
+        return ControlPlane(
+            backend: backend, server: server, listener: listener, lease: lease, work: work,
+            shutdownDelay: settings.shutdownDelay)
     }
 
     /// Returns the settings with a serving certificate, or the identity that issues one.
@@ -130,6 +133,10 @@ package struct ControlPlane {
     /// Stops all components, lets requests in flight finish, and closes the store.
     package func stop() async {
         server.beginShutdown()
+        if shutdownDelay > .zero {
+            // A cancelled task has no reason to wait.
+            do { try await Task.sleep(for: shutdownDelay) } catch {}
+        }
         await backend.transferLeadership()
         work.cancel()
         await endLease()

@@ -6,14 +6,14 @@ import PKI
 package struct LeasedTask: Sendable {
     let client: any APIClient
     let time: any TimeSource
-    /// Of the Lease in kube-system, which is that of the program which does the work in Kubernetes.
-    let lease: String
+    /// The one of the program that does the work in Kubernetes.
+    let lease: LeaseSettings
     /// The name of this machine.
     let holder: String
     let work: @Sendable () async -> Void
 
     package init(
-        client: any APIClient, time: any TimeSource, lease: String, holder: String,
+        client: any APIClient, time: any TimeSource, lease: LeaseSettings, holder: String,
         work: @escaping @Sendable () async -> Void
     ) {
         self.client = client
@@ -27,7 +27,7 @@ package struct LeasedTask: Sendable {
     package func run() async {
         let (leads, leading) = AsyncStream.makeStream(of: Bool.self)
         let election = LeaseElection(
-            client: client, time: time, logger: Logger(label: "leases"), name: lease,
+            client: client, time: time, logger: Logger(label: "leases"), lease,
             identity: "\(holder)_\(SecureRandom.uuid())")
         await withDiscardingTaskGroup { group in
             group.addTask {

@@ -26,8 +26,7 @@ public struct MartletNodes: AsyncParsableCommand {
                 simulated.martlet.dev/termination-delay: 3s  time until a deleted pod has ended
             """)
 
-    @Option(help: "Kubeconfig file of the cluster. (default: $KUBECONFIG)")
-    var kubeconfig: String?
+    @OptionGroup var cluster: KubeconfigOptions
 
     @Option(help: "Number of nodes.")
     var count: Int
@@ -70,14 +69,9 @@ public struct MartletNodes: AsyncParsableCommand {
         guard pods <= podsMax || podsMax == NodeTemplate.podsMax(nodeCount: 1) else {
             throw ValidationError("--pods: with \(count) nodes, each has addresses for \(podsMax) at most")
         }
-        guard let path = Kubeconfig.path(named: kubeconfig) else {
-            throw ValidationError("--kubeconfig is needed, or KUBECONFIG in the environment")
-        }
         let client: HTTPAPIClient
-        do {
-            client = try HTTPAPIClient(try Kubeconfig(path: path))
-        } catch {
-            throw ValidationError("--kubeconfig: \(error)")
+        do { client = try HTTPAPIClient(try await cluster.load(), userAgent: "kubelet/martlet-nodes") } catch {
+            throw ValidationError(error is KubeconfigError ? "\(error)" : "--kubeconfig: \(error)")
         }
         let nodes = SimulatedNodes(
             count: count, shape: shape, clients: { _ in client },

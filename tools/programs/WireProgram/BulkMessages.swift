@@ -58,10 +58,10 @@ enum BulkMessages {
 extension GRPCClientCall {
     /// Begins a call of the cluster of a kubeconfig file.
     static func begin(_ method: String, kubeconfig config: Kubeconfig) async throws -> GRPCClientCall {
+        let configuration = try await config.currentConfiguration()
         do {
             return try await GRPCClientCall(
-                HTTPClientConfiguration(
-                    host: config.host, port: config.port, tls: config.tls, bearerToken: config.currentToken()),
+                configuration,
                 method: "/martlet.bulk.v1.Bulk/\(method)", userAgent: "martlet-wire")
         } catch { throw Failure(.unavailable, "\(config.host):\(config.port): \(error.message)") }
     }

@@ -1,3 +1,5 @@
+import APIClient
+import APIErrors
 import ArgumentParser
 import GRPC
 import KubeClient
@@ -13,7 +15,7 @@ struct Export: AsyncParsableCommand {
 
     @Argument(help: "Resources such as v1/configmaps or apps/v1/deployments. Default: all that can be created.")
     var resources: [String] = []
-    @OptionGroup var cluster: ClusterOption
+    @OptionGroup var cluster: KubeconfigOptions
     @Option(name: .shortAndLong, help: "Namespace to read. Default: all namespaces.")
     var namespace = ""
     @Option(name: [.customShort("l"), .long], help: "Label selector.")
@@ -24,7 +26,7 @@ struct Export: AsyncParsableCommand {
 
     func run() async throws {
         try await reporting {
-            let kubeconfig = try cluster.kubeconfig()
+            let kubeconfig = try await cluster.loaded()
             let wanted = try resources.isEmpty ? await everything(kubeconfig) : resources.map(ExportedResource.init)
             var writer = ByteWriter()
             var count = 0
@@ -75,11 +77,13 @@ struct Export: AsyncParsableCommand {
 
     private func served(_ kubeconfig: Kubeconfig) async throws -> ServedResources {
         let client: HTTPAPIClient
-        do { client = try HTTPAPIClient(kubeconfig) } catch { throw Failure(.usage, "--kubeconfig: \(error)") }
+        do { client = try HTTPAPIClient(kubeconfig, userAgent: "martlet-wire") } catch {
+            throw Failure(.usage, "--kubeconfig: \(error)")
+        }
         let result: Result<ServedResources, any Error>
-        do {
+        do throws(APIError) {
             result = .success(try await ServedResources(client, known: Set(Schema.resourceTypes.map(\.apiVersion))))
-        } catch { result = .failure(Failure(.unavailable, "\(kubeconfig.host):\(kubeconfig.port): \(error)")) }
+        } catch { result = .failure(Failure(.unavailable, "\(kubeconfig.host):\(kubeconfig.port): \(error.message)")) }
         await client.shutdown()
         return try result.get()
     }

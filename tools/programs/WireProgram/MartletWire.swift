@@ -46,19 +46,9 @@ struct Output: ParsableArguments {
     var path = "-"
 }
 
-/// The cluster.
-struct ClusterOption: ParsableArguments {
-    @Option(
-        name: .customLong("kubeconfig"),
-        help: ArgumentHelp(
-            "Kubeconfig file of the cluster. (default: $KUBECONFIG)", valueName: "kubeconfig"))
-    var path: String?
-
-    func kubeconfig() throws -> Kubeconfig {
-        guard let path = Kubeconfig.path(named: path) else {
-            throw Failure(.usage, "--kubeconfig is needed, or KUBECONFIG in the environment")
-        }
-        do { return try Kubeconfig(path: path) } catch { throw Failure(.usage, "--kubeconfig: \(error)") }
+extension KubeconfigOptions {
+    func loaded() async throws -> Kubeconfig {
+        do throws(KubeconfigError) { return try await load() } catch { throw Failure(.usage, "\(error)") }
     }
 }
 

@@ -17,9 +17,9 @@ struct Submit: AsyncParsableCommand {
         name: .customShort("f"), parsing: .upToNextOption,
         help: ArgumentHelp("Files and folders to read; - for standard input.", valueName: "file"))
     var paths: [String]
-    @OptionGroup var cluster: ClusterOption
-    @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace.")
-    var namespace = "default"
+    @OptionGroup var cluster: KubeconfigOptions
+    @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace. (default: the context's)")
+    var namespace: String?
     @Flag(help: "Use server-side apply, which also changes existing objects.")
     var apply = false
     @Flag(help: "Create all objects, or none if one is refused.")
@@ -32,10 +32,10 @@ struct Submit: AsyncParsableCommand {
             guard !objects.isEmpty else {
                 throw Failure(.data, "there is no object in \(paths.joined(separator: ", "))")
             }
-            let kubeconfig = try cluster.kubeconfig()
+            let kubeconfig = try await cluster.loaded()
             let submission = Submission(
                 objects: try apply ? objects.map(Self.applicable) : objects, kubeconfig: kubeconfig,
-                namespace: namespace, applies: apply, isAtomic: atomic)
+                namespace: namespace ?? kubeconfig.namespace ?? "default", applies: apply, isAtomic: atomic)
             refused = try await submission.run()
             // The others of an atomic batch have no reason of their own.
             for outcome in refused where outcome.code != 424 {

@@ -22,11 +22,7 @@ struct ConsoleCommand: AsyncParsableCommand {
             these rights on this machine until Ctrl-C stops the console.
             """)
 
-    @Option(
-        help:
-            "Kubeconfig of the cluster and the user. (default: $KUBECONFIG, martlet-data/admin.kubeconfig or ~/.kube/config)"
-    )
-    var kubeconfig: String?
+    @OptionGroup var cluster: KubeconfigOptions
     @Option(help: "Loopback address of the page. Port 0 selects a free port.") var listen = "127.0.0.1:0"
     @Flag(name: .customLong("no-browser"), help: "Only print the address.") var isPrintedOnly = false
     @Flag(name: .customLong("read-only"), help: "Refuse changes and terminals in pods.") var isReadOnly = false
@@ -34,13 +30,15 @@ struct ConsoleCommand: AsyncParsableCommand {
     var pageFolder: String?
 
     func run() async throws {
-        let signals = Signals(endsAtHangup: true)
         let (host, port) = try Settings.address(listen, flag: "--listen")
         guard Self.isLoopback(host) else {
             throw SettingError("--listen", "takes a loopback address such as 127.0.0.1:8001, not \(listen)")
         }
+        let config: Kubeconfig
+        do throws(KubeconfigError) { config = try await cluster.load() } catch { throw ValidationError("\(error)") }
+        let signals = Signals(endsAtHangup: true)
         let settings = ConsoleServer.Settings(
-            cluster: try cluster(), address: host, port: port, isReadOnly: isReadOnly, version: Martlet.version,
+            cluster: config, address: host, port: port, isReadOnly: isReadOnly, version: Martlet.version,
             pageFolder: pageFolder)
         let console: ConsoleServer
         do throws(TLSError) { console = try ConsoleServer(settings) } catch {
@@ -56,24 +54,6 @@ struct ConsoleCommand: AsyncParsableCommand {
         browser?.forget()
         await console.stop()
     }
-
-    private func cluster() throws -> Kubeconfig {
-        let candidates = [
-            Kubeconfig.path(named: kubeconfig), Self.localKubeconfig,
-            unsafe getenv("HOME").map { unsafe String(cString: $0) + "/.kube/config" },
-        ]
-        // A file that was named must be there.
-        let path = candidates[0] ?? candidates.compactMap(\.self).first(where: Files.exists)
-        guard let path else {
-            throw SettingError("--kubeconfig", "is needed: neither \(Self.localKubeconfig) nor ~/.kube/config is there")
-        }
-        do throws(KubeconfigError) { return try Kubeconfig(path: path) } catch {
-            throw SettingError("--kubeconfig", "\(path): \(error)")
-        }
-    }
-
-    /// What `tools/run` makes.
-    private static let localKubeconfig = "martlet-data/admin.kubeconfig"
 
     private static func isLoopback(_ host: String) -> Bool {
         host == "localhost" || host == "::1" || host.hasPrefix("127.") && host.allSatisfy { $0 == "." || $0.isNumber }

@@ -1,47 +1,70 @@
 import APIClient
 import ControlPlane
+import Discovery
 import KubeClient
+import Kubernetes
 import Logging
+import Monitoring
 import PKI
 import Posix
+import Synchronization
 import Transport
 import Wire
 
 /// A program of the control plane that is a client of the API server.
-struct Component: Sendable {
+final class Component: Sendable {
     let name: String
+    /// `kube-scheduler/v1.36.0`. The name in it is the default field manager.
+    let userAgent: String
     let kubeconfig: Kubeconfig
     let client: any APIClient
+    let features: Features
     let time = SystemTime()
+    let loops = HTTPClientLoops(threadCount: 1)
     private let flags: ComponentFlags
     private let port: Int
+    /// Nil without leader election.
+    private let lease: LeaseSettings?
+    private let isLeader = Atomic<Bool>(false)
 
     private static let yearSeconds: Int64 = 365 * 24 * 3600
-    private static let stopGrace = Duration.seconds(1)
+    private static let stopGrace: Duration = .seconds(1)
 
     /// - Parameters:
     ///   - name: In Kubernetes.
-    ///   - port: Of the health checks.
-    init(_ name: String, _ flags: ComponentFlags, port: Int) throws {
-        (self.name, self.flags, self.port) = (name, flags, port)
+    ///   - port: Of health checks and metrics; 0 for none.
+    ///   - lease: As a configuration file has it.
+    init(_ name: String, _ flags: ComponentFlags, port: Int, lease: LeaseSettings? = nil) throws {
+        self.name = name
+        self.flags = flags
+        self.port = port
+        userAgent = "\(name)/\(VersionInfo().gitVersion)"
+        self.lease = flags.leaderElect == false ? nil : try flags.lease(lease ?? LeaseSettings(name: name))
+        let gates = try FeatureGates(flags.featureGates)
+        features = gates.features
+        let log: Settings.Log = try Settings.Log(
+            format: flags.loggingFormat, flag: "--logging-format", verbosity: flags.v)
         do {
-            kubeconfig = try Kubeconfig(path: flags.kubeconfig)
-            client = try HTTPAPIClient(kubeconfig)
+            guard
+                let found = try flags.kubeconfig.map({ try Kubeconfig(path: $0, server: flags.master) })
+                    ?? Kubeconfig.inCluster()
+            else { throw KubeconfigError("is needed outside of a pod") }
+            kubeconfig = found
+            client = HTTPAPIClient(try ClusterConnection(found, userAgent: userAgent, loops: loops))
         } catch { throw SettingError("--kubeconfig", "\(error)") }
-        let log = Settings.Log(verbosity: flags.v)
         LoggingSystem.bootstrap { label in LineLogHandler(label: label, settings: log) }
+        if let warning = gates.warning { Logger(label: name).warning("\(warning)") }
+        GoCommandLine.logIgnored()
     }
 
     /// Does the work until the program is told to end.
-    func run(_ work: @escaping @Sendable () async -> Void) async throws {
+    func run(
+        metrics: @escaping @Sendable () -> [MetricFamily], _ work: @escaping @Sendable () async -> Void
+    ) async throws {
         let signals = Signals()
-        let health = try HTTPServer(
-            ServerConfiguration(host: flags.bindAddress, port: port, tls: try identity(), threadCount: 1),
-            handler: Health())
-        do throws(ListenError) { _ = try await health.start() } catch {
-            throw SettingError("--secure-port", "\(flags.bindAddress):\(port) cannot be had: \(error.reason)")
+        let crashGuard: CrashGuard? = flags.crashHistoryFile.map { CrashGuard(path: $0, client: client, time: time) }
+        let server: HTTPServer? = try await serve { [self] in metrics() + leaderFamilies + (crashGuard?.families ?? [])
         }
-        let crashGuard = flags.crashHistoryFile.map { CrashGuard(path: $0, client: client, time: time) }
         let working = Task {
             guard let crashGuard else { return await lead(work) }
             await crashGuard.protect { await lead(work) }
@@ -49,32 +72,94 @@ struct Component: Sendable {
         await signals.wait()
         working.cancel()
         await working.value
-        await health.shutdown(grace: Self.stopGrace)
+        await server?.shutdown(grace: Self.stopGrace)
     }
 
     private func lead(_ work: @escaping @Sendable () async -> Void) async {
         await CrashGuard.run(component: String(name.trimmingPrefix("kube-"))) {
-            guard flags.leaderElect else { return await work() }
-            await LeasedTask(client: client, time: time, lease: name, holder: Settings.hostName, work: work).run()
+            guard let lease else { return await work() }
+            await LeasedTask(client: client, time: time, lease: lease, holder: Settings.hostName) { [self] in
+                isLeader.store(true, ordering: .relaxed)
+                await work()
+                isLeader.store(false, ordering: .relaxed)
+            }.run()
         }
     }
 
-    /// A certificate that nobody checks, as Kubernetes' programs make it.
+    // MARK: Health checks and metrics
+
+    private var leaderFamilies: [MetricFamily] {
+        guard let lease else { return [] }
+        let sample = MetricFamily.Sample([("name", lease.name)], .integer(isLeader.load(ordering: .relaxed) ? 1 : 0))
+        return [
+            MetricFamily("leader_election_master_status", .gauge, "Whether this process holds the Lease.", [sample])
+        ]
+    }
+
+    private func serve(_ families: @escaping @Sendable () -> [MetricFamily]) async throws -> HTTPServer? {
+        guard port != 0 else { return nil }
+        let endpoints = ComponentEndpoints(
+            authenticator: try client(of: flags.authenticationKubeconfig, "--authentication-kubeconfig"),
+            authorizer: try client(of: flags.authorizationKubeconfig, "--authorization-kubeconfig"),
+            openPaths: flags.authorizationAlwaysAllowPaths.split(separator: ",").map(String.init), families: families)
+        let server = try HTTPServer(
+            ServerConfiguration(host: flags.bindAddress, port: port, tls: try identity(), threadCount: 1),
+            handler: endpoints)
+        do throws(ListenError) { _ = try await server.start() } catch {
+            throw SettingError("--secure-port", "\(flags.bindAddress):\(port) cannot be had: \(error.reason)")
+        }
+        return server
+    }
+
+    private func client(of path: String?, _ flag: String) throws(SettingError) -> any APIClient {
+        guard let path, path != flags.kubeconfig else { return client }
+        do {
+            return HTTPAPIClient(try ClusterConnection(try Kubeconfig(path: path), userAgent: userAgent, loops: loops))
+        } catch {
+            throw SettingError(flag, "\(error)")
+        }
+    }
+
     private func identity() throws -> TLSConfiguration {
+        let authorities: [UInt8] =
+            try flags.clientCaFile.map { path in
+                try SettingFile.read(path, "--client-ca-file") { (pem) throws(PKIError) in
+                    _ = try Certificate.all(pem: pem)
+                }
+            } ?? []
+        let (certificate, key): ([UInt8], [UInt8]) = try servingPair()
+        return TLSConfiguration(
+            certificateChainPEM: certificate, privateKeyPEM: key, clientCAsPEM: authorities,
+            policy: try flags.tls.policy())
+    }
+
+    /// Without the flags, a certificate that nobody checks, as Kubernetes' programs make it.
+    private func servingPair() throws -> (certificate: [UInt8], key: [UInt8]) {
+        if let pair = try SettingFile.readPair(
+            ifSet: (flags.tlsCertFile, "--tls-cert-file"), (flags.tlsPrivateKeyFile, "--tls-private-key-file"))
+        {
+            return pair
+        }
         let key = try PrivateKey.makeP256()
         let authority = try CertificateAuthority.makeSelfSigned(
             commonName: "\(name)-ca", nowSeconds: time.now.seconds, validSeconds: Self.yearSeconds)
         let certificate = try authority.issueServer(
             commonName: name, names: ["localhost", "127.0.0.1"], key: key.publicKey, nowSeconds: time.now.seconds,
             validSeconds: Self.yearSeconds)
-        return TLSConfiguration(
-            certificateChainPEM: try certificate.pem(), privateKeyPEM: try key.pem(), policy: try flags.tls.policy())
+        return (try certificate.pem(), try key.pem())
     }
+}
 
-    private struct Health: RequestHandler {
-        func respond(to request: HTTPRequest) async -> HTTPResponse {
-            guard ["/healthz", "/livez", "/readyz"].contains(request.target) else { return HTTPResponse(status: 404) }
-            return HTTPResponse(status: 200, headers: ["content-type": "text/plain"], body: .bytes(Array("ok".utf8)))
+extension SettingFile {
+    /// Reads a certificate and its key; nil if neither flag is set.
+    static func readPair(
+        ifSet certificate: (path: String?, flag: String), _ key: (path: String?, flag: String)
+    ) throws(SettingError) -> (certificate: [UInt8], key: [UInt8])? {
+        if certificate.path == nil, key.path == nil { return nil }
+        guard let certificatePath = certificate.path, let keyPath = key.path else {
+            throw SettingError(certificate.flag, "and \(key.flag) go together")
         }
+        let pair = try readPair((certificatePath, certificate.flag), (keyPath, key.flag))
+        return (pair.certificatePEM, pair.keyPEM)
     }
 }

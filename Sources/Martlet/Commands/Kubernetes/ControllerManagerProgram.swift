@@ -3,6 +3,7 @@ import ArgumentParser
 import Controllers
 import ControlPlane
 import Glibc
+import Kubernetes
 import Logging
 import PKI
 import Wire
@@ -16,50 +17,43 @@ struct ControllerManagerProgram: AsyncParsableCommand {
         shouldDisplay: false)
 
     @OptionGroup var component: ComponentFlags
-    @Option(help: "HTTPS port of the health checks.") var securePort = 10257
+    @Option(help: "HTTPS port of health checks and metrics; 0 for none.") var securePort = 10257
     @OptionGroup var controllers: ControllerFlags
-    @Option(help: "Has no effect: only clouds used it.") var clusterName = "kubernetes"
-    @Option(help: "PEM file with the CA's certificate that signs certificate requests.")
-    var clusterSigningCertFile: String?
-    @Option(help: "PEM file with the private key of --cluster-signing-cert-file.")
-    var clusterSigningKeyFile: String?
+    @OptionGroup(title: "Certificate requests") var signing: SigningFlags
     @Option(help: "PEM file with the CA that clients in pods trust.")
     var rootCaFile: String?
     @Option(help: "PEM file with the private key that signs the tokens of Secrets for service accounts.")
     var serviceAccountPrivateKeyFile: String?
-    @Option(help: "IPv4 range of cluster IPs. It must not overlap --cluster-cidr.")
+    @Option(help: "Range of cluster IPs, or one of each family. It must not overlap --cluster-cidr.")
     var serviceClusterIpRange: String?
-    @Option(help: "Whether each controller has a service account of its own. Only true is supported.")
+    @Option(help: "Whether each controller has a service account of its own.")
     var useServiceAccountCredentials = true
 
     mutating func run() async throws {
         do {
-            guard useServiceAccountCredentials else {
-                throw SettingError("--use-service-account-credentials", "false is not built yet")
-            }
             let component = try Component(Self.name, component, port: securePort)
-            let settings = try settings()
-            let accounts = await AccountClients(
-                of: component, ControllerSet.all.filter { settings.controllers.contains($0.name) }.map { $0.account })
-            try await component.run {
-                let set = ControllerSet(
-                    clients: { accounts.client($0) }, time: component.time, logger: Logger(label: "controllers"),
-                    settings: settings)
-                async let renewing: Void = accounts.run()
-                await set.run()
-                await renewing
+            let settings = try settings(component.features)
+            let accounts = useServiceAccountCredentials ? AccountClients(component: component) : nil
+            try await component.run(metrics: { settings.workQueues.families + settings.volumeConflicts.families }) {
+                await ControllerSet(
+                    clients: { accounts?.client($0) ?? component.client }, time: component.time,
+                    logger: Logger(label: "controllers"), settings: settings
+                ).run()
             }
         } catch { throw ExitReason(error) }
     }
 
-    private func settings() throws(SettingError) -> ControllerSettings {
+    func settings(_ features: Features) throws(SettingError) -> ControllerSettings {
         var settings = try controllers.settings(hasSimulatedNodes: false, runsCloud: false)
         settings.timeZone = TimeZones.find
+        settings.optionalAPIs = OptionalAPIs(features: features)
         if let text = serviceClusterIpRange {
-            guard let services = IPv4Range(text) else {
-                throw SettingError("--service-cluster-ip-range", "takes an IPv4 range such as 10.96.0.0/12")
+            guard ServiceRange(text) != nil else {
+                throw SettingError(
+                    "--service-cluster-ip-range", "takes a range such as 10.96.0.0/12, or one of each family")
             }
-            if let pods = settings.nodeNetworks?.range, pods.overlaps(services) {
+            let services = text.split(separator: ",").lazy.compactMap { IPv4Range(String($0)) }.first
+            if let pods = settings.nodeNetworks?.range, let services, pods.overlaps(services) {
                 throw SettingError("--service-cluster-ip-range", "\(services) overlaps --cluster-cidr")
             }
         }
@@ -69,17 +63,8 @@ struct ControllerManagerProgram: AsyncParsableCommand {
             }
             settings.rootCertificates = String(decoding: certificates, as: UTF8.self)
         }
-        switch (clusterSigningCertFile, clusterSigningKeyFile) {
-        case (nil, nil): break
-        case (let certificate?, let key?):
-            let pair = try SettingFile.readPair(
-                (certificate, "--cluster-signing-cert-file"), (key, "--cluster-signing-key-file"))
-            do throws(PKIError) {
-                settings.certificateAuthority = try CertificateAuthority(
-                    certificate: Certificate(pem: pair.certificatePEM), key: PrivateKey(pem: pair.keyPEM))
-            } catch { throw SettingError("--cluster-signing-cert-file", "\(error)") }
-        default: throw SettingError("--cluster-signing-cert-file", "and --cluster-signing-key-file go together")
-        }
+        settings.certificateAuthority = try signing.authority()
+        settings.signerAuthorities = try signing.signerAuthorities()
         if let path = serviceAccountPrivateKeyFile {
             var key: PrivateKey?
             _ = try SettingFile.read(path, "--service-account-private-key-file") {

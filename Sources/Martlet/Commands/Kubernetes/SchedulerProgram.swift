@@ -9,25 +9,41 @@ struct SchedulerProgram: AsyncParsableCommand {
     static let name = "kube-scheduler"
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace kube-scheduler.",
-        discussion: "Runs the scheduler of martlet serve for an API server that is another program.",
+        discussion: """
+            Runs the scheduler of martlet serve for any API server. For a second scheduler, give it a profile with
+            another schedulerName in --config, and another Lease.
+            """,
         shouldDisplay: false)
 
     @OptionGroup var component: ComponentFlags
-    @Option(help: "HTTPS port of the health checks.") var securePort = 10259
+    @Option(help: "HTTPS port of health checks and metrics; 0 for none.") var securePort = 10259
     @Option(help: "File with a KubeSchedulerConfiguration.") var config: String?
     @Option(help: "Directory with the libraries of scheduling strategies.") var pluginDir: String?
+    @Option(
+        help: "Scheduling strategy, such as bin-packing. Default: that of the SchedulingPolicy, or spread without one.")
+    var strategy: String?
 
     mutating func run() async throws {
         do {
-            let component = try Component(Self.name, component, port: securePort)
-            let configuration = try config.map { try ConfigFile.scheduler(path: $0) } ?? SchedulerConfiguration()
+            var read = try config.map { try ConfigFile.scheduler(path: $0) } ?? SchedulerConfiguration()
+            read.strategy = strategy
+            let configuration = read
+            var flags = component
+            flags.kubeconfig = flags.kubeconfig ?? configuration.kubeconfig
+            flags.leaderElect = flags.leaderElect ?? configuration.electsLeader
+            let component = try Component(Self.name, flags, port: securePort, lease: configuration.lease)
+            let metrics = SchedulerMetrics()
             let plugins = pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory)
-            let record = "\(try Files.makeTemporaryDirectory(prefix: "martlet-scheduler-"))/strategies-in-use"
-            try await component.run {
+            if let strategy, strategy != "spread", !Files.exists("\(plugins)/libmartlet-\(strategy).so") {
+                throw SettingError(
+                    "--strategy", "names no library in \(plugins): install it there, or set --plugin-dir")
+            }
+            let record = flags.crashHistoryFile.map { "\($0).strategies-in-use" }
+            try await component.run(metrics: { metrics.families }) {
                 await Scheduler(
                     client: component.client, time: component.time, configuration: configuration, placesGroups: false,
                     pluginDirectory: plugins, worker: .martlet(), recordPath: record,
-                    logger: Logger(label: "scheduler"), metrics: SchedulerMetrics()
+                    logger: Logger(label: "scheduler"), metrics: metrics
                 ).run()
             }
         } catch { throw ExitReason(error) }

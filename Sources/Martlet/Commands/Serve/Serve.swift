@@ -54,6 +54,7 @@ struct Serve: AsyncParsableCommand, ServingCommand {
             var settings = try Settings(self)
             settings.trust = trust
             settings.startLogging()
+            GoCommandLine.logIgnored()
             let readiness = Readiness()
             let ending = Task {
                 await signals.wait()

@@ -168,21 +168,13 @@ struct StoreCommand: AsyncParsableCommand {
 
 /// Selects the server.
 struct ServerOption: ParsableArguments {
-    @Option(
-        help: """
-            Kubeconfig of a user in the group system:masters. (default: $KUBECONFIG, else \
-            martlet-data/admin.kubeconfig)
-            """)
-    var kubeconfig: String?
+    @OptionGroup var cluster: KubeconfigOptions
 
     private static let answerBytesMax = 1 << 20
 
     /// Reads the kubeconfig.
-    func config() throws -> Kubeconfig {
-        let path = Kubeconfig.path(named: kubeconfig) ?? "martlet-data/admin.kubeconfig"
-        do throws(KubeconfigError) { return try Kubeconfig(path: path) } catch {
-            throw ValidationError("--kubeconfig: \(error)")
-        }
+    func config() async throws -> Kubeconfig {
+        do throws(KubeconfigError) { return try await cluster.load() } catch { throw ValidationError("\(error)") }
     }
 
     /// Returns the name if it needs no escaping in a URL's path.
@@ -213,12 +205,9 @@ struct ServerOption: ParsableArguments {
         _ method: HTTPMethod, _ path: String,
         take: (HTTPClientResponse) async throws -> Taken
     ) async throws -> Taken {
-        let config = try config()
-        let http = try HTTPClient(
-            HTTPClientConfiguration(
-                host: config.host, port: config.port, tls: config.tls,
-                bearerToken: config.currentToken()))
-        let target = config.pathPrefix + "/martlet/store/" + path
+        let config = try await config()
+        let http = try ClusterConnection(config, userAgent: "martlet")
+        let target = "/martlet/store/" + path
         let result: Result<Taken, any Error>
         do {
             var request = HTTPClientRequest(method, target, headers: ["accept": "application/json"])

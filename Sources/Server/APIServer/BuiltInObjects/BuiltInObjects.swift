@@ -159,6 +159,8 @@ public struct BuiltInObjects: Sendable {
         public var endpointURL: String?
         /// Whether there may be other members, whose addresses are in their leases.
         public var hasOthers: Bool
+        /// False if others write the endpoints.
+        public var hasEndpoints: Bool = true
         /// Returns the hosts of all API servers of a cluster that Kubernetes' own may serve too; nil for other clusters.
         /// The port is the same for all. Such a cluster has its own data for new nodes.
         public var hostsOfAll: (@Sendable () -> [String])?
@@ -230,7 +232,7 @@ public struct BuiltInObjects: Sendable {
         var addresses = Set([publication.address].compactMap { $0 })
         if let hosts = publication.hostsOfAll?() {
             addresses.formUnion(hosts.map { APIAddress(host: $0, port: publication.port) })
-            return try await publish(addresses)
+            return try await publish(addresses, publication)
         }
         if publication.hasOthers {
             let leases = try await client.list(
@@ -247,19 +249,19 @@ public struct BuiltInObjects: Sendable {
             }
         }
         // Without a CA of its own, the server does not know what its clients trust.
-        guard !settings.servingAuthority.isEmpty else { return try await publish(addresses) }
+        guard !settings.servingAuthority.isEmpty else { return try await publish(addresses, publication) }
         let others = addresses.subtracting([publication.address].compactMap { $0 }).sorted().map(\.url)
         _ = try await ensure([
             ClusterInfo.object(
                 servers: publication.endpointURL.map { [$0] } ?? [publication.nodeURL] + others,
                 authority: settings.servingAuthority)
         ])
-        try await publish(addresses)
+        try await publish(addresses, publication)
     }
 
     /// Writes the endpoints of the service `kubernetes`.
-    private func publish(_ addresses: Set<APIAddress>) async throws(APIError) {
-        guard !addresses.isEmpty else { return }
+    private func publish(_ addresses: Set<APIAddress>, _ publication: Publication) async throws(APIError) {
+        guard publication.hasEndpoints, !addresses.isEmpty else { return }
         let slices = KubernetesService.slices(addresses)
         _ = try await ensure(
             [KubernetesService.endpoints(addresses)] + slices.map(KubernetesService.object))

@@ -16,6 +16,8 @@ struct HTTPAdapter: RequestHandler {
 
     let server: APIServer
     let frontProxies: FrontProxies
+    /// `--request-timeout`
+    var requestTimeout: Duration = .seconds(60)
 
     func respond(to request: HTTPRequest) async -> HTTPResponse {
         if case .invalid(let error) = TimeoutParameter(of: request), !isWatch(request) {
@@ -63,9 +65,6 @@ extension HTTPRequest {
 // MARK: Time limits
 
 extension HTTPAdapter {
-    /// kube-apiserver's `--request-timeout`.
-    private static let requestTimeout = Duration.seconds(60)
-
     /// The value of the query parameter `timeout`.
     private enum TimeoutParameter {
         case none
@@ -99,9 +98,9 @@ extension HTTPAdapter {
         if request.target.utf8.starts(with: "/martlet/".utf8) { return nil }
         if RequestTarget.mayBeLongRunning(request.target), subresourceIsLongRunning(request) { return nil }
         guard case .duration(let duration) = TimeoutParameter(of: request), duration > .zero else {
-            return Self.requestTimeout
+            return requestTimeout
         }
-        return min(duration, Self.requestTimeout)
+        return min(duration, requestTimeout)
     }
 
     /// kube-apiserver sends this response as text and without `kind`.

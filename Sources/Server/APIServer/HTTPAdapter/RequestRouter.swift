@@ -12,8 +12,8 @@ package struct RequestRouter: RequestHandler {
     private let api: HTTPAdapter
     private let grpc: GRPCServer
 
-    package init(server: APIServer, frontProxies: FrontProxies) throws {
-        api = HTTPAdapter(server: server, frontProxies: frontProxies)
+    package init(server: APIServer, frontProxies: FrontProxies, requestTimeout: Duration = .seconds(60)) throws {
+        api = HTTPAdapter(server: server, frontProxies: frontProxies, requestTimeout: requestTimeout)
         grpc = try .services(of: server, frontProxies)
     }
 

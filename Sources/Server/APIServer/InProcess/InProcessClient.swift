@@ -19,12 +19,14 @@ public struct InProcessClient: APIClient {
     }
 
     public func get(_ address: ResourceAddress) async throws(APIError) -> Message {
-        try await tree(operation(.get, address))
+        if let remote = remote(address) { return try await remote.get(address) }
+        return try await tree(operation(.get, address))
     }
 
     public func list(
         _ address: ResourceAddress, _ options: ListOptions
     ) async throws(APIError) -> ObjectList {
+        if let remote = remote(address) { return try await remote.list(address, options) }
         var operation = try operation(.list, address)
         operation.list = ListParameters(options)
         guard case .list(let answer) = try await server.execute(operation) else {
@@ -40,6 +42,7 @@ public struct InProcessClient: APIClient {
     public func watch(
         _ address: ResourceAddress, _ options: WatchOptions
     ) async throws(APIError) -> any WatchStream {
+        if let remote = remote(address) { return try await remote.watch(address, options) }
         var operation = try operation(.watch, address)
         operation.list = ListParameters(options)
         guard case .watch(let session) = try await server.execute(operation) else {
@@ -51,18 +54,21 @@ public struct InProcessClient: APIClient {
     public func create(
         _ object: Message, at address: ResourceAddress, _ options: WriteOptions
     ) async throws(APIError) -> Message {
-        try await tree(operation(.create, address, object, options), options)
+        if let remote = remote(address) { return try await remote.create(object, at: address, options) }
+        return try await tree(operation(.create, address, object, options), options)
     }
 
     public func update(
         _ object: Message, at address: ResourceAddress, _ options: WriteOptions
     ) async throws(APIError) -> Message {
-        try await tree(operation(.update, address, object, options), options)
+        if let remote = remote(address) { return try await remote.update(object, at: address, options) }
+        return try await tree(operation(.update, address, object, options), options)
     }
 
     public func patch(
         _ address: ResourceAddress, _ patch: Patch, _ options: WriteOptions
     ) async throws(APIError) -> Message {
+        if let remote = remote(address) { return try await remote.patch(address, patch, options) }
         var operation = try operation(.patch, address, nil, options)
         operation.write.patch = PatchKind(rawValue: patch.kind.rawValue)
         operation.body = .encoded(patch.body, mediaType: patch.kind.rawValue)
@@ -72,6 +78,7 @@ public struct InProcessClient: APIClient {
     public func delete(
         _ address: ResourceAddress, _ options: DeleteOptions
     ) async throws(APIError) -> Message {
+        if let remote = remote(address) { return try await remote.delete(address, options) }
         var operation = try operation(.delete, address)
         operation.write = WriteParameters(options)
         return try await tree(operation)
@@ -80,6 +87,7 @@ public struct InProcessClient: APIClient {
     public func deleteCollection(
         _ address: ResourceAddress, _ options: DeleteOptions, _ selection: ListOptions
     ) async throws(APIError) {
+        if let remote = remote(address) { return try await remote.deleteCollection(address, options, selection) }
         var operation = try operation(.deletecollection, address)
         operation.write = WriteParameters(options)
         operation.list = ListParameters(selection)
@@ -88,6 +96,11 @@ public struct InProcessClient: APIClient {
 
     public func read(_ path: String) async throws(APIError) -> Value {
         try await server.read(path, as: identity)
+    }
+
+    /// Returns a client of the extension API server that has the resource; nil if this server has it.
+    private func remote(_ address: ResourceAddress) -> RESTClient<AggregatedAPIs>? {
+        server.isAggregated(address.type) ? RESTClient(AggregatedAPIs(server: server, identity: identity)) : nil
     }
 
     private func operation(

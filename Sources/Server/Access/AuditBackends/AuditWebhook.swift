@@ -19,7 +19,7 @@ package final class AuditWebhook: AuditBackend {
     private static let tick = Duration.seconds(1)
 
     private let settings: AuditSettings.Webhook
-    private let client: HTTPClient
+    private let client: ClusterConnection
     private let batches: Mutex<AuditBatches>
     private let lost: AuditLosses
     private let watch = Mutex<Task<Void, Never>?>(nil)
@@ -29,11 +29,7 @@ package final class AuditWebhook: AuditBackend {
     package init(_ settings: AuditSettings.Webhook, report: @escaping @Sendable (String) -> Void) throws(TLSError) {
         (self.settings, lost) = (settings, AuditLosses(in: "the log of --audit-webhook-config-file", report: report))
         batches = Mutex(AuditBatches(settings))
-        let server = settings.server
-        var configuration = HTTPClientConfiguration(host: server.host, port: server.port, tls: server.tls)
-        configuration.proxy = HTTPProxies.ofProcess.proxy(
-            for: server.host, port: server.port, isSecure: server.tls != nil)
-        client = try HTTPClient(configuration)
+        client = try ClusterConnection(settings.server, userAgent: "kube-apiserver")
         let task = Task { [weak self, tick = min(Self.tick, settings.batchWait)] in
             while true {
                 do { try await Task.sleep(for: tick) } catch { return }
@@ -96,10 +92,8 @@ package final class AuditWebhook: AuditBackend {
 
     /// Returns why the server does not have the events; nil if it has.
     private func post(_ body: [UInt8]) async -> String? {
-        let server = settings.server
-        var headers: HTTPHeaders = ["content-type": "application/json", "accept": "application/json"]
-        if let token = server.currentToken() { headers.add("authorization", "Bearer \(token)") }
-        let target = server.pathPrefix.isEmpty ? "/" : server.pathPrefix
+        let headers: HTTPHeaders = ["content-type": "application/json", "accept": "application/json"]
+        let target = settings.server.pathPrefix.isEmpty ? "/" : ""
         let request = HTTPClientRequest(.post, target, headers: headers, body: body)
         let problem: String?? = await within(Self.requestTimeout) { [client] in
             let response: HTTPClientResponse

@@ -38,7 +38,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     private let name: String
     private let settings: AuthorizationConfiguration.Webhook
     private let server: Kubeconfig
-    private let client: HTTPClient
+    private let client: ClusterConnection
     private let environment: Environment
     private let answers = Mutex(AnswerCache())
     private let blockedCount = Atomic<Int>(0)
@@ -49,11 +49,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     ) throws {
         (self.name, self.settings, self.environment) = (name, settings, environment)
         server = try Kubeconfig(path: settings.kubeconfig)
-        var configuration = HTTPClientConfiguration(host: server.host, port: server.port, tls: server.tls)
-        configuration.connectTimeout = settings.timeout
-        configuration.proxy = HTTPProxies.ofProcess.proxy(
-            for: server.host, port: server.port, isSecure: server.tls != nil)
-        client = try HTTPClient(configuration)
+        client = try ClusterConnection(server, userAgent: "kube-apiserver", connectTimeout: settings.timeout)
     }
 
     // MARK: Decisions
@@ -156,13 +152,11 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     }
 
     private func ask(_ body: [UInt8]) async -> Answer {
-        var headers: HTTPHeaders = [
-            "content-type": "application/json", "accept": "application/json, */*", "user-agent": "kube-apiserver",
-        ]
-        if let token = server.currentToken() { headers.add("authorization", "Bearer \(token)") }
+        let headers: HTTPHeaders = ["content-type": "application/json", "accept": "application/json, */*"]
         let path = server.pathPrefix.isEmpty ? "/" : server.pathPrefix
         let timeout = GoDuration(nanoseconds: Int64(settings.timeout / .nanoseconds(1))).text
-        var request = HTTPClientRequest(.post, "\(path)?timeout=\(timeout)", headers: headers, body: body)
+        var request = HTTPClientRequest(
+            .post, "\(server.pathPrefix.isEmpty ? "/" : "")?timeout=\(timeout)", headers: headers, body: body)
         // A question has no side effects.
         request.isRepeatable = true
         let scheme = server.tls == nil ? "http" : "https"

@@ -170,6 +170,11 @@ static inline int martlet_select_alpn(SSL *ssl, const unsigned char **out,
 static inline void martlet_ssl_ctx_serve_http(SSL_CTX *context) {
     SSL_CTX_set_alpn_select_cb(context, martlet_select_alpn, (void *)&martlet_http);
 }
+static inline void martlet_ssl_ctx_on_server_name(SSL_CTX *context, int (*select)(SSL *, int *, void *),
+                                                  void *argument) {
+    SSL_CTX_set_tlsext_servername_callback(context, select);
+    SSL_CTX_set_tlsext_servername_arg(context, argument);
+}
 static inline void martlet_ssl_ctx_serve_members(SSL_CTX *context) {
     SSL_CTX_set_alpn_select_cb(context, martlet_select_alpn, (void *)&martlet_members);
 }

@@ -1,5 +1,6 @@
 import PKI
 import Posix
+import Transport
 
 /// The files of `--tls-cert-file`, `--tls-private-key-file`, `--client-ca-file` and `--requestheader-client-ca-file`.
 /// They may be replaced while the server runs.
@@ -9,15 +10,19 @@ package struct CertificateFiles: Equatable, Sendable {
         var serving: (certificatePEM: [UInt8], keyPEM: [UInt8])?
         var clientCAsPEM: [UInt8] = []
         var proxyCAsPEM: [UInt8] = []
+        var named: [TLSConfiguration.NamedCertificate] = []
     }
 
     private var serving: Serving?
+    private var named: [Serving] = []
     private let clientCAs: String?
     private let proxyCAs: String?
 
     private struct Serving: Equatable {
         let certificate: String
         let key: String
+        /// Of a certificate of `--tls-sni-cert-key`.
+        var names: [String] = []
 
         func read() throws(SettingError) -> (certificatePEM: [UInt8], keyPEM: [UInt8]) {
             try SettingFile.readPair((certificate, "--tls-cert-file"), (key, "--tls-private-key-file"))
@@ -35,6 +40,19 @@ package struct CertificateFiles: Equatable, Sendable {
         (self.clientCAs, self.proxyCAs) = (clientCAs, proxyCAs)
     }
 
+    /// Adds a value of `--tls-sni-cert-key`.
+    package mutating func addNamed(_ text: String) throws(SettingError) {
+        let parts: [[String]] = text.split(separator: ":", maxSplits: 1).map {
+            $0.split(separator: ",").map { $0.filter { $0 != " " } }
+        }
+        guard let files = parts.first, files.count == 2 else {
+            throw SettingError("--tls-sni-cert-key", "takes CERT,KEY or CERT,KEY:NAME,..., not \"\(text)\"")
+        }
+        named.append(
+            Serving(certificate: files[0], key: files[1], names: parts.dropFirst().joined().map { $0.lowercased() }))
+        _ = try read()
+    }
+
     var hasServing: Bool { serving != nil }
 
     mutating func serve(certificate: String, key: String) { serving = Serving(certificate: certificate, key: key) }
@@ -47,6 +65,11 @@ package struct CertificateFiles: Equatable, Sendable {
         if let clientCAs { contents.clientCAsPEM = try Self.authorities(clientCAs, "--client-ca-file") }
         if let proxyCAs { contents.proxyCAsPEM = try Self.authorities(proxyCAs, "--requestheader-client-ca-file") }
         if let serving { contents.serving = try serving.read() }
+        for files in named {
+            let pair = try SettingFile.readPair(
+                (files.certificate, "--tls-sni-cert-key"), (files.key, "--tls-sni-cert-key"))
+            contents.named.append(.init(chainPEM: pair.certificatePEM, keyPEM: pair.keyPEM, names: files.names))
+        }
         return contents
     }
 }

@@ -25,7 +25,7 @@ struct CertificateRenewal: Sendable {
         let ownPEM: [UInt8] = identity.map { $0.authorityPEM + [UInt8(ascii: "\n")] } ?? []
         return TLSConfiguration(
             certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM, clientCAsPEM: ownPEM + contents.clientCAsPEM,
-            proxyCAsPEM: contents.proxyCAsPEM, policy: policy)
+            proxyCAsPEM: contents.proxyCAsPEM, named: contents.named, policy: policy)
     }
 
     /// Checks the files every minute, and immediately for each element of `requests`, until cancelled.

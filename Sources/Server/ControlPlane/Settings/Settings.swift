@@ -1,5 +1,6 @@
 import AuditBackends
 import Authentication
+import AuthorizationWebhooks
 import Authorization
 import Controllers
 import Glibc
@@ -99,6 +100,14 @@ package struct Settings: Sendable {
     /// Concurrent requests without mutating ones, which have a limit of their own; 0 for no limit.
     package var requestsMax = 0
     package var mutatingRequestsMax = 0
+    /// The time limit of a request that is not long-running.
+    package var requestTimeout: Duration = .seconds(60)
+    /// For how long the server is not ready, but serves, before it stops.
+    package var shutdownDelay: Duration = .zero
+    /// Whether the server writes the endpoints of the Service `kubernetes`.
+    package var maintainsEndpoints: Bool = true
+    /// Reviews the tokens that no other authenticator knows.
+    package var tokenWebhook: TokenWebhook?
     /// Whether clients share the server by priority.
     package var hasPriorities = true
     /// Age at which history is compacted; nil for never.
@@ -150,7 +159,7 @@ package struct Settings: Sendable {
     }
 
     /// Whether the scheduler places the pods of a group together.
-    var placesGangs: Bool { optionalAPIs.features.has(.gangScheduling) && optionalAPIs.hasPodGroups }
+    package var placesGangs: Bool { optionalAPIs.features.has(.gangScheduling) && optionalAPIs.hasPodGroups }
 
     /// Names and addresses for the serving certificate, in addition to the default ones.
     func servingNames(_ services: ServiceRange) -> [String] {

@@ -18,8 +18,11 @@ public struct CertificateSigner: Controller {
     }
 
     public func run() async {
-        guard let authority = context.settings.certificateAuthority else { return }
+        let settings = context.settings
+        guard settings.certificateAuthority != nil || !settings.signerAuthorities.isEmpty else { return }
         await loop.run { request throws(APIError) in
+            guard let authority = settings.signerAuthorities[request.spec.signerName] ?? settings.certificateAuthority
+            else { return Decision(writes: []) }
             let write: Write?
             do throws(PKIError) {
                 write = try Self.write(

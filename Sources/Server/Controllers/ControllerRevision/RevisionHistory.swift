@@ -39,7 +39,7 @@ struct RevisionHistory: Sendable {
     func step(to patch: TemplatePatch) -> Step {
         // Any client can write a revision number, so the largest must leave space for one more.
         let next = min(revisions.last?.revision ?? 0, Int.max - 1) + 1
-        guard var known = revisions.last(where: { $0.data?.bytes == patch.bytes }) else {
+        guard var known = revisions.last(where: patch.matches) else {
             return .add(number: next)
         }
         if known.metadata.name == revisions.last?.metadata.name { return .current(known) }
@@ -71,7 +71,7 @@ extension Writer {
             return revision
         case .add(let number):
             let revision = make(number)
-            guard try await add(revision) else { return revision }
+            guard try await add(revision, of: patch) else { return revision }
             try await perform([.updatePart(collided(), "status")])
             throw .conflict(GroupResource(revision.tree.type), revision.metadata.name)
         }
@@ -80,7 +80,7 @@ extension Writer {
     /// Creates a revision, unless one with its name exists.
     ///
     /// - Returns: Whether the existing revision has another template, so that the new one needs another name.
-    private func add(_ revision: AppsV1.ControllerRevision) async throws(APIError) -> Bool {
+    private func add(_ revision: AppsV1.ControllerRevision, of patch: TemplatePatch) async throws(APIError) -> Bool {
         do throws(APIError) {
             try await perform([.create(revision.tree)])
             return false
@@ -89,7 +89,7 @@ extension Writer {
             let there = try await client.get(
                 AppsV1.ControllerRevision.self, namespace: revision.metadata.namespace,
                 name: revision.metadata.name)
-            return there.data != revision.data
+            return !patch.matches(there)
         }
     }
 }

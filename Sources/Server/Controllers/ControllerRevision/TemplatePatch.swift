@@ -18,6 +18,14 @@ struct TemplatePatch: Hashable, Sendable {
         bytes = Value.map(ValueMap([(key: "spec", value: Value.map(spec))])).json
     }
 
+    /// Whether a revision has the same template. Other versions of Kubernetes write other bytes for it, such as
+    /// `"creationTimestamp":null` up to v1.33.
+    func matches(_ revision: AppsV1.ControllerRevision) -> Bool {
+        if revision.data?.bytes == bytes { return true }
+        guard let template = revision.applied(to: AppsV1.DaemonSet())?.spec.template else { return false }
+        do throws(JSONError) { return try TemplatePatch(template) == self } catch { return false }
+    }
+
     /// Returns the hash that Kubernetes uses in the revision names of a stateful set: 32-bit FNV-1 over patch and
     /// count, encoded in letters and digits that form no words.
     func hash(collisionCount: Int) -> String {

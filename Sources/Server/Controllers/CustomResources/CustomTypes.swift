@@ -1,7 +1,7 @@
 import Kubernetes
 import Wire
 
-/// The types of the kinds that CustomResourceDefinitions serve, indexed for lookup by owner references.
+/// The types of the kinds that are not built in, indexed for lookup by owner references.
 ///
 /// A type stays the same while the relevant fields of its definition stay the same.
 struct CustomTypes: Sendable {
@@ -14,22 +14,35 @@ struct CustomTypes: Sendable {
     /// The type that is used to watch a definition's objects; nil if none are served.
     func followed(_ name: String) -> MessageType? { followed[name] }
 
-    /// Updates or removes a definition.
+    /// The types that are used to watch the objects of all kinds.
+    var allFollowed: [MessageType] { Array(followed.values) }
+
+    /// All kinds with their types, as ``set(_:_:)`` takes them.
+    var all: [String: [MessageType]] { byDefinition }
+
+    /// Updates or removes a kind.
     ///
-    /// - Parameter definition: Nil if it was deleted.
-    /// - Returns: The new value of ``followed(_:)``.
-    mutating func set(_ definition: Definition?, _ name: String) -> MessageType? {
+    /// - Parameters:
+    ///   - served: One type for each version, first the one to watch. Empty if the kind is gone.
+    ///   - name: `RESOURCE.GROUP`
+    /// - Returns: The types, which are the earlier ones where nothing has changed.
+    @discardableResult
+    mutating func set(_ served: [MessageType], _ name: String) -> [MessageType] {
         let before = byDefinition.removeValue(forKey: name) ?? []
         for type in before { byKind["\(type.apiVersion)/\(type.kind)"] = nil }
-        followed[name] = nil
-        guard let definition, definition.isTrue("Established") else { return nil }
-        let types = definition.spec.versions.filter(\.served).map { version in
-            let type = definition.type(version: version.name)
-            return before.first { $0.name == type.name && $0.resource == type.resource } ?? type
-        }
+        let types = served.map { type in before.first { $0.name == type.name && $0.resource == type.resource } ?? type }
         for type in types { byKind["\(type.apiVersion)/\(type.kind)"] = type }
-        byDefinition[name] = types
-        followed[name] = types.first { $0.version == definition.observedVersion }
-        return followed[name]
+        byDefinition[name] = types.isEmpty ? nil : types
+        followed[name] = types.first
+        return types
+    }
+}
+
+extension Definition {
+    /// One type for each served version, first the one to watch.
+    var servedTypes: [MessageType] {
+        guard isTrue("Established"), let observed = observedVersion else { return [] }
+        let others: [String] = spec.versions.filter { $0.served && $0.name != observed }.map(\.name)
+        return ([observed] + others).map(type)
     }
 }

@@ -41,6 +41,17 @@ extension [CoreV1.EndpointSubset] {
         }
     }
 
+    /// Whether at most the order of subsets and ports differs. Kubernetes sorts these by a hash of its own.
+    func isReordering(of other: Self) -> Bool {
+        count == other.count
+            && allSatisfy { subset in
+                other.contains {
+                    Set($0.ports) == Set(subset.ports) && $0.addresses == subset.addresses
+                        && $0.notReadyAddresses == subset.notReadyAddresses
+                }
+            }
+    }
+
     /// Removes addresses above the maximum, first those that are not ready, from each subset in proportion to its size.
     /// Returns whether there were too many.
     mutating func truncate() -> Bool {

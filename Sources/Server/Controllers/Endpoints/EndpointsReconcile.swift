@@ -23,6 +23,7 @@ extension ObservedService {
                 service.metadata.creationTimestamp?.rfc3339
             return [.create(wanted.tree)]
         }
+        if wanted.subsets.isReordering(of: there.subsets) { wanted.subsets = there.subsets }
         if there == wanted { return [] }
         wanted.metadata.annotations[Self.changeTime] = earliestChange(since: there)?.rfc3339
         return [.update(wanted.tree)]

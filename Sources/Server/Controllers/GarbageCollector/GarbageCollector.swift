@@ -16,12 +16,9 @@ public struct GarbageCollector: Controller {
     private let context: ControllerContext
     private let state = GraphState()
     private let tasks: Workers<OwnerGraph.Task>
-    private let definitions: ObservedDefinitions
 
     public init(_ context: ControllerContext) {
         self.context = context
-        definitions = ObservedDefinitions(
-            client: context.client, time: context.time, logger: context.logger)
         tasks = Workers(time: context.time)
     }
 
@@ -30,12 +27,15 @@ public struct GarbageCollector: Controller {
             let types = Self.collectedTypes
             let followers = CustomFollowers()
             defer { followers.stop() }
+            let areKindsKnown = Latch()
             group.addTask {
-                await definitions.run { old, new in
-                    guard let name = (new ?? old)?.metadata.name else { return }
-                    let (type, again) = state.setDefinition(new, name)
-                    for task in again { tasks.add(task) }
-                    followers.set(name, type, followCustom)
+                for await change in context.kinds.changes() {
+                    guard case .kind(let name, let types) = change else {
+                        areKindsKnown.open()
+                        continue
+                    }
+                    for task in state.setKind(types, name) { tasks.add(task) }
+                    followers.set(name, types.first { $0.serves("list", "watch", "delete") }, followCustom)
                 }
             }
             let firstLists = types.map { type in
@@ -46,7 +46,7 @@ public struct GarbageCollector: Controller {
             await withDiscardingTaskGroup { waits in
                 let areComplete = Latch()
                 waits.addTask {
-                    await definitions.waitUntilComplete()
+                    await areKindsKnown.wait()
                     for isComplete in firstLists { await isComplete.wait() }
                     await followers.waitForFirstLists()
                     areComplete.open()
@@ -78,9 +78,12 @@ public struct GarbageCollector: Controller {
     }
 
     @Sendable private func followCustom(_ type: MessageType, _ isComplete: Latch) async {
-        await follow(type, isComplete)
-        // The type is no longer served, so its objects are gone.
-        for task in state.forget(type) { tasks.add(task) }
+        while true {
+            await follow(type, isComplete)
+            // The type is not served, so its objects are gone. An extension API server may come back with them.
+            for task in state.forget(type) { tasks.add(task) }
+            do { try await context.time.sleep(for: Self.firstListsMax) } catch { return }
+        }
     }
 
     /// Kinds that can be listed, watched and deleted, each in one version. Events are excluded, because they expire.
@@ -247,10 +250,8 @@ private final class GraphState: Sendable {
         }
     }
 
-    func setDefinition(
-        _ definition: Definition?, _ name: String
-    ) -> (type: MessageType?, tasks: [OwnerGraph.Task]) {
-        graph.withLock { $0.setDefinition(definition, name) }
+    func setKind(_ types: [MessageType], _ name: String) -> [OwnerGraph.Task] {
+        graph.withLock { $0.setKind(types, name) }
     }
 
     func forget(_ type: MessageType) -> [OwnerGraph.Task] {

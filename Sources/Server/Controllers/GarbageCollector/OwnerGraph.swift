@@ -31,7 +31,7 @@ struct OwnerGraph: Sendable {
         case orphan(String)
     }
 
-    /// Kinds that CustomResourceDefinitions currently define. Owners may be of these kinds.
+    /// Kinds that are not built in. Owners may be of these kinds.
     private(set) var customTypes = CustomTypes()
     private var nodes: [String: Node] = [:]
     private var dependents: [String: Set<String>] = [:]
@@ -101,17 +101,13 @@ struct OwnerGraph: Sendable {
         return node.key.namespace.isEmpty && resource?.isNamespaced == true
     }
 
-    /// Updates a CustomResourceDefinition, or removes it if `definition` is nil.
+    /// Updates a kind that is not built in, as ``CustomTypes/set(_:_:)`` does.
     ///
-    /// - Returns: The type that is used to watch its objects, and the objects to check again because their owners can
-    ///   be looked up now.
-    mutating func setDefinition(
-        _ definition: Definition?, _ name: String
-    ) -> (type: MessageType?, tasks: [Task]) {
+    /// - Returns: The objects to check again because their owners can be looked up now.
+    mutating func setKind(_ types: [MessageType], _ name: String) -> [Task] {
         let before = customTypes.followed(name)
-        guard let type = customTypes.set(definition, name) else { return (nil, []) }
-        guard type !== before else { return (type, []) }
-        return (type, dependentsByKind[OwnerKind(type), default: []].map(Task.examine))
+        guard let type = customTypes.set(types, name).first, type !== before else { return [] }
+        return dependentsByKind[OwnerKind(type), default: []].map(Task.examine)
     }
 
     /// Records a write that has not changed the metadata of an object.

@@ -134,7 +134,11 @@ public struct HorizontalPodAutoscalerController: Controller {
         of autoscaler: AutoscalingV2.HorizontalPodAutoscaler
     ) throws(APIError) -> ResourceAddress {
         let target = autoscaler.spec.scaleTargetRef
-        guard let type = context.kinds.type(target.apiVersion, target.kind), type.resource != nil else {
+        // As in Kubernetes, the version may be one that is no longer served.
+        let found =
+            context.kinds.type(target.apiVersion, target.kind)
+            ?? context.kinds.type(group: String(target.group), kind: target.kind)
+        guard let type = found, type.resource != nil else {
             throw .noResponse("no matches for kind \"\(target.kind)\" in group \"\(target.group)\"")
         }
         return ResourceAddress(

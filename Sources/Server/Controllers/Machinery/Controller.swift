@@ -61,6 +61,8 @@ public struct ControllerSettings: Sendable {
     public var signToken: (@Sendable (Value) throws -> String)?
     /// Signs the certificates that clients request; nil if this server does not have the CA's key.
     public var certificateAuthority: CertificateAuthority?
+    /// The CAs of signers that have their own, by signer name.
+    public var signerAuthorities: [String: CertificateAuthority] = [:]
     /// The longest validity of these certificates, and the default one.
     public var certificateDuration = Duration.seconds(365 * 24 * 3600)
     /// The cloud that makes load balancers and knows the nodes; nil if there is none, or other programs do its work.

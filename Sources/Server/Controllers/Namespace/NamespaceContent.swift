@@ -10,8 +10,10 @@ struct NamespaceContent: Hashable, Sendable {
     var finalizers: [String: Int] = [:]
     /// Why objects could not be deleted.
     var failures: [String] = []
+    /// Why the resources of an API version are not known.
+    var undiscovered: [String: String] = [:]
 
-    var isEmpty: Bool { counts.isEmpty && failures.isEmpty }
+    var isEmpty: Bool { counts.isEmpty && failures.isEmpty && undiscovered.isEmpty }
 
     /// Records the remaining objects of a resource.
     mutating func add(_ resource: String, _ objects: [Message]) {
@@ -26,11 +28,7 @@ struct NamespaceContent: Hashable, Sendable {
 
     /// Sets the conditions that report the remaining content.
     func apply(to status: inout CoreV1.NamespaceStatus, now: Timestamp) {
-        status.setCondition(
-            "NamespaceDeletionDiscoveryFailure",
-            (
-                false, "ResourcesDiscovered", "All resources successfully discovered"
-            ), now)
+        status.setCondition("NamespaceDeletionDiscoveryFailure", discovery, now)
         status.setCondition(
             "NamespaceDeletionGroupVersionParsingFailure",
             (
@@ -42,6 +40,17 @@ struct NamespaceContent: Hashable, Sendable {
     }
 
     typealias Finding = (isBad: Bool, reason: String, message: String)
+
+    private var discovery: Finding {
+        guard !undiscovered.isEmpty else {
+            return (false, "ResourcesDiscovered", "All resources successfully discovered")
+        }
+        let list = undiscovered.sorted { $0.key < $1.key }.map { "\($0.key): \($0.value)" }.joined(separator: ", ")
+        let message =
+            "Discovery failed for some groups, \(undiscovered.count) failing: "
+            + "unable to retrieve the complete list of server APIs: \(list)"
+        return (true, "DiscoveryFailed", message)
+    }
 
     private var failure: Finding {
         guard !failures.isEmpty else {

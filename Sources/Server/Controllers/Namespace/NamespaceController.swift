@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import Kubernetes
+import Logging
 import Wire
 
 /// Deletes the content of namespaces that are being deleted, then removes their finalizer.
@@ -9,18 +10,17 @@ public struct NamespaceController: Controller {
     static let finalizer = "kubernetes"
     /// Interval between checks of a namespace that is not empty yet.
     static let pause = Duration.seconds(1)
+    /// How long a namespace waits for an extension API server that is down. Kubernetes waits without a limit.
+    static let discoveryWaitMax = Duration.seconds(15 * 60)
     private static let pageSize = 500
 
     private let context: ControllerContext
     private let loop: ControllerLoop
     private let writer: Writer
     private let namespaces: Informer
-    private let definitions: ObservedDefinitions
 
     public init(_ context: ControllerContext) {
         self.context = context
-        definitions = ObservedDefinitions(
-            client: context.client, time: context.time, logger: context.logger)
         loop = ControllerLoop(context)
         writer = Writer(context)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
@@ -28,25 +28,31 @@ public struct NamespaceController: Controller {
     }
 
     public func run() async {
-        await withDiscardingTaskGroup { group in
-            group.addTask { await definitions.run { _, _ in } }
-            await definitions.waitUntilComplete()
-            await empty()
-            group.cancelAll()
-        }
-    }
-
-    private func empty() async {
+        await context.kinds.waitUntilComplete()
         await loop.run { key throws(APIError) in
             guard let namespace = namespaces.view(CoreV1.Namespace.self, key),
                 namespace.metadata.isBeingDeleted,
                 namespace.spec.finalizers.contains(Self.finalizer)
             else { return nil }
-            let content = try await empty(key.name)
+            var content = try await empty(key.name)
+            stopWaitingForDiscovery(of: namespace, &content)
             let decision = Self.decide(namespace, content, now: context.time.now)
             try await writer.perform(decision.writes)
             return decision.requeueAfter
         }
+    }
+
+    /// Gives up on extension API servers that are the only thing left, and have been down for too long.
+    private func stopWaitingForDiscovery(of namespace: CoreV1.Namespace, _ content: inout NamespaceContent) {
+        guard !content.undiscovered.isEmpty, content.counts.isEmpty, content.failures.isEmpty,
+            let since = namespace.metadata.deletionTimestamp, context.time.now - since >= Self.discoveryWaitMax
+        else { return }
+        let message =
+            "the namespace \(namespace.metadata.name) is deleted without its objects in APIs that are unavailable: "
+            + content.undiscovered.keys.sorted().joined(separator: ", ")
+        context.logger.warning("\(message)")
+        context.events.record(EventNote(.warning, about: .init(to: namespace.tree), "ContentNotDeleted", message))
+        content.undiscovered = [:]
     }
 
     /// Decides what to do with a namespace that is being deleted, given its remaining content.
@@ -69,9 +75,15 @@ public struct NamespaceController: Controller {
         var content = NamespaceContent()
         await empty(namespace, of: CoreV1.Pod.messageType, &content)
         guard content.isEmpty else { return content }
-        let custom = definitions.all.filter { $0.spec.scope == "Namespaced" && $0.isTrue("Established") }
-            .compactMap { definition in definition.observedVersion.map(definition.type) }
-        for type in Self.contentTypes + custom { await empty(namespace, of: type, &content) }
+        let discovered = try await context.kinds.discover()
+        let custom = context.kinds.custom.filter { $0.resource?.isNamespaced == true && $0.serves("list", "delete") }
+        // An API that is known to store nothing in namespaces, such as that of metrics, is not waited for.
+        content.undiscovered = discovered.failures.filter { apiVersion, _ in
+            !discovered.known.contains(apiVersion) || custom.contains { $0.apiVersion == apiVersion }
+        }
+        for type in Self.contentTypes + custom where discovered.failures[type.apiVersion] == nil {
+            await empty(namespace, of: type, &content)
+        }
         return content
     }
 
@@ -81,14 +93,24 @@ public struct NamespaceController: Controller {
         let address = ResourceAddress(type, namespace: namespace)
         do throws(APIError) {
             guard try await !isEmpty(address) else { return }
-            try await context.client.deleteCollection(
-                address, DeleteOptions(propagation: .background), ListOptions())
+            try await deleteAll(address)
             let left = try await objects(address)
             content.add("\(address.resource.name).\(type.group)", left)
         } catch {
             // A resource that is not served has no objects.
             if error.isNotFound || error.reason == .methodNotAllowed { return }
             content.failures.append("\(address.resource.name): \(error.message)")
+        }
+    }
+
+    private func deleteAll(_ address: ResourceAddress) async throws(APIError) {
+        let options = DeleteOptions(propagation: .background)
+        guard !address.type.serves("deletecollection") else {
+            return try await context.client.deleteCollection(address, options, ListOptions())
+        }
+        for object in try await objects(address) {
+            let one = ResourceAddress(address.type, namespace: address.namespace, name: object.objectMeta.name)
+            do throws(APIError) { _ = try await context.client.delete(one, options) } catch  where error.isNotFound {}
         }
     }
 

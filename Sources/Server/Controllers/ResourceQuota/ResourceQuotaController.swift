@@ -24,15 +24,12 @@ public struct ResourceQuotaController: Controller {
     private let writer: Writer
     private let quotas: Informer
     private let pods: Informer
-    private let definitions: ObservedDefinitions
 
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context)
         podLoop = ControllerLoop(context, queue: "resourcequota_pods")
         writer = Writer(context)
-        definitions = ObservedDefinitions(
-            client: context.client, time: context.time, logger: context.logger)
         let quotas = context.informers.informer(CoreV1.ResourceQuota.messageType)
         self.quotas = quotas
         pods = context.informers.informer(CoreV1.Pod.messageType)
@@ -61,10 +58,9 @@ public struct ResourceQuotaController: Controller {
     public func run() async {
         await withDiscardingTaskGroup { group in
             group.addTask {
-                await definitions.run { _, new in
-                    guard let new, new.isTrue("Established") else { return }
+                for await case .kind(let name, let types) in context.kinds.changes() where !types.isEmpty {
                     for quota in quotas.objects().compactMap(CoreV1.ResourceQuota.init)
-                    where quota.spec.hard["count/\(new.metadata.name)"] != nil {
+                    where quota.spec.hard["count/\(name)"] != nil {
                         loop.add(ObjectKey(of: quota.tree))
                     }
                 }
@@ -80,7 +76,7 @@ public struct ResourceQuotaController: Controller {
                     return nil
                 }
             }
-            await definitions.waitUntilComplete()
+            await context.kinds.waitUntilComplete()
             await loop.run { key throws(APIError) in try await reconcile(key) }
             group.cancelAll()
         }
@@ -98,8 +94,7 @@ public struct ResourceQuotaController: Controller {
     /// Returns the amounts of all resources of a quota whose kinds are served.
     private func count(_ quota: CoreV1.ResourceQuota) async throws(APIError) -> [String: Quantity] {
         var used: [String: Quantity] = [:]
-        let custom = definitions.all.filter { $0.isTrue("Established") }
-            .compactMap { definition in definition.observedVersion.map(definition.type) }
+        let custom = context.kinds.custom.filter { $0.resource?.isNamespaced == true && $0.serves("list") }
         for type in Self.countedTypes + custom {
             let names = quota.spec.hard.keys.filter { QuotaUsage.covers($0, for: type) }
             guard !names.isEmpty else { continue }

@@ -7,8 +7,7 @@ import Wire
 
 /// Watches all objects that decisions depend on.
 struct ClusterFeeds: Sendable {
-    private let pods = ResourceFeed<CoreV1.Pod, PodName, PodWithClaims>(
-        name: { PodName($0.namespace, $0.name) }, describe: PodWithClaims.init)
+    private let pods: ResourceFeed<CoreV1.Pod, PodName, PodWithClaims>
     private let storage = StorageFeeds()
     private let devices: DeviceFeeds
     private let services = ResourceFeed<CoreV1.Service, PodName, Labels>(
@@ -21,14 +20,28 @@ struct ClusterFeeds: Sendable {
         name: \.name, describe: { Labels(of: $0.metadata) })
     private let policies = ResourceFeed<
         MartletSchedulingV1.SchedulingPolicy, String, MartletSchedulingV1.SchedulingPolicy
-    >(name: \.name, describe: { $0 })
+    >(name: \.name, describe: { $0 }, isOptional: true)
+    private let followsPolicy: Bool
     /// Nil if each pod is placed for itself.
     private let podGroups: PodGroupFeed?
 
     /// - Parameters:
     ///   - placesGroups: Whether the pods of a group are placed together.
     ///   - readsTemplates: Whether to watch the templates of claims for devices, which only questions need.
-    init(placesGroups: Bool = false, readsTemplates: Bool = false) {
+    ///   - strategy: Takes the place of the cluster's SchedulingPolicy.
+    init(
+        placesGroups: Bool = false, readsTemplates: Bool = false, rules: ResourceRules = ResourceRules(),
+        strategy: String? = nil
+    ) {
+        pods = ResourceFeed(name: { PodName($0.namespace, $0.name) }, describe: rules.described)
+        followsPolicy = strategy == nil
+        if let strategy {
+            let policy = MartletSchedulingV1.SchedulingPolicy {
+                $0.metadata.name = PolicyStatus.policyName
+                $0.spec.strategy = strategy
+            }
+            policies.add(policy.tree)
+        }
         podGroups = placesGroups ? PodGroupFeed.podGroups : nil
         devices = DeviceFeeds(readsTemplates: readsTemplates)
     }
@@ -45,7 +58,7 @@ struct ClusterFeeds: Sendable {
             group.addTask { await services.run(client, time, logger, notify: notify) }
             group.addTask { await budgets.run(client, time, logger, notify: notify) }
             group.addTask { await namespaces.run(client, time, logger, notify: notify) }
-            group.addTask { await policies.run(client, time, logger, notify: notify) }
+            if followsPolicy { group.addTask { await policies.run(client, time, logger, notify: notify) } }
             if let podGroups { group.addTask { await podGroups.run(client, time, logger, notify: notify) } }
         }
     }
@@ -53,7 +66,8 @@ struct ClusterFeeds: Sendable {
     /// Whether all resources have been listed once.
     var isComplete: Bool {
         nodes.isComplete && pods.isComplete && storage.isComplete && services.isComplete && budgets.isComplete
-            && devices.isComplete && namespaces.isComplete && policies.isComplete && podGroups?.isComplete ?? true
+            && devices.isComplete && namespaces.isComplete && (policies.isComplete || !followsPolicy)
+            && podGroups?.isComplete ?? true
     }
 
     static let kinds =

@@ -32,6 +32,8 @@ final class EngineDriver {
         var policies: [PolicyUpdates.Update] = []
         /// The result of ``Output/request``.
         var strategies: PreparedStrategies?
+        /// The result of ``Output/consultation``.
+        var advice: ExtenderAdvice?
         /// How many pods may be bound now; nil until all objects have been listed.
         var placementsMax: Int?
     }
@@ -48,6 +50,8 @@ final class EngineDriver {
         var wakeAt: Duration?
         /// Strategies to prepare for ``Input/strategies``.
         var request: StrategyPreparation.Request?
+        /// A pod to ask extenders about, for ``Input/advice``.
+        var consultation: Consultation?
         /// The new status of the policy, if it has changed.
         var report: PolicyStatus?
         /// The shadow is to become the strategy.
@@ -127,7 +131,13 @@ final class EngineDriver {
         var output = Output()
         if let policy = input.policy { output.request = strategyRequest(for: policy.description) }
         if let strategies = input.strategies { activate(strategies) }
-        if let placementsMax = input.placementsMax, isPrepared || !isPreparing { schedulePods(placementsMax, &output) }
+        if let advice = input.advice, let step = engine.finishConsultation(advice, now: now) {
+            record(step, in: &output)
+        }
+        if let placementsMax = input.placementsMax, isPrepared || !isPreparing, engine.consultation == nil {
+            schedulePods(placementsMax, &output)
+            output.consultation = engine.consultation
+        }
         promoteShadow(&output, now: now)
         output.report = changedPolicyStatus(&output, now: now)
         output.counts = engine.counts
@@ -143,28 +153,31 @@ final class EngineDriver {
             let step = engine.next(now: start)
             if case .idle = step {} else { metrics.recordDecision(time.uptime - start) }
             if case .group(let result) = step { metrics.record(result, after: time.uptime - start) }
-            switch step {
-            case .bind(let placement):
-                output.placements.append(placement)
-                unschedulable.remove(placement.pod)
-                if let other = host.shadow?.otherNode.flatMap({ engine.nodeName(at: $0) }) {
-                    lastDifference = ShadowDifference(pod: placement.pod, node: placement.node, shadowNode: other)
-                }
-            case .reject(let rejection):
-                output.rejections.append(rejection)
-                unschedulable.add(rejection)
-            case .group(let result):
-                output.placements += result.placements
-                output.rejections += result.rejections
-                output.groups.append(result)
-                for placement in result.placements { unschedulable.remove(placement.pod) }
-                for rejection in result.rejections { unschedulable.add(rejection) }
-            case .idle(let until):
-                output.wakeAt = until
-                return
-            }
+            record(step, in: &output)
+            if case .idle = step { return }
         }
         output.isUnfinished = true
+    }
+
+    private func record(_ step: SchedulingStep, in output: inout Output) {
+        switch step {
+        case .bind(let placement):
+            output.placements.append(placement)
+            unschedulable.remove(placement.pod)
+            if let other = host.shadow?.otherNode.flatMap({ engine.nodeName(at: $0) }) {
+                lastDifference = ShadowDifference(pod: placement.pod, node: placement.node, shadowNode: other)
+            }
+        case .reject(let rejection):
+            output.rejections.append(rejection)
+            unschedulable.add(rejection)
+        case .group(let result):
+            output.placements += result.placements
+            output.rejections += result.rejections
+            output.groups.append(result)
+            for placement in result.placements { unschedulable.remove(placement.pod) }
+            for rejection in result.rejections { unschedulable.add(rejection) }
+        case .idle(let until): output.wakeAt = until
+        }
     }
 }
 

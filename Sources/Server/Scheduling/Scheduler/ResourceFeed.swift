@@ -43,10 +43,7 @@ final class ResourceFeed<Kind: MessageView, Name: Hashable & Sendable, Descripti
             try apply(effect)
             notify()
         }
-        guard isOptional else { return await reflector.run(sink) }
-        await reflector.runIfServed(sink)
-        updates.withLock { $0.endList() }
-        notify()
+        if isOptional { await reflector.runOrReportEmpty(sink) } else { await reflector.run(sink) }
     }
 
     private func apply(_ effect: ReflectorState.Effect) throws(APIError) {

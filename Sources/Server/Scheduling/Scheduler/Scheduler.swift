@@ -11,7 +11,7 @@ import Wire
 public final class Scheduler: Sendable {
     private let client: any APIClient
     private let time: any TimeSource
-    private let profiles: [String: SchedulerProfile]
+    private let configuration: SchedulerConfiguration
     private let placesGroups: Bool
     private let plugins: PluginLoader
     private let record: StrategyRecord?
@@ -33,7 +33,7 @@ public final class Scheduler: Sendable {
         metrics: SchedulerMetrics = SchedulerMetrics()
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
-        (profiles, self.placesGroups) = (configuration.profiles, placesGroups)
+        (self.configuration, self.placesGroups) = (configuration, placesGroups)
         if !configuration.unusedSettings.isEmpty {
             logger.notice(
                 "settings of the scheduler without an effect here",
@@ -55,7 +55,7 @@ public final class Scheduler: Sendable {
         var hung: EngineDriver.HungStrategy?
         repeat {
             let session = SchedulingSession(
-                client: client, time: time, profiles: profiles, placesGroups: placesGroups, plugins: plugins,
+                client: client, time: time, configuration: configuration, placesGroups: placesGroups, plugins: plugins,
                 record: record, hung: hung, logger: logger, metrics: metrics)
             hung = await session.run()
         } while hung != nil && !Task.isCancelled

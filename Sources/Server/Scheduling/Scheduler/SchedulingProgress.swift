@@ -23,6 +23,7 @@ struct SchedulingProgress {
         case deallocate(claim: PodName, usedBy: String)
         case reportGroup(GroupReport)
         case publish(PolicyStatus)
+        case consult(Consultation)
         case load(StrategyPreparation.Request)
         case promote(ShadowPromotion)
         case wake(at: Duration)
@@ -39,6 +40,7 @@ struct SchedulingProgress {
         case reported
         case reportedGroup(PodName)
         case published
+        case advised(ExtenderAdvice)
         case loaded(PreparedStrategies)
         case timer
     }
@@ -66,6 +68,7 @@ struct SchedulingProgress {
     private var pendingRequest: StrategyPreparation.Request?
     /// Strategies for the engine.
     private var strategies: PreparedStrategies?
+    private var advice: ExtenderAdvice?
     /// Time of the next step if no notification arrives.
     private var wakeAt: Duration?
     /// The strategies that the engine has.
@@ -88,6 +91,7 @@ struct SchedulingProgress {
         }
         input.failedPreemptions = failedPreemptions
         input.strategies = strategies
+        input.advice = advice.take()
         (results, failedPreemptions, strategies) = ([], [], nil)
         for node in input.nodes { nodes[node.name] = node.description }
         if let strategies = input.strategies { requested = strategies.requested }
@@ -115,6 +119,7 @@ struct SchedulingProgress {
             } else {
                 ready.append(placement.withoutClaims)
             }
+        case .advised(let result): advice = result
         case .deallocated: reports -= 1
         case .preempted(let preemption, let succeeded):
             preemptions -= 1
@@ -137,6 +142,7 @@ struct SchedulingProgress {
         for result in output.groups { groupReports.add(GroupReport(result)) }
         while let report = groupReports.begin() { work.append(.reportGroup(report)) }
         startPolicy(output, &work)
+        if let asked = output.consultation { work.append(.consult(asked)) }
         let next = [output.wakeAt, devices.deadline].compactMap { $0 }.min()
         if let next, wakeAt.map({ next < $0 }) ?? true {
             wakeAt = next

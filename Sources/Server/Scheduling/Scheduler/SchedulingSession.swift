@@ -13,6 +13,8 @@ final class SchedulingSession: Sendable {
 
     private let feeds: ClusterFeeds
     private let profiles: [String: SchedulerProfile]
+    /// False if a flag has selected the strategy. The policy is then another scheduler's.
+    private let followsPolicy: Bool
     private let thread: WatchedThread<EngineDriver>
     private let calls: StrategyCalls
     private let preparation: StrategyPreparation
@@ -26,15 +28,19 @@ final class SchedulingSession: Sendable {
 
     /// - Parameter hung: A strategy that did not return in an earlier session.
     init(
-        client: any APIClient, time: any TimeSource, profiles: [String: SchedulerProfile], placesGroups: Bool = false,
+        client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration, placesGroups: Bool = false,
         plugins: PluginLoader, record: StrategyRecord?, hung: EngineDriver.HungStrategy?, logger: Logger,
         metrics: SchedulerMetrics
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
-        (feeds, self.profiles) = (ClusterFeeds(placesGroups: placesGroups), profiles)
+        let profiles = configuration.profiles
+        self.profiles = profiles
+        followsPolicy = configuration.strategy == nil
+        feeds = ClusterFeeds(placesGroups: placesGroups, rules: configuration.rules, strategy: configuration.strategy)
         writer = SchedulingWriter(
             client: client,
             events: ProfileEvents(client: client, profiles: profiles.keys, time: time, logger: logger),
+            extenders: Extenders(configuration.rules.extenders, client: client, time: time, logger: logger),
             time: time, logger: logger)
         preparation = StrategyPreparation(plugins: plugins, record: record, time: time, hung: hung)
         let calls = StrategyCalls()
@@ -62,6 +68,7 @@ final class SchedulingSession: Sendable {
         return await withDiscardingTaskGroup(returning: EngineDriver.HungStrategy?.self) { group in
             group.addTask { [self] in await feeds.run(client, time, logger, notify: notify) }
             group.addTask { [writer] in await writer.events.run() }
+            group.addTask { [writer] in await writer.extenders.run() }
             defer { group.cancelAll() }
             var progress = SchedulingProgress(profiles: profiles)
             for await _ in notifications {
@@ -171,8 +178,12 @@ final class SchedulingSession: Sendable {
         case .reportGroup(let report):
             await writer.report(report)
             return .reportedGroup(report.group)
+        case .consult(let asked): return .advised(await writer.extenders.advice(on: asked))
         case .publish(let report):
-            await writer.publish(report)
+            if followsPolicy { await writer.publish(report) }
+            if !followsPolicy, let refusal = report.refusal {
+                logger.error("the strategy of --strategy is not used: \(refusal)")
+            }
             return .published
         case .load(let request): return .loaded(await preparation.prepare(request))
         case .promote(let promotion):

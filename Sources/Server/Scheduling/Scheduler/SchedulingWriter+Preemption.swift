@@ -9,6 +9,12 @@ extension SchedulingWriter {
     /// Deletes the victims of a preemption, and withdraws less important nominations to the node. Returns whether all
     /// victims are being deleted.
     func perform(_ preemption: Preemption) async -> Bool {
+        do throws(ExtenderFailure) {
+            guard try await extenders.accept(preemption) else { return false }
+        } catch {
+            logger.warning("\(error)")
+            return false
+        }
         for pod in preemption.outranked { await withdrawNomination(of: pod, from: preemption.node) }
         do throws(APIError) {
             for victim in preemption.victims { try await delete(victim, for: preemption) }

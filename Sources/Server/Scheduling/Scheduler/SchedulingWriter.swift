@@ -10,6 +10,7 @@ import Wire
 struct SchedulingWriter: Sendable {
     let client: any APIClient
     let events: ProfileEvents
+    let extenders: Extenders
     let time: any TimeSource
     let logger: Logger
 
@@ -28,7 +29,11 @@ struct SchedulingWriter: Sendable {
             CoreV1.Pod.messageType, namespace: pod.namespace, name: pod.name,
             subresource: "binding")
         do throws(APIError) {
-            _ = try await client.create(binding.tree, at: address, WriteOptions())
+            let isBound: Bool
+            do throws(ExtenderFailure) { isBound = try await extenders.bind(placement) } catch {
+                throw APIError.noResponse("\(error)")
+            }
+            if !isBound { _ = try await client.create(binding.tree, at: address, WriteOptions()) }
         } catch {
             await report(error, of: placement, step: .bind)
             return false

@@ -31,6 +31,7 @@ extension SchedulerEngine {
     public mutating func next(now: Duration) -> SchedulingStep {
         queue.advance(now: now)
         retryAfterChanges(now: now)
+        guard consultation == nil else { return .idle(until: nil) }
         while let entry = queue.popNext() {
             entry.state = .ignored
             if entry.description.group == nil || !awaitsGroup(entry.description) {
@@ -38,6 +39,7 @@ extension SchedulerEngine {
                 return Activity.run(kind: "Pod", namespace: pod.namespace, name: pod.name) {
                     guard entry.description.group == nil else { return .group(scheduleGroup(of: entry, now: now)) }
                     entry.beginAttempt(now: now)
+                    if entry.description.needsExtenders, let step = consult(about: entry) { return step }
                     return schedulePod(entry, now: now)
                 }
             }
@@ -121,7 +123,7 @@ extension SchedulerEngine {
 
     /// Whether the strategy decides about a class. It replaces the scores of one profile only.
     private func isUpToStrategy(_ podClass: PodClass) -> Bool {
-        podClass.key.schedulerName == SchedulerProfile.defaultName && !strategy.followsProfile
+        podClass.key.schedulerName == configuration.strategyProfile && !strategy.followsProfile
     }
 
     /// Returns the weights of Kubernetes' scores for a class; nil if the strategy scores the nodes.
@@ -235,17 +237,22 @@ extension SchedulerEngine {
     }
 
     private mutating func bestNode(for pod: PodClass, _ cache: ClassCache) -> Int? {
-        guard cache.feasibleCount > 0 else { return nil }
+        guard narrow(pod, cache), let scores = totals(pod, cache),
+            let node = hostSelector.selectHost(scores, cache.feasible, count: table.slotCount)
+        else { return nil }
+        if strategy.observes { observe(node, pod, cache) }
+        return node
+    }
+
+    /// Lets the strategy exclude nodes. Returns whether a feasible node is left.
+    mutating func narrow(_ pod: PodClass, _ cache: ClassCache) -> Bool {
         let strategy = strategy
-        if strategy.narrows, isUpToStrategy(pod) {
+        if cache.feasibleCount > 0, strategy.narrows, isUpToStrategy(pod) {
             let input = inputBuilder.input(pod, cache, table, &counters, &interPod, reads: strategy.reads, dirty: nil)
             unsafe strategy.narrow(input, feasible: cache.feasible.mutableBase)
             cache.recountNarrowed(table)
-            guard cache.feasibleCount > 0 else { return nil }
         }
-        guard let node = bestOfAll(pod, cache, strategy) else { return nil }
-        if strategy.observes { observe(node, pod, cache) }
-        return node
+        return cache.feasibleCount > 0
     }
 
     /// Shows the strategy which node was selected.
@@ -281,11 +288,9 @@ extension SchedulerEngine {
     /// A class has a ranking of its own if more than one of so many nodes has pods that matter to it.
     private static var exceptionsPart: Int { 4 }
 
-    private mutating func bestOfAll(
-        _ pod: PodClass, _ cache: ClassCache, _ strategy: any SchedulingStrategy
-    ) -> Int? {
-        let scores = kubernetesTotals(pod, cache, weights(for: pod)) ?? strategyScores(pod, cache, strategy)
-        return scores.flatMap { hostSelector.selectHost($0, cache.feasible, count: table.slotCount) }
+    /// Returns the scores of all nodes.
+    mutating func totals(_ pod: PodClass, _ cache: ClassCache) -> Column<Int32>? {
+        kubernetesTotals(pod, cache, weights(for: pod)) ?? strategyScores(pod, cache, strategy)
     }
 
     private mutating func kubernetesTotals(

@@ -15,6 +15,8 @@ public struct SchedulerEngine: ~Copyable {
         public var profiles: [String: SchedulerProfile]
         /// Selects among equally good nodes.
         public var seed: UInt64
+        /// The profile whose scores the strategy replaces: the default one, or the first by name if there is none.
+        let strategyProfile: String
         /// Whether the pods of a group are placed together. Otherwise, each is placed as if it named none.
         public var placesGroups: Bool
         /// Evaluates the expressions that select devices.
@@ -26,6 +28,8 @@ public struct SchedulerEngine: ~Copyable {
         ) {
             self.profiles = profiles
             self.seed = seed
+            let name = SchedulerProfile.defaultName
+            strategyProfile = profiles[name] == nil ? profiles.keys.min() ?? name : name
             self.placesGroups = placesGroups
             self.deviceSelectors = deviceSelectors
         }
@@ -43,6 +47,8 @@ public struct SchedulerEngine: ~Copyable {
     var lastEpoch: UInt64
     var pods: [PodName: PodEntry] = [:]
     var groups = PodGroups()
+    /// Until ``finishConsultation(_:now:)``, no other pod is decided.
+    public internal(set) var consultation: Consultation?
     var devices: DeviceTable
     var deviceChanges = DeviceChanges()
     var deviceCaches = DeviceCaches()

@@ -88,6 +88,14 @@ public struct ConfigurationMap: Sendable {
         return number
     }
 
+    /// Returns a duration such as `1m30s`; nil if the field is not set.
+    public func duration(_ field: String) throws(ConfigurationError) -> Duration? {
+        guard let text = try text(field) else { return nil }
+        do throws(GoDurationError) { return try GoDuration(parsing: text).duration } catch {
+            throw problem(field, "takes a duration such as 10s: \(error)")
+        }
+    }
+
     /// Returns an empty list if the field is not there.
     public func texts(_ field: String) throws(ConfigurationError) -> [String] {
         var texts: [String] = []

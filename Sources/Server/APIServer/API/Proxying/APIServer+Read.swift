@@ -13,20 +13,37 @@ extension APIServer {
         let request = APIRequest(
             method: "GET", target: path, headers: HeaderFields([("accept", "application/json")]),
             credentials: Credentials(), body: { [] })
+        let answer = await within(Self.readTimeout) { () -> Result<Value, APIError> in
+            do throws(APIError) {
+                return .success(try await self.respond(to: request, as: caller).json(upTo: Self.readBytesMax))
+            } catch { return .failure(error) }
+        }
+        guard let answer else { throw .timeout() }
+        return try answer.get()
+    }
+
+    /// Executes a request of a component of this process. Authentication is skipped; authorization is not.
+    ///
+    /// - Throws: A timeout if the response does not begin in time.
+    package func respond(to request: APIRequest, as caller: UserInfo) async throws(APIError) -> APIResponse {
         var context = RequestContext(request, registry.resources.current)
         context.caller = caller
         context.slot = try await place(for: context.target, by: caller, listLimit: nil)
         defer { context.slot?.release() }
         try await permit(context.target, caller, context.slot)
-        let answer = await within(Self.readTimeout) { [context] () -> Result<Value, APIError> in
-            do throws(APIError) {
-                var context = context
-                let response = try await self.response(to: &context)
-                return .success(try await response.json(upTo: Self.readBytesMax))
-            } catch { return .failure(error) }
+        let answer = await within(Self.readTimeout) { [context] () -> Result<APIResponse, APIError> in
+            var context = context
+            do throws(APIError) { return .success(try await self.response(to: &context)) } catch {
+                return .failure(error)
+            }
         }
         guard let answer else { throw .timeout() }
         return try answer.get()
+    }
+
+    /// Whether an extension API server has the objects of a kind.
+    package func isAggregated(_ type: MessageType) -> Bool {
+        type.isCustom && registry.resources.current.remote.api(path: "/apis/\(type.apiVersion)") != nil
     }
 
     private static let readTimeout = Duration.seconds(30)

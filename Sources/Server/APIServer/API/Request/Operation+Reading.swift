@@ -102,13 +102,17 @@ private func mediaType(_ header: String) -> String {
 }
 
 extension ResponseFormat {
-    /// - Throws: 406 if the client accepts no supported format, or prefers protobuf for custom objects. These support
+    /// - Throws: 406 if the client accepts no supported format, or only protobuf for custom objects. These support
     ///   it only for their metadata.
     init(_ request: APIRequest, for route: Router.Route) throws(APIError) {
         self = try ResponseFormat(request, shapes: route.shapes)
         guard route.type.isCustom, route.subresource?.name != "scale", shape == .object,
             encoding == .protobuf, route.verb != .delete
         else { return }
+        if let next = ResponseFormat(accept: request.header("accept"), shapes: route.shapes, hasProtobuf: false) {
+            self = next
+            return
+        }
         let object = [.list, .deletecollection].contains(route.verb) ? "UnstructuredList" : "Unstructured"
         throw APIError(
             code: 406, reason: .notAcceptable,

@@ -139,13 +139,8 @@ public final class Metrics: Sendable {
     /// The text exposition format, version 0.0.4.
     func text(version: VersionInfo = VersionInfo()) -> String {
         var text = ""
-        let labels = [
-            (name: "git_version", value: version.gitVersion), (name: "platform", value: version.platform),
-        ]
-        let build = MetricFamily(
-            "kubernetes_build_info", .gauge, "The version of Kubernetes that clients may expect.",
-            [Sample(labels, .integer(1))])
-        let all = [build] + requestFamilies + processFamilies + gauges().map(\.family) + families()
+        let all =
+            [MetricFamily.build(version)] + requestFamilies + process().families + gauges().map(\.family) + families()
         for family in all { family.write(to: &text) }
         return text
     }
@@ -218,29 +213,6 @@ public final class Metrics: Sendable {
     /// From half an hour to a year.
     private static let certificateBuckets = Buckets(
         seconds: "0 1800 3600 7200 21600 43200 86400 172800 345600 604800 2592000 7776000 15552000 31104000")
-
-    private var processFamilies: [MetricFamily] {
-        let use = process()
-        return [
-            MetricFamily(
-                "process_cpu_seconds_total", .counter, "User and system time of the process.",
-                [Sample([], .number(use.cpuSeconds))]),
-            MetricFamily(
-                "process_resident_memory_bytes", .gauge, "Resident memory of the process.",
-                Int64(use.residentBytes)),
-            MetricFamily(
-                "process_virtual_memory_bytes", .gauge, "Virtual memory of the process.",
-                Int64(use.virtualBytes)),
-            MetricFamily(
-                "process_open_fds", .gauge, "Open file descriptors.", Int64(use.openFiles)),
-            MetricFamily(
-                "process_max_fds", .gauge, "The most file descriptors that may be open.",
-                Int64(use.openFilesMax)),
-            MetricFamily(
-                "process_start_time_seconds", .gauge, "Start of the process, in seconds since 1970.",
-                [Sample([], .number(use.startSeconds))]),
-        ]
-    }
 }
 
 extension APIResponse {
@@ -255,5 +227,38 @@ extension APIResponse {
             }
         case .watch(let feed): feed.hold(observation)
         }
+    }
+}
+
+extension Metrics.ProcessUsage {
+    package var families: [MetricFamily] {
+        [
+            MetricFamily(
+                "process_cpu_seconds_total", .counter, "User and system time of the process.",
+                [MetricFamily.Sample([], .number(cpuSeconds))]),
+            MetricFamily(
+                "process_resident_memory_bytes", .gauge, "Resident memory of the process.",
+                Int64(residentBytes)),
+            MetricFamily(
+                "process_virtual_memory_bytes", .gauge, "Virtual memory of the process.",
+                Int64(virtualBytes)),
+            MetricFamily(
+                "process_open_fds", .gauge, "Open file descriptors.", Int64(openFiles)),
+            MetricFamily(
+                "process_max_fds", .gauge, "The most file descriptors that may be open.",
+                Int64(openFilesMax)),
+            MetricFamily(
+                "process_start_time_seconds", .gauge, "Start of the process, in seconds since 1970.",
+                [MetricFamily.Sample([], .number(startSeconds))]),
+        ]
+    }
+}
+
+extension MetricFamily {
+    package static func build(_ version: VersionInfo = VersionInfo()) -> MetricFamily {
+        let labels = [(name: "git_version", value: version.gitVersion), (name: "platform", value: version.platform)]
+        return MetricFamily(
+            "kubernetes_build_info", .gauge, "The version of Kubernetes that clients may expect.",
+            [Sample(labels, .integer(1))])
     }
 }

@@ -6,7 +6,8 @@ import NIOPosix
 public final class HTTP2Client: Sendable {
     private let connection: HTTP2ClientConnection
     private let authority: String
-    private let bearerToken: String?
+    /// Sent with every request.
+    private let commonHeaders: HTTPHeaders
 
     /// Connects to the server of a configuration. Without TLS, the server has to expect HTTP/2.
     ///
@@ -17,7 +18,8 @@ public final class HTTP2Client: Sendable {
         if let tls = configuration.tls {
             do throws(TLSError) {
                 let context = try TLSContext.http2Client(
-                    serverCAsPEM: tls.serverCAsPEM, chainPEM: tls.certificateChainPEM, keyPEM: tls.privateKeyPEM)
+                    serverCAsPEM: tls.serverCAsPEM, chainPEM: tls.certificateChainPEM, keyPEM: tls.privateKeyPEM,
+                    verifiesServer: tls.verifiesServer)
                 session = try TLSSession(context, serverName: tls.serverName ?? configuration.host)
             } catch { throw .tls(error) }
         }
@@ -26,11 +28,19 @@ public final class HTTP2Client: Sendable {
         let host = configuration.host.contains(":") ? "[\(configuration.host)]" : configuration.host
         self.connection = connection
         authority = configuration.socketPath == nil ? "\(host):\(configuration.port)" : host
-        bearerToken = configuration.bearerToken
+        var headers = configuration.headers
+        if let token = configuration.bearerToken { headers.add("authorization", "Bearer \(token)") }
+        commonHeaders = headers
+        let proxy = configuration.proxy
+        if let problem = proxy?.problem { throw .proxy(problem) }
+        let tunnel = proxy.map { [authority] in
+            ProxyTunnel(to: authority, through: $0, timeout: configuration.connectTimeout)
+        }
         let bootstrap = ClientBootstrap(group: loop)
             .connectTimeout(TimeAmount(configuration.connectTimeout))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
+                    if let tunnel { try channel.pipeline.syncOperations.addHandler(tunnel) }
                     try channel.pipeline.syncOperations.addHandler(connection)
                 }
             }
@@ -45,10 +55,12 @@ public final class HTTP2Client: Sendable {
                     .channelOption(.socketOption(.so_keepalive), value: 1)
                     .channelOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: keepAliveSeconds)
                     .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: keepAliveSeconds)
-                    .connect(host: configuration.host, port: configuration.port).get()
+                    .connect(host: proxy?.host ?? configuration.host, port: proxy?.port ?? configuration.port).get()
             }
         } catch { throw .unreachable(describe(error)) }
-        try await connection.onLoop { await $0.handshake() }.get()
+        do throws(HTTPClientError) { try await connection.onLoop { await $0.handshake() }.get() } catch {
+            throw tunnel?.failure.map { .proxy($0) } ?? error
+        }
     }
 
     /// Begins a request.
@@ -59,7 +71,7 @@ public final class HTTP2Client: Sendable {
         target: String, headers: HTTPHeaders, timeout: Duration? = nil
     ) async throws(HTTPClientError) -> HTTP2Call {
         var fields = headers
-        if let bearerToken { fields.add("authorization", "Bearer \(bearerToken)") }
+        for (name, value) in commonHeaders { fields.add(name, value) }
         let (headers, authority) = (fields, authority)
         let stream = try await connection.onLoop {
             $0.begin(target: target, authority: authority, headers: headers, timeout: timeout)

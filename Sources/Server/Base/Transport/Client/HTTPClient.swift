@@ -198,6 +198,7 @@ public final class HTTPClient: Sendable {
     func encode(_ request: HTTPClientRequest, _ upload: HTTPClientUpload.Framing? = nil) -> [UInt8] {
         var headers = request.headers
         if !headers.contains("host") { headers.add("host", authority) }
+        for (name, value) in configuration.headers { headers.add(name, value) }
         var target = request.target
         if let proxy = configuration.proxy, tlsContext == nil {
             target = "http://\(authority)\(target)"

@@ -10,6 +10,8 @@ public struct HTTPClientConfiguration: Sendable {
     public var proxy: HTTPProxy?
     /// Sent with every request that has no `authorization` field.
     public var bearerToken: String?
+    /// Sent with every request.
+    public var headers = HTTPHeaders()
     /// Concurrent requests, including watches; each has a connection. Further ones are refused.
     public var connectionsMax = 4_096
     /// Idle connections that are kept open.

@@ -96,12 +96,12 @@ public struct HTTPProxy: Hashable, Sendable {
     /// The value of the header field `Proxy-Authorization`; nil if the proxy needs none.
     public var authorization: String?
     /// The reason for which this client cannot use the proxy; nil if it can.
-    var problem: String?
+    public private(set) var problem: String?
 
     /// Parses `http://[USER[:PASSWORD]@]HOST[:PORT]`, where the scheme may be missing; nil for an empty text.
     ///
     /// A proxy of another kind is one with a ``problem``, so that no request goes past it.
-    init?(_ text: String) {
+    public init?(_ text: String) {
         guard !text.isEmpty else { return nil }
         var (scheme, rest) = ("http", text[...])
         if let end = text.firstRange(of: "://") {

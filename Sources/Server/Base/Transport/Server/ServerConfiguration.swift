@@ -28,6 +28,22 @@ public struct ServerConfiguration: Sendable {
 
 /// The server's certificate and the trusted client CAs, all in PEM.
 public struct TLSConfiguration: Sendable, Equatable {
+    /// A certificate for the clients that ask for certain server names (SNI).
+    public struct NamedCertificate: Sendable, Equatable {
+        let chainPEM: [UInt8]
+        let keyPEM: [UInt8]
+        /// In lower case; `*.` matches one label. Empty for the names in the certificate.
+        let names: [String]
+
+        public init(chainPEM: [UInt8], keyPEM: [UInt8], names: [String]) {
+            self.chainPEM = chainPEM
+            self.keyPEM = keyPEM
+            self.names = names
+        }
+    }
+
+    /// The first one that matches is used.
+    public var named: [NamedCertificate]
     /// The server's certificate, then the intermediate ones.
     public var certificateChainPEM: [UInt8]
     public var privateKeyPEM: [UInt8]
@@ -39,10 +55,12 @@ public struct TLSConfiguration: Sendable, Equatable {
 
     public init(
         certificateChainPEM: [UInt8], privateKeyPEM: [UInt8],
-        clientCAsPEM: [UInt8] = [], proxyCAsPEM: [UInt8] = [], policy: TLSPolicy = TLSPolicy()
+        clientCAsPEM: [UInt8] = [], proxyCAsPEM: [UInt8] = [], named: [NamedCertificate] = [],
+        policy: TLSPolicy = TLSPolicy()
     ) {
         self.policy = policy
         self.proxyCAsPEM = proxyCAsPEM
+        self.named = named
         self.certificateChainPEM = certificateChainPEM
         self.privateKeyPEM = privateKeyPEM
         self.clientCAsPEM = clientCAsPEM

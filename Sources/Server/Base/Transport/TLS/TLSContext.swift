@@ -1,4 +1,5 @@
 internal import COpenSSL
+import PKI
 
 /// State shared by all TLS connections of a server or a client. Owns its `SSL_CTX *`.
 @safe package final class TLSContext: @unchecked Sendable {
@@ -6,6 +7,8 @@ internal import COpenSSL
     let isServer: Bool
     /// Verifies client certificates; nil if the server requests none.
     private(set) var clientVerifier: ClientVerifier?
+    /// The contexts for certain server names. Not changed once there are connections.
+    private var named: [(context: TLSContext, names: [String], certificate: Certificate)] = []
 
     private init(isServer: Bool) throws(TLSError) {
         ERR_clear_error()
@@ -29,7 +32,39 @@ internal import COpenSSL
         let context = try listener(configuration)
         unsafe martlet_ssl_ctx_serve_http(context.raw)
         try configuration.policy.apply(to: context)
+        for entry in configuration.named {
+            var other: TLSConfiguration = configuration
+            other.named = []
+            other.certificateChainPEM = entry.chainPEM
+            other.privateKeyPEM = entry.keyPEM
+            let certificate: Certificate
+            do throws(PKIError) { certificate = try Certificate(pem: entry.chainPEM) } catch {
+                throw .unusableIdentity("\(error)")
+            }
+            context.named.append((try server(other), entry.names, certificate))
+        }
+        if !context.named.isEmpty { context.selectByName() }
         return context
+    }
+
+    /// Has each handshake switch to the context for the name that the client asks for. Its session keeps this context.
+    private func selectByName() {
+        unsafe martlet_ssl_ctx_on_server_name(
+            raw,
+            { ssl, _, argument in
+                guard let argument = unsafe argument,
+                    let text = unsafe SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name)
+                else { return SSL_TLSEXT_ERR_OK }
+                let name: String = unsafe String(cString: text).lowercased()
+                let wildcard: String = "*" + name.drop { $0 != "." }
+                let named = unsafe Unmanaged<TLSContext>.fromOpaque(argument).takeUnretainedValue().named
+                // As in Kubernetes, given names take precedence over those of certificates.
+                let found =
+                    named.first { $0.names.contains(name) } ?? named.first { $0.names.contains(wildcard) }
+                    ?? named.first { $0.names.isEmpty && $0.certificate.isValid(forServer: name) }
+                if let found { unsafe SSL_set_SSL_CTX(ssl, found.context.raw) }
+                return SSL_TLSEXT_ERR_OK
+            }, Unmanaged.passUnretained(self).toOpaque())
     }
 
     /// For a member that accepts connections from other members (ALPN `martlet-peer/1`) and from new ones (ALPN
@@ -100,10 +135,11 @@ internal import COpenSSL
     }
 
     /// For a client that uses HTTP/2 only. The parameters are those of ``client(serverCAsPEM:chainPEM:keyPEM:)``.
-    static func http2Client(serverCAsPEM: [UInt8], chainPEM: [UInt8], keyPEM: [UInt8])
+    static func http2Client(serverCAsPEM: [UInt8], chainPEM: [UInt8], keyPEM: [UInt8], verifiesServer: Bool = true)
         throws(TLSError) -> TLSContext
     {
-        let context = try client(serverCAsPEM: serverCAsPEM, chainPEM: chainPEM, keyPEM: keyPEM)
+        let context = try client(
+            serverCAsPEM: serverCAsPEM, chainPEM: chainPEM, keyPEM: keyPEM, verifiesServer: verifiesServer)
         try context.setALPN("h2")
         return context
     }

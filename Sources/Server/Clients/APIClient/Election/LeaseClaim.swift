@@ -9,32 +9,25 @@ internal import Wire
 ///
 /// - Source: tryAcquireOrRenew in staging/src/k8s.io/client-go/tools/leaderelection/leaderelection.go.
 struct LeaseClaim {
-    static let duration = Duration.seconds(15)
-    /// A holder that could not renew its Lease for as long stops, before others begin.
-    static let renewalTimeout = Duration.seconds(10)
-    static let retryInterval = Duration.seconds(2)
-    /// An attempt that takes longer is abandoned, so that another one fits into ``renewalTimeout``.
-    static let attemptTimeout = Duration.seconds(5)
-
-    let namespace: String
-    let name: String
+    let settings: LeaseSettings
     /// Different for each process.
     let identity: String
     /// The Lease as it was last seen to change.
     private var observed: (version: String, since: Duration)?
     private var renewedAt: Duration?
 
-    init(namespace: String, name: String, identity: String) {
-        (self.namespace, self.name, self.identity) = (namespace, name, identity)
+    init(_ settings: LeaseSettings, identity: String) {
+        self.settings = settings
+        self.identity = identity
     }
 
     /// Whether this process holds the Lease.
-    func isHeld(uptime: Duration) -> Bool { renewedAt.map { uptime - $0 < Self.renewalTimeout } ?? false }
+    func isHeld(uptime: Duration) -> Bool { renewedAt.map { uptime - $0 < settings.renewDeadline } ?? false }
 
     /// Returns how long this process may wait, at most `wanted`, before it has to check ``isHeld(uptime:)`` again.
     func waitMax(_ wanted: Duration, uptime: Duration) -> Duration {
         guard let renewedAt, isHeld(uptime: uptime) else { return wanted }
-        return min(wanted, renewedAt + Self.renewalTimeout - uptime)
+        return min(wanted, renewedAt + settings.renewDeadline - uptime)
     }
 
     /// Returns the Lease to write; nil while another program holds it.
@@ -44,8 +37,8 @@ struct LeaseClaim {
         var lease =
             found
             ?? CoordinationV1.Lease {
-                $0.metadata.namespace = namespace
-                $0.metadata.name = name
+                $0.metadata.namespace = settings.namespace
+                $0.metadata.name = settings.name
             }
         let holder = lease.spec.holderIdentity ?? ""
         if observed?.version != lease.metadata.resourceVersion { observed = (lease.metadata.resourceVersion, uptime) }
@@ -57,7 +50,7 @@ struct LeaseClaim {
             lease.spec.leaseTransitions = found == nil ? 0 : (lease.spec.leaseTransitions ?? 0) + 1
         }
         lease.spec.holderIdentity = identity
-        lease.spec.leaseDurationSeconds = Int(Self.duration.components.seconds)
+        lease.spec.leaseDurationSeconds = Int((settings.duration / .seconds(1)).rounded(.up))
         lease.spec.renewTime = now
         return lease
     }

@@ -3,29 +3,29 @@ import Kubernetes
 public import Logging
 import Timeouts
 
-/// Holds a Lease of kube-system whenever no other program does.
+/// Holds a Lease whenever no other program does.
 public struct LeaseElection: Sendable {
     private let client: any APIClient
     private let time: any TimeSource
     private let logger: Logger
-    private let name: String
+    private let settings: LeaseSettings
     private let identity: String
 
-    private static let namespace = "kube-system"
+    private var name: String { settings.name }
 
-    /// - Parameters:
-    ///   - name: The Lease's, such as `kube-scheduler`.
-    ///   - identity: Different for each process.
-    public init(client: any APIClient, time: any TimeSource, logger: Logger, name: String, identity: String) {
+    /// - Parameter identity: Different for each process.
+    public init(
+        client: any APIClient, time: any TimeSource, logger: Logger, _ settings: LeaseSettings, identity: String
+    ) {
         (self.client, self.time, self.logger) = (client, time, logger)
-        (self.name, self.identity) = (name, identity)
+        (self.settings, self.identity) = (settings, identity)
     }
 
     /// Runs until the task is cancelled, and then gives the Lease back.
     ///
     /// - Parameter change: Called with whether this process holds the Lease, when that changes.
     public func run(_ change: @Sendable (Bool) -> Void) async {
-        var claim = LeaseClaim(namespace: Self.namespace, name: name, identity: identity)
+        var claim = LeaseClaim(settings, identity: identity)
         var isHeld = false
         // Returns how long the next wait may take.
         func report(before wanted: Duration) -> Duration {
@@ -38,7 +38,7 @@ public struct LeaseElection: Sendable {
             return claim.waitMax(wanted, uptime: uptime)
         }
         while !Task.isCancelled {
-            let limit = report(before: LeaseClaim.attemptTimeout)
+            let limit = report(before: settings.attemptTimeout)
             let next: LeaseClaim? = await within(limit, sleep: time.sleep) { [claim] in
                 var claim = claim
                 await step(&claim)
@@ -48,7 +48,7 @@ public struct LeaseElection: Sendable {
                 logger.warning("the lease \(name) could not be renewed: the API server did not respond in time")
             }
             claim = next ?? claim
-            do { try await time.sleep(for: report(before: LeaseClaim.retryInterval)) } catch { break }
+            do { try await time.sleep(for: report(before: settings.retryPeriod)) } catch { break }
         }
         if isHeld { change(false) }
     }
@@ -69,12 +69,12 @@ public struct LeaseElection: Sendable {
 
     /// Gives the Lease back, after what it protects has ended.
     public func release() async {
-        guard await within(LeaseClaim.attemptTimeout, sleep: time.sleep, { await giveBack() }) == nil else { return }
+        guard await within(settings.attemptTimeout, sleep: time.sleep, { await giveBack() }) == nil else { return }
         logger.info("the lease \(name) ends by itself: the API server did not respond in time")
     }
 
     private func giveBack() async {
-        var claim = LeaseClaim(namespace: Self.namespace, name: name, identity: identity)
+        var claim = LeaseClaim(settings, identity: identity)
         do throws(APIError) {
             guard let found = try await find(), let lease = claim.released(found, now: time.now) else { return }
             _ = try await client.update(lease)
@@ -83,7 +83,7 @@ public struct LeaseElection: Sendable {
 
     private func find() async throws(APIError) -> CoordinationV1.Lease? {
         do throws(APIError) {
-            return try await client.get(CoordinationV1.Lease.self, namespace: Self.namespace, name: name)
+            return try await client.get(CoordinationV1.Lease.self, namespace: settings.namespace, name: name)
         } catch  where error.isNotFound { return nil }
     }
 }

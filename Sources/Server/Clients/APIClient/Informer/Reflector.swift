@@ -24,20 +24,46 @@ public struct Reflector: Sendable {
 
     /// Runs until the task is cancelled. One task calls `sink`, in order. If `sink` throws, the resource is listed
     /// again.
-    public func run(_ sink: Sink) async { await run(sink, isOptional: false) }
+    public func run(_ sink: Sink) async { await run(sink, ifAbsent: .wait) }
 
     /// Like ``run(_:)``, but returns when the server does not serve the resource.
-    public func runIfServed(_ sink: Sink) async { await run(sink, isOptional: true) }
+    public func runIfServed(_ sink: Sink) async { await run(sink, ifAbsent: .end) }
 
-    private func run(_ sink: Sink, isOptional: Bool) async {
+    /// Like ``run(_:)``, but reports an empty list while the server does not serve the resource, and until the client
+    /// may list it.
+    public func runOrReportEmpty(_ sink: Sink) async { await run(sink, ifAbsent: .reportEmpty) }
+
+    private enum Absence { case wait, end, reportEmpty }
+
+    private func run(_ sink: Sink, ifAbsent absence: Absence) async {
         var reflection = ReflectorState(selection)
         var stream: (any WatchStream)?
         var input = ReflectorState.Input.started
+        var hasListed = false
+        var isAbsent = false
         defer { stream?.cancel() }
         while !Task.isCancelled {
-            if isOptional, case .listFailed(let error) = input, error.isNotServed { return }
+            var substitute: ReflectorState.Effect?
+            switch input {
+            case .page:
+                hasListed = true
+                isAbsent = false
+            case .listFailed(let error) where error.isNotServed && absence == .end: return
+            case .listFailed(let error)
+            where error.isNotServed || error.code == 403 && !hasListed && absence == .reportEmpty:
+                if !isAbsent, absence == .reportEmpty {
+                    substitute = .page([], isFirst: true, completesAt: ResourceVersion(0))
+                }
+                if !isAbsent, absence == .wait || error.code == 403 {
+                    let effect = absence == .wait ? "what needs it waits" : "it is treated as empty"
+                    logger.notice("\(address)cannot be listed, so \(effect): \(error.message)")
+                }
+                isAbsent = true
+            case .listFailed(let error): logError(error)
+            default: break
+            }
             var (effect, next) = reflection.step(input)
-            if let effect {
+            if let effect = effect ?? substitute {
                 do { try sink(effect) } catch {
                     logger.error("\(address): \(error.message)")
                     next = reflection.reject()
@@ -74,7 +100,6 @@ public struct Reflector: Sendable {
         do throws(APIError) {
             return .page(try await client.list(address, options))
         } catch {
-            logError(error)
             return .listFailed(error)
         }
     }

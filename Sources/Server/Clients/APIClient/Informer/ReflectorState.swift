@@ -103,6 +103,8 @@ public struct ReflectorState: Sendable {
 
     private mutating func restart(after error: APIError) -> Action {
         isListing = false
+        // The resource may come back with other revisions.
+        if error.isNotFound { position = nil }
         guard error.isExpired else { return pause() }
         position = nil
         if failures > 0 { return pause() }

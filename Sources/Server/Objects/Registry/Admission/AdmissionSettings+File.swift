@@ -22,14 +22,17 @@ extension AdmissionSettings {
             guard case .map(let plugin) = plugin, case .string(let name)? = plugin["name"] else {
                 throw Self.problem("plugins: each has a name")
             }
-            guard ["PodSecurity", "ResourceQuota"].contains(name) else {
+            guard ["EventRateLimit", "PodSecurity", "ResourceQuota"].contains(name) else {
                 throw Self.problem("plugin \(name.quoted) cannot be configured")
             }
             var own = plugin["configuration"] ?? .null
             if case .string(let path)? = plugin["path"], !path.isEmpty { own = try read(path) }
             if own == .null { continue }
-            if name == "ResourceQuota" {
-                do throws(ConfigurationError) { limitedResources = try LimitedResource.all(of: own) } catch {
+            if name != "PodSecurity" {
+                do throws(ConfigurationError) {
+                    if name == "ResourceQuota" { limitedResources = try LimitedResource.all(of: own) }
+                    if name == "EventRateLimit" { eventLimits = try EventLimit.all(of: own) }
+                } catch {
                     throw Self.problem("plugin \(name.quoted): \(error)")
                 }
                 continue

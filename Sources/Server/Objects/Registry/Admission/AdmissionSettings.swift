@@ -7,6 +7,10 @@ public import Validation
 public struct AdmissionSettings: Sendable {
     /// By Kubernetes' names.
     public var disabledPlugins: Set<String> = []
+    /// Those of `--enable-admission-plugins`. Plugins that are off by default act only if they are among these.
+    public var enabledPlugins: Set<String> = []
+    /// The rates of the plugin EventRateLimit.
+    var eventLimits: [EventLimit] = []
     /// Whether to skip a webhook whose pods are all on simulated nodes, with a warning. Such nodes run no containers,
     /// so the webhook cannot respond.
     public var skipsSimulatedWebhooks = true
@@ -39,6 +43,12 @@ public struct AdmissionSettings: Sendable {
                 problem: "and disable-admission-plugins overlap in [\(both.joined(separator: " "))]")
         }
         disabledPlugins = Set(disabled)
+        enabledPlugins = Set(enabled)
+    }
+
+    /// The enabled plugins that do nothing, since they lack a configuration.
+    public var unconfiguredPlugins: [String] {
+        enabledPlugins.contains("EventRateLimit") && eventLimits.isEmpty ? ["EventRateLimit"] : []
     }
 
     /// An invalid flag.

@@ -53,11 +53,11 @@ final class CustomKind: Sendable {
         } catch { throw .damaged(storage, error) }
     }
 
-    /// Converts an object to another version. For kinds without a conversion webhook.
+    /// Converts an object to another version, without adding its defaults. For kinds without a conversion webhook.
     func converted(_ object: Message, to type: MessageType) -> Message {
         guard object.type !== type else { return object }
         var converted = object.relabeled(as: type)
-        fit(&converted)
+        prune(&converted)
         return converted
     }
 
@@ -71,9 +71,14 @@ final class CustomKind: Sendable {
 
     /// Removes unknown fields from an object and adds defaults.
     private func fit(_ object: inout Message) {
-        guard let structure = object.type.structure else { return }
+        prune(&object)
+        let structure = object.type.structure
+        structure?.applyDefaults(to: &object.content)
+    }
+
+    private func prune(_ object: inout Message) {
         // Malformed metadata of embedded objects is unchanged.
-        _ = try? structure.coerce(&object.content)
-        structure.applyDefaults(to: &object.content)
+        let structure = object.type.structure
+        _ = try? structure?.coerce(&object.content)
     }
 }

@@ -52,8 +52,10 @@ extension Registry {
 
     /// Converts an object to the storage version.
     func storageForm(of tree: Message, _ operation: Operation) async throws(APIError) -> Message {
-        guard let kind = operation.definition?.custom else { return tree }
-        return try await convert(tree, to: kind.storage, of: kind)
+        guard let kind = operation.definition?.custom, tree.type !== kind.storage else { return tree }
+        var stored = try await convert(tree, to: kind.storage, of: kind)
+        kind.storage.structure?.applyDefaults(to: &stored.content)
+        return stored
     }
 
     /// Converts an object to another version of its kind.

@@ -30,10 +30,12 @@ public struct ResponseFormat: Sendable, Hashable {
     /// Selects the most preferred available format of an Accept header, or JSON if there is no header. Nil if none is
     /// available, which is a 406.
     ///
-    /// - Parameter shapes: The available representations of the resource.
-    public init?(accept: String, shapes: [Shape] = [.object]) {
+    /// - Parameters:
+    ///   - shapes: The available representations of the resource.
+    ///   - hasProtobuf: Whether whole objects are available in protobuf.
+    public init?(accept: String, shapes: [Shape] = [.object], hasProtobuf: Bool = true) {
         let form = AcceptHeader.read(accept).forms.first { form in
-            form.shape == .object || shapes.contains(form.shape)
+            form.shape == .object ? hasProtobuf || form.encoding != .protobuf : shapes.contains(form.shape)
         }
         guard let form else { return nil }
         self = form

@@ -8,7 +8,9 @@ extension SchedulerProfile {
     /// Applies the arguments of a plugin.
     ///
     /// - Parameter plugin: An element of pluginConfig.
-    mutating func configure(_ name: String, _ plugin: ConfigurationMap) throws(ConfigurationError) {
+    mutating func configure(_ name: String, _ plugin: ConfigurationMap, _ notes: inout ProfileNotes)
+        throws(ConfigurationError)
+    {
         func arguments(_ fields: String...) throws(ConfigurationError) -> ConfigurationMap {
             guard let arguments = try plugin.map("args", fields: fields + ["apiVersion", "kind"]) else {
                 throw plugin.problem("args", "is needed")
@@ -18,7 +20,25 @@ extension SchedulerProfile {
             return arguments
         }
         switch name {
-        case "NodeResourcesFit": try configureResources(try arguments("scoringStrategy"))
+        case "NodeResourcesFit":
+            let arguments = try arguments("scoringStrategy", "ignoredResources", "ignoredResourceGroups")
+            notes.ignoredResources = Set(
+                try arguments.texts("ignoredResources") + arguments.texts("ignoredResourceGroups"))
+            try configureResources(arguments)
+        case "NodeResourcesBalancedAllocation":
+            let arguments = try arguments("resources")
+            var names: Set<String> = []
+            for resource in try arguments.maps("resources", fields: ["name", "weight"]) {
+                names.insert(try resource.text("name") ?? "")
+            }
+            guard names.isEmpty || names == ["cpu", "memory"] else {
+                throw arguments.problem("resources", "takes cpu and memory only")
+            }
+        case "DefaultPreemption":
+            // All nodes are candidates.
+            notes.unusedSettings.append(try arguments("minCandidateNodesAbsolute", "minCandidateNodesPercentage").path)
+        case FilterPlugin.volumeBinding.name:
+            notes.unusedSettings.append(try arguments("bindTimeoutSeconds", "shape").path)
         case "PodTopologySpread": try configureSpread(try arguments("defaultingType", "defaultConstraints"))
         case "InterPodAffinity":
             let preferred = "ignorePreferredTermsOfExistingPods"
@@ -26,7 +46,13 @@ extension SchedulerProfile {
             weights.requiredAffinity = Int32(try arguments.number("hardPodAffinityWeight", in: 0...100) ?? 1)
             if try arguments.flag(preferred) == true { throw arguments.problem(preferred, "takes false only") }
         case "NodeAffinity": try configureAffinity(try arguments("addedAffinity"))
-        case FilterPlugin.dynamicResources.name: try configureDevices(try arguments("filterTimeout", "bindingTimeout"))
+        case FilterPlugin.dynamicResources.name:
+            let arguments = try arguments("filterTimeout", "bindingTimeout")
+            // The search on a node ends after a number of steps.
+            if try arguments.duration("filterTimeout") != nil {
+                notes.unusedSettings.append(arguments.path("filterTimeout"))
+            }
+            try configureDevices(arguments)
         default: throw plugin.problem("name", "the plugin \"\(name)\" has no settings here")
         }
     }
@@ -34,10 +60,6 @@ extension SchedulerProfile {
     // MARK: DynamicResources
 
     private mutating func configureDevices(_ arguments: ConfigurationMap) throws(ConfigurationError) {
-        if arguments.has("filterTimeout") {
-            throw arguments.problem(
-                "filterTimeout", "is not supported: the search on a node ends after a number of steps")
-        }
         guard let text = try arguments.text("bindingTimeout") else { return }
         do throws(GoDurationError) { devicePreparationMax = try GoDuration(parsing: text).duration } catch {
             throw arguments.problem("bindingTimeout", "takes a duration such as 10m: \(error)")

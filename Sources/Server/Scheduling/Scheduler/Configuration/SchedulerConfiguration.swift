@@ -1,3 +1,4 @@
+public import APIClient
 public import SchedulerEngine
 public import Wire
 
@@ -10,21 +11,39 @@ public struct SchedulerConfiguration: Sendable {
     public private(set) var profiles = [SchedulerProfile.defaultName: SchedulerProfile()]
     /// Settings of the file that make no difference here.
     public private(set) var unusedSettings: [String] = []
+    /// The strategy that is used in place of the SchedulingPolicy's. The file has no such setting.
+    public var strategy: String?
+    /// For a scheduler that runs on its own.
+    public private(set) var kubeconfig: String?
+    public private(set) var electsLeader: Bool = true
+    public private(set) var lease = LeaseSettings(name: "kube-scheduler")
+    private(set) var rules = ResourceRules()
+
+    public var hasExtenders: Bool { !rules.extenders.isEmpty }
 
     public init() {}
 
     /// - Throws: For a setting that is not supported.
     public init(_ file: Value) throws(ConfigurationError) {
-        // The scheduler runs where the API does, on the leader, and always compares all nodes.
-        let unused = [
-            "clientConnection", "delayCacheUntilActive", "enableContentionProfiling", "enableProfiling",
-            "leaderElection", "parallelism",
-        ]
+        // The scheduler always compares all nodes, and has one thread for decisions.
+        let unused = ["delayCacheUntilActive", "enableContentionProfiling", "enableProfiling", "parallelism"]
+        let backoffs: KeyValuePairs<String, Int64> = ["podInitialBackoffSeconds": 1, "podMaxBackoffSeconds": 10]
         let file = try ConfigurationMap(
             file: file, kind: Self.kind, group: "kubescheduler.config.k8s.io", versions: ["v1"],
-            fields: unused + [Self.percentage, "profiles"], otherFields: .unsupported)
+            fields: unused + backoffs.map(\.key) + [
+                Self.percentage, "clientConnection", "extenders", "leaderElection", "profiles",
+            ],
+            otherFields: .unsupported)
         unusedSettings = unused.filter(file.has)
+        for (field, own) in backoffs where try file.number(field, in: 1...Int64.max) ?? own != own {
+            unusedSettings.append(field)
+        }
         if try file.number(Self.percentage, in: 0...100) != nil { unusedSettings.append(Self.percentage) }
+        try readConnection(file)
+        rules.extenders = try file.maps("extenders", fields: Extender.fields).map(Extender.init)
+        if rules.extenders.count(where: { $0.bindVerb != nil }) > 1 {
+            throw file.problem("extenders", "has several with a bindVerb")
+        }
         let profiles = try file.maps(
             "profiles", fields: ["schedulerName", Self.percentage, "plugins", "pluginConfig"])
         if !profiles.isEmpty { self.profiles = [:] }
@@ -35,15 +54,54 @@ public struct SchedulerConfiguration: Sendable {
             if try profile.number(Self.percentage, in: 0...100) != nil {
                 unusedSettings.append(profile.path(Self.percentage))
             }
-            self.profiles[name] = try SchedulerProfile(profile)
+            var notes = ProfileNotes()
+            self.profiles[name] = try SchedulerProfile(profile, &notes)
+            unusedSettings += notes.unusedSettings
+            if !notes.ignoredResources.isEmpty { rules.ignored[name] = notes.ignoredResources }
         }
+    }
+
+    private mutating func readConnection(_ file: ConfigurationMap) throws(ConfigurationError) {
+        let connection = try file.map(
+            "clientConnection", fields: ["kubeconfig", "acceptContentTypes", "contentType", "qps", "burst"])
+        kubeconfig = try connection?.text("kubeconfig").flatMap { $0.isEmpty ? nil : $0 }
+        if let connection { unusedSettings += ["qps", "burst"].filter(connection.has).map(connection.path) }
+        let fields = [
+            "leaderElect", "leaseDuration", "renewDeadline", "retryPeriod", "resourceLock", "resourceName",
+            "resourceNamespace",
+        ]
+        guard let election = try file.map("leaderElection", fields: fields) else { return }
+        guard ["", "leases"].contains(try election.text("resourceLock") ?? "") else {
+            throw election.problem("resourceLock", "takes leases")
+        }
+        electsLeader = try election.flag("leaderElect") ?? true
+        // As in Kubernetes, an empty value is the default.
+        if let name = try election.text("resourceName"), !name.isEmpty { lease.name = name }
+        if let name = try election.text("resourceNamespace"), !name.isEmpty { lease.namespace = name }
+        if let duration = try election.duration("leaseDuration"), duration != .zero { lease.duration = duration }
+        if let duration = try election.duration("renewDeadline"), duration != .zero { lease.renewDeadline = duration }
+        if let duration = try election.duration("retryPeriod"), duration != .zero { lease.retryPeriod = duration }
     }
 }
 
+/// What the configuration of a profile has beyond the ``SchedulerProfile``.
+struct ProfileNotes {
+    var unusedSettings: [String] = []
+    var ignoredResources: Set<String> = []
+}
+
 extension SchedulerProfile {
-    fileprivate init(_ profile: ConfigurationMap) throws(ConfigurationError) {
+    /// The extension points at which a plugin does not run on its own here. They may be present, but empty.
+    private static let fixedPoints = [
+        "preEnqueue", "queueSort", "preFilter", "postFilter", "preScore", "reserve", "permit", "preBind", "bind",
+        "postBind",
+        "placementGenerate", "placementScore",
+    ]
+
+    fileprivate init(_ profile: ConfigurationMap, _ notes: inout ProfileNotes) throws(ConfigurationError) {
         self.init()
-        if let points = try profile.map("plugins", fields: ["multiPoint", "filter", "score"]) {
+        if let points = try profile.map("plugins", fields: ["multiPoint", "filter", "score"] + Self.fixedPoints) {
+            for point in Self.fixedPoints { _ = try points.map(point, fields: []) }
             try selectPlugins(points)
         }
         var configured: Set<String> = []
@@ -52,7 +110,7 @@ extension SchedulerProfile {
             guard configured.insert(name).inserted else {
                 throw plugin.problem("name", "\(name) is configured already")
             }
-            try configure(name, plugin)
+            try configure(name, plugin, &notes)
         }
     }
 
@@ -65,6 +123,7 @@ extension SchedulerProfile {
     /// Kubernetes' other default plugins, which are always in use.
     private static let others: Set = [
         "SchedulingGates", "PrioritySort", FilterPlugin.volumeBinding.name, "DefaultPreemption", "DefaultBinder",
+        "NodeDeclaredFeatures",
     ]
     /// The filters that a profile may leave out.
     private static let filters = Dictionary(
@@ -95,7 +154,7 @@ extension SchedulerProfile {
                 let name = try Self.name(plugin)
                 weightsOfEnabled[name] = try plugin.number("weight", in: 0...Self.weightMax) ?? 0
             }
-            for plugin in try plugins.maps("disabled", fields: ["name"]) {
+            for plugin in try plugins.maps("disabled", fields: ["name", "weight"]) {
                 let name = try Self.name(plugin, isAnyAllowed: true)
                 let all = Self.scores.union(Self.filters.keys).union(Self.others)
                 let names = name == "*" ? all : [name]

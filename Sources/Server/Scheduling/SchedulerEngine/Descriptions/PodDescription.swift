@@ -121,6 +121,8 @@ public struct PodDescription: Sendable {
     public var nominatedNode: String?
     /// spec.schedulingGates is not empty.
     public var isGated: Bool
+    /// Whether an extender filters or scores its nodes.
+    public var needsExtenders: Bool = false
     /// metadata.deletionTimestamp is set.
     public var isTerminating: Bool
     /// It is terminating because a scheduler made room for a more important pod.

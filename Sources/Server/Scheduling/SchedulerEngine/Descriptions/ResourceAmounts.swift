@@ -70,7 +70,7 @@ public struct ResourceAmounts: Hashable, Sendable {
 
 extension Int64 {
     /// The sum, or the nearest number that can be represented, because users choose the amounts.
-    func addingSaturating(_ other: Int64) -> Int64 {
+    package func addingSaturating(_ other: Int64) -> Int64 {
         let (sum, overflow) = addingReportingOverflow(other)
         return overflow ? (other > 0 ? .max : .min) : sum
     }

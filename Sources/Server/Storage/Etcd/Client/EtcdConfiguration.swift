@@ -28,8 +28,20 @@ public struct EtcdEndpoint: Equatable, Sendable, CustomStringConvertible {
     public var port: Int
     public var isSecure: Bool
 
-    /// Nil for anything but an address with http or https.
+    /// Of a Unix domain socket; nil for TCP.
+    public var socketPath: String?
+
+    /// Nil for anything but an address with http, https, unix or unixs.
     public init?(_ text: String) {
+        if let scheme = ["unix:", "unixs:"].first(where: text.hasPrefix) {
+            let path = String(text.dropFirst(scheme.count).trimmingPrefix("//"))
+            guard !path.isEmpty else { return nil }
+            host = "localhost"
+            port = 0
+            isSecure = scheme == "unixs:"
+            socketPath = path
+            return
+        }
         guard let url = URL(string: text), let host = url.host, !host.isEmpty,
             ["http", "https"].contains(url.scheme), ["", "/"].contains(url.path), url.query == nil
         else { return nil }
@@ -38,6 +50,7 @@ public struct EtcdEndpoint: Equatable, Sendable, CustomStringConvertible {
     }
 
     public var description: String {
-        "\(isSecure ? "https" : "http")://\(host.contains(":") ? "[\(host)]" : host):\(port)"
+        if let socketPath { return "\(isSecure ? "unixs" : "unix")://\(socketPath)" }
+        return "\(isSecure ? "https" : "http")://\(host.contains(":") ? "[\(host)]" : host):\(port)"
     }
 }

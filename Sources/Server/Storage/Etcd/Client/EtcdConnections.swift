@@ -134,6 +134,7 @@ actor EtcdConnections {
                 throw GRPCStatus(.unavailable, "\(error)")
             }
             var address = HTTPClientConfiguration(host: endpoint.host, port: endpoint.port, tls: tls)
+            address.socketPath = endpoint.socketPath
             address.connectTimeout = configuration.requestTimeout
             client = try await GRPCClient(
                 address, loops: loops, userAgent: "martlet", messageBytesMax: Self.messageBytesMax)

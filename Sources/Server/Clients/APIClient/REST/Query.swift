@@ -1,6 +1,5 @@
-import APIClient
 import Encodings
-import Wire
+internal import Wire
 
 extension ResourceAddress {
     /// `/apis/apps/v1/namespaces/default/deployments/web/status`

@@ -1,9 +1,8 @@
-import APIClient
 import Kubernetes
 import Testing
 import Wire
 
-@testable import KubeClient
+@testable import APIClient
 
 @Suite("A request over HTTP")
 struct RequestTests {
@@ -46,7 +45,7 @@ struct RequestTests {
         for byte in writer.array() {
             reader.append([byte])
             while let frame = try reader.next() {
-                events.append(try WatchEvent(frame, CoreV1.Pod.messageType))
+                events.append(try ResponseDecoder(type: CoreV1.Pod.messageType, mediaType: .protobuf).event(frame))
             }
         }
         #expect(events.count == 2)

@@ -1,0 +1,74 @@
+import Wire
+
+/// A flag of one of Kubernetes' components, and what Martlet does with it.
+struct KubernetesFlag: Sendable {
+    enum Component: Character, CaseIterable {
+        case apiServer = "A"
+        case controllerManager = "C"
+        case scheduler = "S"
+
+        var name: String {
+            switch self {
+            case .apiServer: APIServerProgram.name
+            case .controllerManager: ControllerManagerProgram.name
+            case .scheduler: SchedulerProgram.name
+            }
+        }
+    }
+
+    enum Treatment: Equatable {
+        case implemented
+        case noEffect
+        case only([String])
+        case rejected(reason: String)
+    }
+
+    /// Without dashes.
+    let name: String
+    let treatment: Treatment
+    let isBoolean: Bool
+    /// Whether the values of several occurrences are one comma-separated list.
+    let isList: Bool
+
+    /// By component and name.
+    static let all: [Component: [String: KubernetesFlag]] = {
+        var all: [Component: [String: KubernetesFlag]] = [:]
+        for entry in table.replacing("\n    ", with: " ").split(separator: "\n") {
+            let halves: [Substring] = entry.split(separator: ":", maxSplits: 1)
+            let head: [Substring] = halves[0].split(separator: " ", maxSplits: 2)
+            let treatment: Treatment =
+                switch head[1] {
+                case "implemented": .implemented
+                case "no-effect": .noEffect
+                case "only": .only(head[2].split(separator: "|").map(String.init))
+                default: .rejected(reason: String(head[2]))
+                }
+            for word in halves[1].split(separator: " ") {
+                let flag = KubernetesFlag(
+                    name: word.filter { !"?,".contains($0) }, treatment: treatment, isBoolean: word.hasSuffix("?"),
+                    isList: word.hasSuffix(","))
+                for component in head[0].compactMap(Component.init) { all[component, default: [:]][flag.name] = flag }
+            }
+        }
+        return all
+    }()
+
+    /// Returns why the flag cannot have a value; nil if it can.
+    func problem(with value: String) -> String? {
+        switch treatment {
+        case .implemented, .noEffect: nil
+        case .rejected(let reason): "is not supported: \(reason)"
+        case .only(let values) where values.contains { Self.areEqual($0, value) }: nil
+        case .only(let values): "has one value here: write --\(name)=\(values[0]), or leave it out"
+        }
+    }
+
+    /// `5m` is `5m0s`, and `0.1` is `0.10`.
+    private static func areEqual(_ own: String, _ given: String) -> Bool {
+        if own == given { return true }
+        if let number = Double(own) { return Double(given) == number }
+        do { return try GoDuration(parsing: own).nanoseconds == GoDuration(parsing: given).nanoseconds } catch {
+            return false
+        }
+    }
+}

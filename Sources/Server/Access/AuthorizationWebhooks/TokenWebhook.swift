@@ -1,0 +1,82 @@
+public import Authentication
+public import KubeClient
+import Kubernetes
+import PKI
+import Synchronization
+import Transport
+import Wire
+
+/// Asks a server about bearer tokens with TokenReviews, as `--authentication-token-webhook-config-file` defines it.
+///
+/// - Source: plugin/pkg/authenticator/token/webhook of apiserver.
+public final class TokenWebhook: Sendable {
+    private static let timeout: Duration = .seconds(30)
+    private static let answerBytesMax: Int = 1 << 20
+    private static let cachedMax: Int = 8192
+
+    private let connection: ClusterConnection
+    private let apiVersion: String
+    private let audiences: [String]
+    private let cacheLifetime: Duration
+    /// By the digest of the token. A nil user is a token that the server does not know.
+    private let cache = Mutex<[[UInt8]: (user: UserInfo?, end: ContinuousClock.Instant)]>([:])
+
+    /// - Throws: `TLSError` if the certificates or the key are invalid.
+    public init(_ server: Kubeconfig, version: String, audiences: [String], cacheLifetime: Duration) throws {
+        connection = try ClusterConnection(server, userAgent: "kube-apiserver")
+        apiVersion = "authentication.k8s.io/\(version)"
+        self.audiences = audiences
+        self.cacheLifetime = cacheLifetime
+    }
+
+    /// Returns nil for a token that the server does not accept. Failures are not cached.
+    public func user(of token: String) async throws(Authenticator.Refusal) -> UserInfo? {
+        let key: [UInt8] = SHA256.digest(Array(token.utf8))
+        if let known = cache.withLock({ $0[key] }), ContinuousClock.now < known.end { return known.user }
+        let status: AuthenticationV1.TokenReviewStatus
+        do { status = try await review(token) } catch {
+            throw Authenticator.Refusal(message: "the token webhook has failed: \(error)")
+        }
+        // A server that knows no audiences returns none.
+        let isForThisServer: Bool = status.audiences.isEmpty || status.audiences.contains(where: audiences.contains)
+        var user: UserInfo?
+        if status.authenticated, isForThisServer, !status.user.username.isEmpty {
+            user = UserInfo(
+                name: status.user.username, uid: status.user.uid, groups: status.user.groups, extra: status.user.extra)
+        }
+        cache.withLock { [user] cache in
+            // Random tokens must not push out those of users.
+            if cache.count >= Self.cachedMax { cache = cache.filter { $1.user != nil && $1.end > .now } }
+            if cache.count >= Self.cachedMax { cache = [:] }
+            cache[key] = (user, .now + cacheLifetime)
+        }
+        return user
+    }
+
+    private struct Failure: Error, CustomStringConvertible {
+        let description: String
+    }
+
+    private func review(_ token: String) async throws -> AuthenticationV1.TokenReviewStatus {
+        let review = AuthenticationV1.TokenReview {
+            $0.spec.token = token
+            $0.spec.audiences = audiences
+        }
+        var request = HTTPClientRequest(
+            .post, connection.config.pathPrefix.isEmpty ? "/" : "",
+            headers: ["content-type": "application/json", "accept": "application/json"],
+            body: ObjectCodec.encode(review.tree, .json, apiVersion: apiVersion))
+        request.isRepeatable = true
+        request.timeout = Self.timeout
+        let response: HTTPClientResponse = try await connection.send(request)
+        guard (200..<300).contains(response.status) else { throw Failure(description: "status \(response.status)") }
+        guard case .map(let members) = try Value(json: try await response.body.collect(upTo: Self.answerBytesMax))
+        else {
+            throw Failure(description: "the response is no object")
+        }
+        // Both versions have the same fields.
+        let status = Value.map(ValueMap([("status", members["status"] ?? .null)]))
+        let decoded = try ObjectCodec.decode(status.json, .json, default: AuthenticationV1.TokenReview.messageType)
+        return AuthenticationV1.TokenReview(unchecked: decoded.object).status
+    }
+}

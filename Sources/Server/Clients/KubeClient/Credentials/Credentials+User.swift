@@ -1,0 +1,68 @@
+import Encodings
+import Synchronization
+import Transport
+import Wire
+
+extension Credentials {
+    /// Kubelets and installers replace token and certificate files well before these expire.
+    private static let fileLifetime: Duration = .seconds(60)
+
+    /// Returns the credentials of a kubeconfig's user.
+    ///
+    /// - Parameter tls: Has the user's certificate, as it is now.
+    static func of(
+        _ user: KubeconfigEntry, at cluster: KubeconfigEntry, _ tls: ClientTLSConfiguration?,
+        environment: [String: String]
+    ) throws(KubeconfigError) -> Credentials {
+        if let provider = try user.entry("auth-provider") {
+            throw KubeconfigError(
+                "auth-provider: \(try provider.text("name") ?? "it") is not supported; use an exec credential plugin")
+        }
+        let first: ClientCredential = try stored(user)
+        // As in client-go, a token or a certificate takes precedence over a plugin.
+        if let exec = try user.entry("exec"), first == ClientCredential() {
+            let plugin = try ExecPlugin(
+                exec, for: cluster, authorities: tls?.serverCAsPEM ?? [], environment: environment)
+            return Credentials { () async throws(KubeconfigError) in try await plugin.issue() }
+        }
+        let last = LastCredential(first)
+        return Credentials {
+            // A file that is being replaced may be missing, empty or without its key for a moment.
+            do throws(KubeconfigError) {
+                let credential: ClientCredential = try stored(user)
+                last.credential.withLock { $0 = credential }
+            } catch {}
+            return (last.credential.withLock { $0 }, fileLifetime)
+        }
+    }
+
+    private final class LastCredential: Sendable {
+        let credential: Mutex<ClientCredential>
+
+        init(_ first: ClientCredential) { credential = Mutex(first) }
+    }
+
+    /// Reads what the kubeconfig and its files have now.
+    private static func stored(_ user: KubeconfigEntry) throws(KubeconfigError) -> ClientCredential {
+        var token: String? = try user.text("token")
+        if let file = try user.text("tokenFile") {
+            let text = String(decoding: try user.contents(file, for: "tokenFile"), as: UTF8.self).filter {
+                !$0.isWhitespace
+            }
+            token = text.isEmpty ? token : text
+            guard token != nil else { throw KubeconfigError("tokenFile: \(user.path(file)) is empty") }
+        }
+        var credential = ClientCredential(token: token)
+        if let name = try user.text("username") {
+            guard token == nil else { throw KubeconfigError("username: the user also has a token; remove one of them") }
+            credential.authorization =
+                "Basic \(Base64.encode(Array("\(name):\(try user.text("password") ?? "")".utf8)))"
+        }
+        credential.certificatePEM = try user.material("client-certificate") ?? []
+        credential.keyPEM = try user.material("client-key") ?? []
+        guard credential.certificatePEM.isEmpty == credential.keyPEM.isEmpty else {
+            throw KubeconfigError("client-certificate and client-key go together")
+        }
+        return credential
+    }
+}

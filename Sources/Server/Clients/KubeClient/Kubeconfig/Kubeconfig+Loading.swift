@@ -1,0 +1,98 @@
+import FoundationEssentials
+import Wire
+
+// Which files a command reads, and how several are merged.
+//
+// Source: tools/clientcmd/loader.go and rest.InClusterConfig of client-go.
+
+extension Kubeconfig {
+    /// The sources of ``load(path:context:environment:)``, for the help of a flag.
+    public static let defaults: String = "$KUBECONFIG, \(localPath), ~/.kube/config, or the pod's service account"
+    /// What `martlet serve` writes in the working directory.
+    private static let localPath: String = "martlet-data/admin.kubeconfig"
+    private static let accountFolder: String = "/var/run/secrets/kubernetes.io/serviceaccount"
+
+    /// Finds the configuration of a command, as kubectl does.
+    ///
+    /// - Parameters:
+    ///   - path: The value of `--kubeconfig`.
+    ///   - context: The value of `--context`.
+    public static func load(
+        path: String?, context: String?, environment: [String: String] = ProcessInfo.processInfo.environment
+    ) throws(KubeconfigError) -> Kubeconfig {
+        let listed: [String] = (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
+        let usual: [String] = [localPath] + (environment["HOME"].map { ["\($0)/.kube/config"] } ?? [])
+        let exists: (String) -> Bool = FileManager.default.fileExists(atPath:)
+        let paths: [String] =
+            path.map { [$0] } ?? (listed.isEmpty ? Array(usual.filter(exists).prefix(1)) : listed.filter(exists))
+        guard !paths.isEmpty else {
+            if context == nil, let config = try inCluster(environment: environment) { return config }
+            let missing: String = (listed.isEmpty ? usual : listed).joined(separator: " or ")
+            throw KubeconfigError("there is no \(missing): name a file with --kubeconfig or KUBECONFIG")
+        }
+        var files: [KubeconfigEntry] = []
+        for name in paths {
+            do throws(KubeconfigError) { files.append(try KubeconfigEntry(path: name)) } catch {
+                throw path == nil ? KubeconfigError("\(name): \(error)") : error
+            }
+        }
+        return try Kubeconfig(files: files, context: context, environment: environment)
+    }
+
+    /// Reads one kubeconfig file and the files that it refers to.
+    ///
+    /// - Parameter server: Replaces the server of the context.
+    public init(path: String, server: String? = nil) throws(KubeconfigError) {
+        try self.init(files: [try KubeconfigEntry(path: path)], server: server)
+    }
+
+    /// - Parameter folder: Base directory of relative file names.
+    public init(yaml: [UInt8], folder: String) throws(KubeconfigError) {
+        try self.init(files: [try KubeconfigEntry(yaml: yaml, folder: folder)])
+    }
+
+    /// Returns the configuration of a pod's service account; nil outside of a pod.
+    public static func inCluster(
+        environment: [String: String] = ProcessInfo.processInfo.environment, folder: String? = nil
+    ) throws(KubeconfigError) -> Kubeconfig? {
+        guard let host = environment["KUBERNETES_SERVICE_HOST"], let port = environment["KUBERNETES_SERVICE_PORT"],
+            !host.isEmpty
+        else { return nil }
+        let folder: String = folder ?? accountFolder
+        let server = "https://\(host.contains(":") ? "[\(host)]" : host):\(port)"
+        let cluster = ValueMap([("server", .string(server)), ("certificate-authority", .string("ca.crt"))])
+        let namespace: Data? = FileManager.default.contents(atPath: "\(folder)/namespace")
+        return try Kubeconfig(
+            context: "in-cluster",
+            namespace: namespace.map { String(decoding: $0, as: UTF8.self).filter { !$0.isWhitespace } },
+            cluster: KubeconfigEntry(fields: cluster, folder: folder),
+            user: KubeconfigEntry(fields: ValueMap([("tokenFile", .string("token"))]), folder: folder),
+            environment: environment)
+    }
+
+    /// The first file that has a current context, or an entry with a name, wins.
+    private init(
+        files: [KubeconfigEntry], context chosen: String? = nil, server: String? = nil,
+        environment: [String: String] = ProcessInfo.processInfo.environment
+    ) throws(KubeconfigError) {
+        func find(_ key: String, _ name: String) throws(KubeconfigError) -> KubeconfigEntry {
+            for file in files {
+                for entry in try file.entries("\(key)s") where try entry.text("name") == name {
+                    return try entry.entry(key) ?? KubeconfigEntry()
+                }
+            }
+            throw KubeconfigError("\(key)s: no entry \"\(name)\" with a \(key)")
+        }
+        var name: String? = chosen
+        for file in files where name == nil { name = try file.text("current-context") }
+        guard let name else { throw KubeconfigError("current-context: not set") }
+        let context: KubeconfigEntry = try find("context", name)
+        var cluster: KubeconfigEntry = try find("cluster", try context.text("cluster") ?? "")
+        if let server { cluster.fields["server"] = .string(server) }
+        var user = KubeconfigEntry()
+        if let userName = try context.text("user") { user = try find("user", userName) }
+        try self.init(
+            context: name, namespace: try context.text("namespace"), cluster: cluster, user: user,
+            environment: environment)
+    }
+}

@@ -1,0 +1,98 @@
+import FoundationEssentials
+import Wire
+
+/// A map in a kubeconfig file: the file itself, or a cluster, a user or a context in it.
+struct KubeconfigEntry: Sendable {
+    var fields = ValueMap()
+    /// The directory of the file, to which relative paths refer.
+    var folder: String = ""
+
+    /// Returns the text under a key; nil if it is missing or empty.
+    func text(_ key: String) throws(KubeconfigError) -> String? {
+        switch fields[key] {
+        case nil, .null?: return nil
+        case .string(let text)?: return text.isEmpty ? nil : text
+        default: throw KubeconfigError("\(key): not text; put its value between quotes")
+        }
+    }
+
+    func flag(_ key: String) throws(KubeconfigError) -> Bool {
+        switch fields[key] {
+        case nil, .null?: return false
+        case .bool(let isSet)?: return isSet
+        default: throw KubeconfigError("\(key): not true or false")
+        }
+    }
+
+    func entry(_ key: String) throws(KubeconfigError) -> KubeconfigEntry? {
+        switch fields[key] {
+        case nil, .null?: return nil
+        case .map(let fields)?: return KubeconfigEntry(fields: fields, folder: folder)
+        default: throw KubeconfigError("\(key): not a map")
+        }
+    }
+
+    func texts(_ key: String) throws(KubeconfigError) -> [String] {
+        try list(key).map { value throws(KubeconfigError) in
+            guard case .string(let text) = value else {
+                throw KubeconfigError("\(key): put each element between quotes")
+            }
+            return text
+        }
+    }
+
+    func entries(_ key: String) throws(KubeconfigError) -> [KubeconfigEntry] {
+        try list(key).map { value throws(KubeconfigError) in
+            guard case .map(let fields) = value else { throw KubeconfigError("\(key): an element is not a map") }
+            return KubeconfigEntry(fields: fields, folder: folder)
+        }
+    }
+
+    private func list(_ key: String) throws(KubeconfigError) -> [Value] {
+        switch fields[key] {
+        case nil, .null?: return []
+        case .list(let elements)?: return elements
+        default: throw KubeconfigError("\(key): not a list")
+        }
+    }
+
+    /// Returns the base64 data under `key` with the suffix `-data`, or the content of the file that `key` names.
+    func material(_ key: String) throws(KubeconfigError) -> [UInt8]? {
+        if let text = try text("\(key)-data") {
+            guard let data = Data(base64Encoded: text.filter { !$0.isWhitespace }) else {
+                throw KubeconfigError("\(key)-data: not base64")
+            }
+            return [UInt8](data)
+        }
+        guard let file = try text(key) else { return nil }
+        return try contents(file, for: key)
+    }
+
+    func contents(_ file: String, for key: String) throws(KubeconfigError) -> [UInt8] {
+        guard let data = FileManager.default.contents(atPath: path(file)) else {
+            throw KubeconfigError("\(key): cannot read \(path(file))")
+        }
+        return [UInt8](data)
+    }
+
+    func path(_ file: String) -> String { file.hasPrefix("/") || folder.isEmpty ? file : "\(folder)/\(file)" }
+}
+
+extension KubeconfigEntry {
+    /// An empty document is an empty map.
+    init(yaml: [UInt8], folder: String) throws(KubeconfigError) {
+        let root: Value
+        do { root = try Value(yaml: yaml) } catch { throw KubeconfigError(error.description) }
+        switch root {
+        case .map(let fields): self.init(fields: fields, folder: folder)
+        case .null: self.init(folder: folder)
+        default: throw KubeconfigError("the document is not a map")
+        }
+    }
+
+    init(path: String) throws(KubeconfigError) {
+        let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
+        let bytes: [UInt8] = try KubeconfigEntry().contents(path, for: "kubeconfig")
+        try self.init(yaml: bytes, folder: folder.isEmpty && path.hasPrefix("/") ? "/" : folder)
+    }
+}

@@ -1,0 +1,36 @@
+import APIErrors
+import Kubernetes
+import Wire
+
+/// Has kubelets pull each image, so that a pod cannot use a private image that another pod has left on its node.
+///
+/// - Source: plugin/pkg/admission/alwayspullimages.
+struct AlwaysPullImages: AdmissionPlugin {
+    func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
+
+    func mutate(_ request: inout AdmissionRequest) throws(APIError) {
+        if let pod = pulling(request) { request.object = pod.tree }
+    }
+
+    func validate(_ request: AdmissionRequest) throws(APIError) {
+        guard let pod = pulling(request), pod.tree != request.object else { return }
+        throw request.refusal("imagePullPolicy: Unsupported value: supported values: \"Always\"")
+    }
+
+    /// Returns the pod with the policy `Always`; nil if the request brings no new image.
+    private func pulling(_ request: AdmissionRequest) -> CoreV1.Pod? {
+        guard request.registry.admission.settings.enabledPlugins.contains(name), request.verb != .delete,
+            request.subresource == nil, var pod = CoreV1.Pod(request.object)
+        else { return nil }
+        func images(_ pod: CoreV1.Pod) -> Set<String> {
+            Set((pod.spec.initContainers + pod.spec.containers).map(\.image))
+        }
+        if let old = request.old.flatMap(CoreV1.Pod.init), images(pod).isSubset(of: images(old)) { return nil }
+        for index in pod.spec.initContainers.indices { pod.spec.initContainers[index].imagePullPolicy = "Always" }
+        for index in pod.spec.containers.indices { pod.spec.containers[index].imagePullPolicy = "Always" }
+        for index in pod.spec.volumes.indices where pod.spec.volumes[index].volumeSource.image != nil {
+            pod.spec.volumes[index].volumeSource.image?.pullPolicy = "Always"
+        }
+        return pod
+    }
+}

@@ -1,0 +1,147 @@
+"""A control plane in which each of the three components is Kubernetes' own or Martlet's.
+
+MARTLET_KUBERNETES is the directory with Kubernetes' binaries; tools/test installs conda-forge's if it is not set."""
+
+import http.client
+import json
+import os
+import pathlib
+import ssl
+import subprocess
+
+import pytest
+
+from conftest import KUBECTLS, eventually
+from machine import Machine
+from members import free_ports
+from plane import BIN, CLIENTS, hand_over, ordinary_user
+from test_encryption import write
+
+KUBERNETES = pathlib.Path(os.environ.get("MARTLET_KUBERNETES") or CLIENTS / "kubernetes/bin")
+SERVER, CONTROLLERS, SCHEDULER = COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
+#: Shortens the takeover from a component that does not release its Lease.
+LEASE_FLAGS = ["--leader-elect-lease-duration=8s", "--leader-elect-renew-deadline=6s", "--leader-elect-retry-period=1s"]
+
+needs_kubernetes = pytest.mark.skipif(
+    not (KUBERNETES / SERVER).exists(),
+    reason="Kubernetes' binaries are missing: put micromamba on the PATH, or set MARTLET_KUBERNETES",
+)
+
+
+class Process:
+    """A component that runs as an ordinary user, and is restarted after an exit, as a kubelet would do it."""
+
+    def __init__(self, words, log, environment=None, user=None):
+        self.words, self.log, self.environment = words, log, {**os.environ, **(environment or {})}
+        self.user = ordinary_user() if user is None else user
+        self.start()
+
+    def start(self):
+        with open(self.log, "ab") as output:
+            self.process = subprocess.Popen(self.words, stdout=output, stderr=output, env=self.environment, **self.user)
+
+    def revive(self):
+        """Kubernetes' components exit when they lose their Lease. Martlet's must not exit."""
+        if self.process.poll() is not None:
+            assert self.words[0].parent == KUBERNETES, self.log.read_text()[-3000:]
+            self.start()
+
+    def stop(self):
+        self.process.kill()
+        self.process.wait()
+
+
+class MixedCluster(Machine):
+    def __init__(self, folder):
+        super().__init__(folder)
+        self.running, self.ports = {}, {SERVER: self.port}
+        write(folder / "keys.json", "one", identity=True)
+        for name in (*COMPONENTS, "martlet-nodes"):
+            (folder / "programs" / name).symlink_to((BIN / "martlet").resolve())
+        if "user" in ordinary_user():
+            hand_over(folder, ordinary_user()["user"])
+        self.tls = ssl.create_default_context(cafile=folder / "pki/ca.crt")
+        self.tls.load_cert_chain(folder / "pki/admin.crt", folder / "pki/admin.key")
+
+    def launch(self, name, maker, *flags, environment=None):
+        """Starts `martlet`'s or `kubernetes`' component, or another program of Martlet."""
+        program = (KUBERNETES if maker == "kubernetes" else self.folder / "programs") / name
+        return Process([program, *flags], self.folder / f"{maker}-{name}.txt", environment)
+
+    def use(self, name, maker, *extra):
+        """Replaces a component. A controller manager or scheduler starts as a standby, and takes over after a kill."""
+        old = self.running.get(name)
+        if name == SERVER:
+            if old:
+                old.stop()
+            flags = [*self.server_flags(), f"--encryption-provider-config={self.folder}/keys.json"]
+        else:
+            [self.ports[name]] = free_ports(1)
+            flags = self.controller_flags("10.128.0.0/9") if name == CONTROLLERS else self.scheduler_flags()
+            flags += [*LEASE_FLAGS, f"--secure-port={self.ports[name]}"]
+        self.running[name] = self.launch(name, maker, *flags, *extra)
+        self.until(lambda: self.is_ready() if name == SERVER else self.healthy(self.ports[name], "/healthz"))
+        if name != SERVER and old:
+            before = self.holder(name)
+            old.stop()
+            self.until(lambda: self.holder(name) != before)
+
+    def is_ready(self):
+        try:
+            return self.request("GET", "/readyz")[0] == 200
+        except OSError:
+            return False
+
+    def start_nodes(self):
+        self.running["nodes"] = self.launch(
+            "martlet-nodes", "martlet", "--kubeconfig", self.folder / "admin.conf", "--count", "2"
+        )
+
+    def holder(self, name):
+        return self.get(f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}")["spec"]["holderIdentity"]
+
+    def until(self, check):
+        def revived_and_checked():
+            for process in self.running.values():
+                try:
+                    process.revive()
+                except AssertionError as error:
+                    pytest.fail(f"{process.words[0]} has exited: {error}")
+            return check()
+
+        return eventually(revived_and_checked, 180)
+
+    def request(self, method, path, body=None):
+        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls, timeout=60)
+        kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        connection.request(method, path, body and json.dumps(body), {"Content-Type": kind})
+        response = connection.getresponse()
+        text = response.read()
+        return response.status, json.loads(text) if text.startswith(b"{") else text
+
+    def must(self, method, path, body=None):
+        status, result = self.request(method, path, body)
+        assert status < 300, f"{method} {path}: {result}"
+        return result
+
+    def get(self, path):
+        return self.must("GET", path)
+
+    def is_gone(self, path):
+        return self.request("GET", path)[0] == 404
+
+    def apply(self, *documents):
+        text = "\n---\n".join(one if isinstance(one, str) else json.dumps(one) for one in documents)
+        done = subprocess.run(
+            [KUBECTLS["new"], "--kubeconfig", self.folder / "admin.conf", "apply", "--validate=false", "-f-"],
+            input=text,
+            capture_output=True,
+            text=True,
+            timeout=120,
+        )
+        assert done.returncode == 0, done.stderr
+
+    def close(self):
+        for process in self.running.values():
+            process.stop()
+        self.etcd.stop()

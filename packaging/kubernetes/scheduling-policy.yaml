@@ -1,0 +1,53 @@
+# The SchedulingPolicy API, for Martlet's scheduler on an API server that is not Martlet's. The policy named "default" selects
+# the strategy while the scheduler runs.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: schedulingpolicies.scheduling.martlet.dev
+spec:
+  group: scheduling.martlet.dev
+  scope: Cluster
+  names: {plural: schedulingpolicies, singular: schedulingpolicy, kind: SchedulingPolicy}
+  versions:
+  - name: v1
+    served: true
+    storage: true
+    subresources: {status: {}}
+    additionalPrinterColumns:
+    - {name: Strategy, type: string, jsonPath: .spec.strategy}
+    - {name: Active, type: string, jsonPath: .status.active.id}
+    - {name: Shadow, type: string, jsonPath: .spec.shadow}
+    schema:
+      openAPIV3Schema:
+        type: object
+        x-kubernetes-validations:
+        - {rule: "self.metadata.name == 'default'", message: the scheduler reads only the policy named default}
+        properties:
+          spec:
+            type: object
+            properties:
+              strategy: {type: string, description: The strategy that decides.}
+              config: {type: object, x-kubernetes-preserve-unknown-fields: true, description: Settings of the strategy.}
+              shadow: {type: string, description: A strategy that is compared with it.}
+              promoteAfter:
+                type: string
+                pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'
+                description: Time without a fault after which the shadow becomes the strategy.
+          status: {type: object, x-kubernetes-preserve-unknown-fields: true}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: martlet-scheduling-policy
+rules:
+- {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get, list, watch, update, patch]}
+- {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [update, patch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: martlet-scheduling-policy
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: martlet-scheduling-policy}
+subjects:
+- {apiGroup: rbac.authorization.k8s.io, kind: User, name: "system:kube-scheduler"}
+- {kind: ServiceAccount, namespace: kube-system, name: martlet-scheduler}
