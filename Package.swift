@@ -267,7 +267,7 @@ targets += group(
                 API APIErrors Authentication Authorization DequeModule GRPC Kubernetes Registry StoreCore Threads
                 Transport Wire
                 """),
-        module("Forwarding", uses: "API Transport"),
+        module("Forwarding", uses: "API GRPC Timeouts Transport"),
         module(
             "HTTPAdapter",
             uses: """

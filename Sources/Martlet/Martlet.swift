@@ -1,6 +1,7 @@
 import ArgumentParser
 import ControlPlane
 import Glibc
+import KubeClient
 import NodesProgram
 import Posix
 import Store
@@ -62,6 +63,9 @@ struct Martlet: AsyncParsableCommand {
             LogOutput.writeLine(end.message)
             ProcessEnd.now(status: end.status)
         } catch let error as SettingError {
+            LogOutput.writeLine("\(error)")
+            ProcessEnd.now(status: 64)
+        } catch let error as KubeconfigError {
             LogOutput.writeLine("\(error)")
             ProcessEnd.now(status: 64)
         } catch let error as StoreCommandError {

@@ -19,10 +19,10 @@ kops:
     --attach-detach-reconcile-sync-period=1m0s --cloud-provider=external --configure-cloud-routes=false
     --flex-volume-plugin-dir=/usr/libexec/kubernetes/kubelet-plugins/volume/exec/ --tls-cert-file=CA --tls-private-key-file=KEY --v=2
   kube-scheduler: --tls-cert-file=CA --tls-private-key-file=KEY --v=2
-rke2 without its egress proxy:
+rke2:
   kube-apiserver: >-
     --anonymous-auth=false --api-audiences=https://kubernetes.default.svc.cluster.local,rke2 --enable-aggregator-routing=true
-    --encryption-provider-config-automatic-reload=false --profiling=false --storage-backend=etcd3
+    --egress-selector-config-file=DIR/connect.json --encryption-provider-config-automatic-reload=false --profiling=false --storage-backend=etcd3
     --tls-cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305
   kube-controller-manager: >-
     --permit-port-sharing=true --flex-volume-plugin-dir=/var/lib/kubelet/volumeplugins --terminated-pod-gc-threshold=1000
@@ -38,10 +38,10 @@ talos:
     --configure-cloud-routes=false --controllers=*,tokencleaner --node-cidr-mask-size-ipv4=24 --profiling=false
     --tls-min-version=VersionTLS13 --use-service-account-credentials
   kube-scheduler: --authentication-tolerate-lookup-failure=false --profiling=false --tls-min-version=VersionTLS13
-k0s without konnectivity:
+k0s:
   kube-apiserver: >-
     --anonymous-auth=false --endpoint-reconciler-type=none --profiling=false --shutdown-watch-termination-grace-period=5s
-    --tls-min-version=VersionTLS12 --feature-gates= --v=1
+    --egress-selector-config-file=DIR/konnectivity.json --tls-min-version=VersionTLS12 --feature-gates= --v=1
   kube-controller-manager: --node-cidr-mask-size=24 --profiling=false --terminated-pod-gc-threshold=12500 --feature-gates= --v=1
   kube-scheduler: --profiling=false --feature-gates= --v=1
 cis:

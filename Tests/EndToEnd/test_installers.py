@@ -14,6 +14,8 @@ import pytest
 import yaml
 
 from conftest import eventually
+from egress import write_egress
+from members import free_ports
 from plane import BIN, ControlPlane
 from test_encryption import write
 from test_envtest import make_authority, sign
@@ -96,6 +98,11 @@ def test_all_rejected_flags_are_reported_at_once():
 def test_the_flags_of_an_installer_start(cluster, installer):
     (cluster.folder / "admission.json").write_text(ADMISSION)
     names = {"DIR": cluster.folder, "CA": cluster.folder / "pki/ca.crt", "KEY": cluster.folder / "pki/ca.key"}
+    files = {"caBundle": str(names["CA"]), "clientCert": str(names["CA"]), "clientKey": str(names["KEY"])}
+    # The installers start their proxies after the API server.
+    connect = {"tcp": {"url": f"https://127.0.0.1:{free_ports(1)[0]}", "tlsConfig": files}}
+    write_egress(cluster.folder / "connect.json", "HTTPConnect", connect)
+    write_egress(cluster.folder / "konnectivity.json", "GRPC", {"uds": {"udsName": f"{cluster.folder}/none"}})
     for component in COMPONENTS:
         flags = re.sub(r"\b(DIR|CA|KEY)\b", lambda match: str(names[match[0]]), INSTALLERS[installer][component])
         cluster.use(component, "martlet", *flags.split())

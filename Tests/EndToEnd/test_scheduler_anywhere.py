@@ -163,11 +163,12 @@ def reason(cluster, name):
     return cluster.get(f"{PODS}/{name}")["status"]["conditions"][0]["message"]
 
 
-@pytest.mark.parametrize("has_node_cache", [True, False])
-def test_an_extender_filters_scores_and_binds_the_pods_that_it_manages(cluster, extender, has_node_cache):
+@pytest.mark.parametrize("has_node_cache, strategy", [(True, "spread"), (False, "bin-packing")])
+def test_an_extender_filters_scores_and_binds_the_pods_that_it_manages(cluster, extender, has_node_cache, strategy):
     licensed = {"limits": {"example.com/license": "1"}}
     start(
         cluster,
+        f"--strategy={strategy}",
         configured(
             cluster,
             {

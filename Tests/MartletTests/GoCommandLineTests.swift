@@ -22,6 +22,12 @@ struct GoCommandLineTests {
         #expect(line(given).words.joined(separator: " ") == expected)
     }
 
+    @Test func keepsAnEmptyValueThatIsNotTheDefault() {
+        let found = line(
+            "--authorization-mode= --tls-cert-file= --etcd-prefix= --feature-gates=A=true --feature-gates=")
+        #expect(found.words == ["--authorization-mode", "", "--etcd-prefix", "", "--feature-gates=A=true"])
+    }
+
     @Test func hasAllItsProblemsReported() {
         let found = line("--profiling --anonymous-auth=yes --tracing-config-file a --kubelet-port=1 --secure-port")
             .problems

@@ -3,6 +3,7 @@ import AuthorizationWebhooks
 import ControlPlane
 import KubeClient
 import Posix
+import Transport
 import Wire
 
 /// Flags of kube-apiserver that mostly installers set.
@@ -27,7 +28,7 @@ struct InstallerFlags: ParsableArguments {
     var authenticationTokenWebhookCacheTtl: String = "2m"
     @Option(help: "Accepted for events only, as in /events#URL. Martlet keeps events in the etcd of --etcd-servers.")
     var etcdServersOverrides: String = ""
-    @Option(help: "File with an EgressSelectorConfiguration. Only direct connections are supported.")
+    @Option(help: "File with an EgressSelectorConfiguration, which names a proxy to nodes, pods and Services.")
     var egressSelectorConfigFile: String?
 
     func apply(to settings: inout Settings) throws(SettingError) {
@@ -52,7 +53,7 @@ struct InstallerFlags: ParsableArguments {
             settings.warnings.append(
                 ("etcd", "--etcd-servers-overrides: events are kept in the etcd of --etcd-servers"))
         }
-        try checkEgress()
+        settings.clusterEgress = try clusterEgress()
     }
 
     private func tokenWebhook(audiences: [String]) throws(SettingError) -> TokenWebhook? {
@@ -69,19 +70,10 @@ struct InstallerFlags: ParsableArguments {
         } catch { throw SettingError("--authentication-token-webhook-config-file", "\(path): \(error)") }
     }
 
-    func checkEgress() throws(SettingError) {
-        guard let path = egressSelectorConfigFile else { return }
-        do {
-            let file = try ConfigurationMap(
-                file: try Value(yaml: Files.read(path)), kind: "EgressSelectorConfiguration", group: "apiserver.k8s.io",
-                versions: ["v1beta1", "v1alpha1"], fields: ["egressSelections"])
-            for selection in try file.maps("egressSelections", fields: ["name", "connection"]) {
-                guard let connection = try selection.map("connection", fields: ["proxyProtocol", "transport"]),
-                    let name = try connection.text("proxyProtocol"), name != "Direct"
-                else { continue }
-                throw connection.problem(
-                    "proxyProtocol", "\(name) is not supported: give the control plane a route to nodes and pods")
-            }
-        } catch { throw SettingError("--egress-selector-config-file", "\(path): \(error)") }
+    func clusterEgress() throws(SettingError) -> (any TunnelProxy)? {
+        guard let path = egressSelectorConfigFile else { return nil }
+        do { return try EgressFile.clusterProxy(in: try Value(yaml: Files.read(path))) } catch {
+            throw SettingError("--egress-selector-config-file", "\(path): \(error)")
+        }
     }
 }

@@ -53,7 +53,7 @@ package struct ControlPlane {
             logger: Logger(label: "placements"))
         let startup = Startup()
         let server = try APIServer(
-            settings, tokenKeys, registry, backend, time, startup, forwarding: outgoing.forwarding(settings.kubelets),
+            settings, tokenKeys, registry, backend, time, startup, forwarding: outgoing.forwarding(settings),
             advisor: advisor, measurements: measurements)
 
         let bootstrap = try Bootstrap(server, settings, identity, outgoing, time)

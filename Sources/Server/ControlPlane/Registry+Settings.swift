@@ -19,7 +19,7 @@ extension Registry {
         }
         TimeZoneDatabase.use(TimeZones.find)
         var admission = settings.admission
-        admission.webhookClient = HTTPWebhookClient()
+        admission.webhookClient = HTTPWebhookClient(egress: settings.clusterEgress)
         let key = tokenKeys.signing
         try self.init(
             store: store, environment: .system(time), serviceRange: settings.services ?? .standard,

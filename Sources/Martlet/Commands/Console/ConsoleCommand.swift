@@ -34,8 +34,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         guard Self.isLoopback(host) else {
             throw SettingError("--listen", "takes a loopback address such as 127.0.0.1:8001, not \(listen)")
         }
-        let config: Kubeconfig
-        do throws(KubeconfigError) { config = try await cluster.load() } catch { throw ValidationError("\(error)") }
+        let config: Kubeconfig = try await cluster.load()
         let signals = Signals(endsAtHangup: true)
         let settings = ConsoleServer.Settings(
             cluster: config, address: host, port: port, isReadOnly: isReadOnly, version: Martlet.version,

@@ -107,7 +107,7 @@ struct ManifestCheck {
         // These are checked on their own, since the settings stop at their first error.
         attempt(.apiServer) { _ = try FeatureGates(program.flags.featureGates) }
         attempt(.apiServer) { _ = try RuntimeConfig(program.flags.runtimeConfig) }
-        attempt(.apiServer) { try program.flags.installer.checkEgress() }
+        attempt(.apiServer) { _ = try program.flags.installer.clusterEgress() }
         serve.flags.featureGates = ""
         serve.flags.runtimeConfig = ""
         serve.flags.installer.egressSelectorConfigFile = nil

@@ -174,7 +174,7 @@ struct ServerOption: ParsableArguments {
 
     /// Reads the kubeconfig.
     func config() async throws -> Kubeconfig {
-        do throws(KubeconfigError) { return try await cluster.load() } catch { throw ValidationError("\(error)") }
+        try await cluster.load()
     }
 
     /// Returns the name if it needs no escaping in a URL's path.

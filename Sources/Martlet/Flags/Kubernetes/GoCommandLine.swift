@@ -36,7 +36,9 @@ struct GoCommandLine {
             } else if flag.treatment != .implemented {
                 if flag.treatment == .noEffect { ignored.append(name) }
             } else if flag.isList, let position = listPositions[name] {
-                words[position] += ",\(value)"
+                if !value.isEmpty { words[position] += ",\(value)" }
+            } else if value.isEmpty {
+                words += ["--\(name)", ""]
             } else {
                 listPositions[name] = words.count
                 words.append("--\(name)=\(value)")
@@ -52,8 +54,7 @@ struct GoCommandLine {
                 problems.append(SettingError("--\(flag.name)", "needs a value"))
                 return nil
             }
-            // Installers write an empty value for the default.
-            return text.isEmpty ? nil : text
+            return text.isEmpty && flag.isUnsetIfEmpty ? nil : text
         }
         // Go takes no separate word as the value of a boolean. Martlet always has.
         let text: String = attached ?? (["true", "false"].contains(rest.first) ? rest.removeFirst() : "true")

@@ -30,6 +30,16 @@ struct KubernetesFlag: Sendable {
     /// Whether the values of several occurrences are one comma-separated list.
     let isList: Bool
 
+    /// Whether an empty value is the flag's default in Kubernetes. Installers write such values.
+    var isUnsetIfEmpty: Bool {
+        guard treatment == .implemented else { return true }
+        let endings: [String] = [
+            "file", "config", "-path", "-cidr", "-key", "-certificate", "-authority", "-url", "-uri", "-provider",
+            "master", "client-id", "groups-claim", "cipher-suites", "min-version",
+        ]
+        return endings.contains { name.hasSuffix($0) }
+    }
+
     /// By component and name.
     static let all: [Component: [String: KubernetesFlag]] = {
         var all: [Component: [String: KubernetesFlag]] = [:]

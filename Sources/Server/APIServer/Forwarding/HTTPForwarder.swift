@@ -1,5 +1,5 @@
 public import API
-import Transport
+public import Transport
 
 /// Sends requests on to kubelets, pods and aggregated API servers over HTTP/1.1.
 public final class HTTPForwarder: RequestForwarder {
@@ -19,12 +19,18 @@ public final class HTTPForwarder: RequestForwarder {
 
     private let identities: [RemoteServer.Identity: Identity]
     private let kubeletAuthoritiesPEM: [UInt8]
+    private let egress: (any TunnelProxy)?
     private let clients = HTTPClientPool<RemoteServer>()
 
-    /// - Parameter kubeletAuthoritiesPEM: The CAs of kubelets' certificates. If empty, these are not checked, as in
-    ///   kube-apiserver.
-    public init(identities: [RemoteServer.Identity: Identity], kubeletAuthoritiesPEM: [UInt8]) {
-        (self.identities, self.kubeletAuthoritiesPEM) = (identities, kubeletAuthoritiesPEM)
+    /// - Parameters:
+    ///   - kubeletAuthoritiesPEM: The CAs of kubelets' certificates. If empty, these are not checked, as in
+    ///     kube-apiserver.
+    ///   - egress: The proxy to the cluster's network; nil for direct connections.
+    public init(
+        identities: [RemoteServer.Identity: Identity], kubeletAuthoritiesPEM: [UInt8],
+        egress: (any TunnelProxy)? = nil
+    ) {
+        (self.identities, self.kubeletAuthoritiesPEM, self.egress) = (identities, kubeletAuthoritiesPEM, egress)
     }
 
     public func forward(_ request: ForwardedRequest) async throws(ForwardingFailure) -> APIResponse {
@@ -54,6 +60,7 @@ public final class HTTPForwarder: RequestForwarder {
     private func configuration(for server: RemoteServer) -> HTTPClientConfiguration {
         var configuration = HTTPClientConfiguration(host: server.host, port: server.port, tls: nil)
         configuration.connectTimeout = Self.connectTimeout
+        configuration.tunnelProxy = egress
         guard let tls = server.tls else { return configuration }
         let identity = identities[tls.identity]
         var clientTLS = ClientTLSConfiguration(

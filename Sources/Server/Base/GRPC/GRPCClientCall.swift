@@ -1,15 +1,17 @@
 import Encodings
+import Synchronization
 public import Transport
 
 /// A call of a method whose messages go both ways.
 public final class GRPCClientCall: Sendable {
     private let call: HTTP2Call
-    private let messageBytesMax: Int
+    private let splitter: Mutex<MessageSplitter>
     /// The connection and its thread, if no other call uses them.
     private let own: (client: HTTP2Client, loops: HTTPClientLoops)?
 
     init(_ call: HTTP2Call, messageBytesMax: Int) {
-        (self.call, self.messageBytesMax, own) = (call, messageBytesMax, nil)
+        (self.call, own) = (call, nil)
+        splitter = Mutex(MessageSplitter(messageBytesMax: messageBytesMax))
     }
 
     /// Begins a call that has a connection and a thread of its own.
@@ -28,7 +30,7 @@ public final class GRPCClientCall: Sendable {
             await loops.shutdown()
             throw GRPCStatus(error)
         }
-        messageBytesMax = GRPCServer.messageBytesMax
+        splitter = Mutex(MessageSplitter(messageBytesMax: GRPCServer.messageBytesMax))
     }
 
     /// Closes the connection of a call that has one of its own. Call once.
@@ -53,10 +55,18 @@ public final class GRPCClientCall: Sendable {
     ///
     /// - Throws: The status of the call if it is not a success.
     public func forEachMessage(_ receive: ([UInt8]) async -> Void) async throws(GRPCStatus) {
-        var splitter = MessageSplitter(messageBytesMax: messageBytesMax)
-        while let bytes = try await nextBytes() {
-            splitter.append(bytes)
-            while let frame = try splitter.next() { await receive(frame.bytes) }
+        while let message = try await nextMessage() { await receive(message) }
+    }
+
+    /// Returns the server's next message; nil after the last one. Supports one reader.
+    ///
+    /// - Throws: The status of the call if it is not a success.
+    public func nextMessage() async throws(GRPCStatus) -> [UInt8]? {
+        while true {
+            let frame = try splitter.withLock { splitter throws(GRPCStatus) in try splitter.next() }
+            if let frame { return frame.bytes }
+            guard let bytes = try await nextBytes() else { break }
+            splitter.withLock { $0.append(bytes) }
         }
         let trailers = await call.trailers()
         guard let number = trailers["grpc-status"].flatMap(Int.init), let code = GRPCStatus.Code(rawValue: number)
@@ -64,6 +74,7 @@ public final class GRPCClientCall: Sendable {
             throw GRPCStatus(.unknown, "the response has no grpc-status")
         }
         guard code == .ok else { throw GRPCStatus(code, PercentEncoding.decode(trailers["grpc-message"]?[...] ?? "")) }
+        return nil
     }
 
     private func nextBytes() async throws(GRPCStatus) -> [UInt8]? {

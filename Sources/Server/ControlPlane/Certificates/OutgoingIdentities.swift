@@ -50,8 +50,10 @@ package struct OutgoingIdentities {
     }
 
     /// Returns the settings for requests to kubelets and other servers.
-    func forwarding(_ kubelets: KubeletFiles) -> ForwardingSettings {
-        let forwarder = HTTPForwarder(identities: identities, kubeletAuthoritiesPEM: kubelets.authoritiesPEM)
+    func forwarding(_ settings: Settings) -> ForwardingSettings {
+        let kubelets = settings.kubelets
+        let forwarder = HTTPForwarder(
+            identities: identities, kubeletAuthoritiesPEM: kubelets.authoritiesPEM, egress: settings.clusterEgress)
         var forwarding = ForwardingSettings(forwarder: forwarder)
         forwarding.kubeletAddressTypes = kubelets.addressTypes
         return forwarding

@@ -108,6 +108,8 @@ package struct Settings: Sendable {
     package var maintainsEndpoints: Bool = true
     /// Reviews the tokens that no other authenticator knows.
     package var tokenWebhook: TokenWebhook?
+    /// The proxy for connections to nodes, pods and Services; nil for direct ones.
+    package var clusterEgress: (any TunnelProxy)?
     /// Whether clients share the server by priority.
     package var hasPriorities = true
     /// Age at which history is compacted; nil for never.

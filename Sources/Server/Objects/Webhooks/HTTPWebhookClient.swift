@@ -10,9 +10,14 @@ public final class HTTPWebhookClient: WebhookClient {
 
     private let clients = HTTPClientPool<WebhookEndpoint.Server>()
     private let proxies: HTTPProxies
+    private let egress: (any TunnelProxy)?
 
-    /// - Parameter proxies: For webhooks outside the cluster.
-    public init(proxies: HTTPProxies = .ofProcess) { self.proxies = proxies }
+    /// - Parameters:
+    ///   - proxies: For webhooks outside the cluster.
+    ///   - egress: For webhooks at Services; nil for direct connections.
+    public init(proxies: HTTPProxies = .ofProcess, egress: (any TunnelProxy)? = nil) {
+        (self.proxies, self.egress) = (proxies, egress)
+    }
 
     public func post(
         _ body: [UInt8], to endpoint: WebhookEndpoint, timeout: Duration
@@ -64,6 +69,8 @@ public final class HTTPWebhookClient: WebhookClient {
                 configuration.connectTimeout = Self.connectTimeout
                 if server.allowsProxy {
                     configuration.proxy = proxies.proxy(for: server.host, port: server.port, isSecure: true)
+                } else {
+                    configuration.tunnelProxy = egress
                 }
                 return configuration
             }

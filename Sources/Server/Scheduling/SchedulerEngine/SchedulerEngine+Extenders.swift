@@ -60,11 +60,13 @@ extension SchedulerEngine {
         else {
             return nil
         }
-        var best: (node: Int, score: Int64)?
+        // A strategy scores from 0 to 1,000,000, which counts as one of Kubernetes' scores from 0 to 100.
+        let scale: Int128 = weights(for: entry.podClass) == nil ? 10_000 : 1
+        var best: (node: Int, score: Int128)?
         for (name, added) in advice.scores {
             guard let node = table.indexByName[name], cache.feasible[node] != 0 else { continue }
             if name == entry.nominatedNode { return node }
-            let score: Int64 = added.addingSaturating(Int64(own[node]))
+            let score: Int128 = Int128(added) * scale + Int128(own[node])
             if best.map({ (score, $0.node) > ($0.score, node) }) ?? true { best = (node, score) }
         }
         return best?.node

@@ -6,6 +6,16 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
+    /// What decides how a response is read.
+    enum RequestKind {
+        case plain
+        case head
+        /// The server may continue with another protocol.
+        case upgrade
+        /// The timeout ends when the tunnel is open.
+        case connect
+    }
+
     private typealias HeadWaiter = CheckedContinuation<
         Result<HTTPClientResponse, HTTPClientError>, Never
     >
@@ -23,11 +33,9 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     private var incoming: IncomingBody?
     private var isKeepAlive = true
     private var isReadingPaused = false
-    private var isHead = false
+    private var kind = RequestKind.plain
     /// The body of the request may still be sent when the response is complete.
     private var isUploading = false
-    /// The request asks for another protocol.
-    private var isUpgrade = false
     /// Ends the current request if it takes too long.
     private var deadline: Scheduled<Void>?
     /// Why the connection ended.
@@ -63,18 +71,15 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         try result.get()
     }
 
-    /// - Parameters:
-    ///   - isUpgrade: Whether the server may continue with another protocol.
-    ///   - upload: Called after `bytes` are written; sends a body with ``write(body:)``.
+    /// - Parameter upload: Called after `bytes` are written; sends a body with ``write(body:)``.
     func send(
-        _ bytes: [UInt8], isHead: Bool, timeout: Duration?, isUpgrade: Bool = false,
-        upload: (@Sendable () -> Void)? = nil
+        _ bytes: [UInt8], kind: RequestKind, timeout: Duration?, upload: (@Sendable () -> Void)? = nil
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { (waiter: HeadWaiter) in
                 onLoop {
-                    (self.isUploading, self.isUpgrade) = (upload != nil, isUpgrade)
-                    self.begin(bytes, isHead: isHead, waiter)
+                    (self.isUploading, self.kind) = (upload != nil || kind == .connect, kind)
+                    self.begin(bytes, waiter)
                     if let timeout { self.limit(to: timeout) }
                     upload?()
                 }
@@ -122,12 +127,12 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         executor.eventLoop.execute { self.executor.turn(work) }
     }
 
-    private func begin(_ bytes: [UInt8], isHead: Bool, _ waiter: HeadWaiter) {
+    private func begin(_ bytes: [UInt8], _ waiter: HeadWaiter) {
         if let failure { return waiter.resume(returning: .failure(failure)) }
         precondition(headWaiter == nil && incoming == nil, "two requests on one connection")
         headWaiter = waiter
-        self.isHead = isHead
-        parser.isBodyless = isHead
+        parser.isBodyless = kind == .head
+        parser.isConnecting = kind == .connect
         write(bytes)
     }
 
@@ -261,9 +266,10 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
             return fail(.malformedResponse("an answer to no request"))
         }
         isKeepAlive = head.isKeepAlive && head.framing != .untilClose
-        if status == 101, !isUpgrade { return fail(.malformedResponse("a change of the protocol")) }
+        if status == 101, kind != .upgrade { return fail(.malformedResponse("a change of the protocol")) }
         guard status >= 200 || status == 101 else { return }
         headWaiter = nil
+        if kind == .connect { deadline.take()?.cancel() }
         var count: Int?
         if case .count(let announced) = head.framing { count = announced }
         let body = IncomingBody(executor: executor, bytesAnnounced: count, flowControl: self)

@@ -61,10 +61,10 @@ public final class HTTPClient: Sendable {
         -> HTTPClientResponse
     {
         let bytes = encode(request)
-        let isHead = request.method == .head
+        let kind: ClientConnection.RequestKind = request.method == .head ? .head : .plain
         if let kept = try popIdle() {
             do throws(HTTPClientError) {
-                return try await kept.send(bytes, isHead: isHead, timeout: request.timeout)
+                return try await kept.send(bytes, kind: kind, timeout: request.timeout)
             } catch .disconnected
                 where configuration.repeatsRequests
                 && request.isRepeatable ?? request.method.isRepeatable
@@ -72,7 +72,7 @@ public final class HTTPClient: Sendable {
                 // The server closed the connection while it was idle: retry on a new one.
             }
         }
-        return try await connect().send(bytes, isHead: isHead, timeout: request.timeout)
+        return try await connect().send(bytes, kind: kind, timeout: request.timeout)
     }
 
     /// Number of open connections without a request.
@@ -121,10 +121,10 @@ public final class HTTPClient: Sendable {
             tlsContext.map { _ in ProxyTunnel(to: authority, through: proxy, timeout: configuration.connectTimeout) }
         }
         do {
-            _ = try await bootstrap(connectionBox, tunnel)
-                .connect(host: proxy?.host ?? configuration.host, port: proxy?.port ?? configuration.port).get()
+            try await open(connectionBox, tunnel)
         } catch {
             closed(connectionBox.withLockedValue { $0 })
+            if let failure = error as? HTTPClientError { throw failure }
             let failure = HTTPClientError.unreachable(describe(error))
             guard let proxy else { throw failure }
             throw .proxy("proxyconnect tcp: \(failure.text(host: proxy.host, port: proxy.port, name: proxy.host))")
@@ -138,6 +138,23 @@ public final class HTTPClient: Sendable {
         return connection
     }
 
+    private func open(_ made: NIOLockedValueBox<ClientConnection?>, _ tunnel: ProxyTunnel?) async throws {
+        if let proxy = configuration.tunnelProxy {
+            let socket = try await proxy.open(to: authority, timeout: configuration.connectTimeout).socket(on: group)
+            _ = try await bootstrap(made, nil).withConnectedSocket(socket).get()
+        } else if let path = configuration.socketPath {
+            _ = try await bootstrap(made, nil).connect(unixDomainSocketPath: path).get()
+        } else {
+            let proxy = configuration.proxy
+            _ = try await bootstrap(made, tunnel)
+                .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+                .channelOption(.socketOption(.so_keepalive), value: 1)
+                .channelOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: keepAliveSeconds)
+                .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: keepAliveSeconds)
+                .connect(host: proxy?.host ?? configuration.host, port: proxy?.port ?? configuration.port).get()
+        }
+    }
+
     /// The server's host and port.
     private var authority: String {
         let host = configuration.host
@@ -149,10 +166,6 @@ public final class HTTPClient: Sendable {
     ) -> ClientBootstrap {
         ClientBootstrap(group: group)
             .connectTimeout(TimeAmount(configuration.connectTimeout))
-            .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .channelOption(.socketOption(.so_keepalive), value: 1)
-            .channelOption(.tcpOption(.init(rawValue: TCP_KEEPIDLE)), value: keepAliveSeconds)
-            .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: keepAliveSeconds)
             .channelInitializer { [self] channel in
                 channel.eventLoop.makeCompletedFuture {
                     guard

@@ -2,12 +2,14 @@
 public struct HTTPClientConfiguration: Sendable {
     public var host: String
     public var port: Int
-    /// The path of a Unix domain socket, which is used in place of host and port. HTTP/2 only.
+    /// The path of a Unix domain socket, which is used in place of host and port.
     public var socketPath: String?
     /// Nil disables TLS.
     public var tls: ClientTLSConfiguration?
     /// The proxy through which the server is reached; nil for a direct connection.
     public var proxy: HTTPProxy?
+    /// Carries all connections, in place of ``proxy``. HTTP/1.1 only.
+    public var tunnelProxy: (any TunnelProxy)?
     /// Sent with every request that has no `authorization` field.
     public var bearerToken: String?
     /// Sent with every request.

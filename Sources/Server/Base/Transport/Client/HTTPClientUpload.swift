@@ -40,10 +40,9 @@ extension HTTPClient {
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         let connection = try await connect()
         let bytes = encode(request, upload.framing)
-        var isUpgrade = false
-        if case .upgrade = upload.framing { isUpgrade = true }
-        let isHead = request.method == .head
-        return try await connection.send(bytes, isHead: isHead, timeout: nil, isUpgrade: isUpgrade) {
+        var kind: ClientConnection.RequestKind = request.method == .head ? .head : .plain
+        if case .upgrade = upload.framing { kind = .upgrade }
+        return try await connection.send(bytes, kind: kind, timeout: nil) {
             Task { await connection.send(upload) }
         }
     }

@@ -35,6 +35,8 @@ package struct HTTP1Parser {
     private var trailerBytes = 0
     /// For responses to HEAD requests, which have no body.
     var isBodyless = false
+    /// For responses to CONNECT requests: the tunnel's bytes follow a success, whatever its header fields say.
+    var isConnecting = false
 
     init(_ kind: Kind, headBytesMax: Int) {
         self.kind = kind
@@ -171,7 +173,8 @@ package struct HTTP1Parser {
         guard let end = try endOfHead(input, offset) else { return nil }
         searchedCount = 0
         var reader = HTTP1HeadReader(input, from: offset, to: end)
-        let head = try reader.read(kind, isBodyless: isBodyless)
+        var head = try reader.read(kind, isBodyless: isBodyless || isConnecting)
+        if isConnecting, case .status(200..<300) = head.startLine { head.framing = .untilClose }
         offset = end
         state =
             switch head.framing {

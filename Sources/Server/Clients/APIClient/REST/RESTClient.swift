@@ -115,11 +115,15 @@ public struct RESTClient<Transport: RESTTransport>: APIClient {
     }
 }
 
-/// The kinds that a server has in JSON only. A built-in kind is one of them if a CustomResourceDefinition provides it.
+/// The kinds that a server may have in JSON only.
 private final class JSONTypes: Sendable {
     private let builtIn = Mutex<Set<MessageType>>([])
 
-    func contains(_ type: MessageType) -> Bool { type.isCustom || builtIn.withLock { $0.contains(type) } }
+    /// A CustomResourceDefinition may provide Martlet's own kinds. If they are written in protobuf, kube-apiserver does
+    /// not respond with 415, but panics.
+    func contains(_ type: MessageType) -> Bool {
+        type.isCustom || type.group.hasSuffix(".martlet.dev") || builtIn.withLock { $0.contains(type) }
+    }
 
     func insert(_ type: MessageType) { builtIn.withLock { _ = $0.insert(type) } }
 }

@@ -15,6 +15,6 @@ public struct KubeconfigOptions: ParsableArguments, Sendable {
             let config: Kubeconfig = try Kubeconfig.load(path: kubeconfig, context: context)
             _ = try await config.credentials.current()
             return config
-        } catch { throw KubeconfigError("--kubeconfig: \(error)") }
+        } catch { throw KubeconfigError("--kubeconfig\(kubeconfig.map { " \($0)" } ?? ""): \(error)") }
     }
 }
