@@ -17,6 +17,8 @@ struct DeviceAllocator {
     static let devicesMax = 32
     /// Largest number of devices and requests that are tried on a node, where Kubernetes limits the time.
     static let stepsMax = 200_000
+    /// After so many steps without a result, counting the remaining devices is cheaper than going on.
+    private static let stepsBeforeCount = 256
 
     private struct Choice {
         let spec: DeviceRequest.Choice
@@ -206,6 +208,7 @@ struct DeviceAllocator {
     }
 
     private mutating func tryDevices(_ goal: Goal, _ choice: Choice, from start: (pool: Int, device: Int)) -> Search {
+        var countAt = steps + Self.stepsBeforeCount
         for index in pools.indices.dropFirst(start.pool) where pools[index].state == .usable {
             let devices = pools[index].devices
             for position in devices.indices.dropFirst(index == start.pool ? start.device : 0) {
@@ -218,9 +221,49 @@ struct DeviceAllocator {
                 guard hasCapacity(device, choice), take(candidate, for: goal, choice) else { continue }
                 let result = proceed(after: candidate, goal, choice, from: (index, position + 1))
                 guard case .impossible = result else { return result }
+                guard steps >= countAt else { continue }
+                guard hasEnoughDevices(for: goal, from: (index, position + 1)) else { return .impossible }
+                countAt = .max
             }
         }
         return .impossible
+    }
+
+    /// Whether the rest of a request and all later requests could have enough devices. False is certain, as a device
+    /// that cannot be taken now cannot be taken after others. Later requests with several choices are left out.
+    private mutating func hasEnoughDevices(for first: Goal, from start: (pool: Int, device: Int)) -> Bool {
+        var goals = [first]
+        for claim in choices.indices {
+            for request in choices[claim].indices
+            where (claim, request) > (first.claim, first.request) && choices[claim][request].count == 1 {
+                goals.append(Goal(claim: claim, request: request))
+            }
+        }
+        var matching = DeviceMatching()
+        return goals.indices.allSatisfy { index in
+            let goal = goals[index]
+            let choice = choices[goal.claim][goal.request][goal.choice]
+            let devices = available(for: goal, choice, from: index == 0 ? start : (0, 0))
+            let contested = devices.filter { !choice.spec.isAdmin && !$0.description.isShareable }.map(\.id)
+            return matching.add(count: choice.count - goal.device - (devices.count - contested.count), of: contested)
+        }
+    }
+
+    /// A device whose selector fails is included: the search reports that.
+    private mutating func available(
+        for goal: Goal, _ choice: Choice, from start: (pool: Int, device: Int)
+    ) -> [PoolDevice] {
+        var found: [PoolDevice] = []
+        for index in pools.indices.dropFirst(start.pool) where pools[index].state == .usable {
+            for device in pools[index].devices.dropFirst(index == start.pool ? start.device : 0) {
+                let candidate = Candidate(pool: index, device: device)
+                guard (try? isSelected(device, by: choice, goal.claim)) != false, take(candidate, for: goal, choice)
+                else { continue }
+                release(candidate, of: goal, choice)
+                found.append(device)
+            }
+        }
+        return found
     }
 
     /// Looks for the next device. Gives back the last one if there is none.
