@@ -29,7 +29,7 @@ let lifetimes: [SwiftSetting] = [.enableExperimentalFeature("Lifetimes")]
 /// overlap; a release build leaves that check out, which takes much of the time.
 let simulating: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]
 
-/// What lets tests make a member's memory wrong. A release has none of it.
+/// What lets tests make a member's memory wrong, or a component trap. A release has none of it.
 let faultInjection: [SwiftSetting] = [.define("FAULT_INJECTION", .when(configuration: .debug))]
 
 /// A strategy needs no Swift runtime, so that the server may link its own statically. Embedded
@@ -173,7 +173,7 @@ targets += group(
         module("RegularExpressions"),
         module("CEL", uses: "Encodings RegularExpressions Wire"),
         module("SPDY"),
-        module("Crashes", uses: "Encodings", onCallersExecutor),
+        module("Crashes", uses: "Encodings", onCallersExecutor + faultInjection),
         module("Threads", onCallersExecutor),
         module("Timeouts", onCallersExecutor),
         module(

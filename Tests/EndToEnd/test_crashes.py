@@ -1,6 +1,6 @@
 """After crashes, a component skips their cause, says so, and does its other work.
 
-No object is known to crash Martlet, so these tests write the history that the signal handler would."""
+No object is known to crash Martlet, so these tests have a debug build trap, or write the history themselves."""
 
 import time
 
@@ -53,6 +53,22 @@ def server(tmp_path):
     create(plane, "/api/v1/namespaces/default/serviceaccounts", "default", None)
     yield plane
     assert plane.stop() == 0
+
+
+@pytest.mark.parametrize("component, kind", [("deployment-controller", "Deployment"), ("scheduler", "Pod")])
+def test_the_api_stays_up_after_two_traps(server, component, kind):
+    deploy(server, "fatal")
+    deploy(server, "harmless")
+    create(server, PODS, "fatal", SPEC)
+    assert server.stop() == 0
+    server.flags = ("--simulated-nodes", "1")
+    server.environment["MARTLET_TRAP_AT"] = f"{component}/fatal"
+    for _ in range(2):
+        server.launch()
+        assert server.process.wait(120) < 0
+    server.start()
+    eventually(lambda: is_ready(server, "harmless") and list(reports(server)) == [(kind, "fatal")])
+    assert skips(server) == [f'martlet_skipped_after_crashes{{component="{component}",scope="object"}} 1']
 
 
 def test_an_object_is_skipped_after_its_second_crash_until_it_changes(server):

@@ -85,3 +85,18 @@ def test_the_python_client_watches_them(kubectl, plane, namespace):
     eventually(lambda: objects.get_namespaced_custom_object(*where, "w")["spec"]["size"] == 1)
     kubectl("delete", f"crd/widgets.{group}", "--wait=false")
     assert [event["type"] for event in events] == ["DELETED"]
+
+
+def test_a_read_has_the_defaults_of_the_stored_version_and_falls_back_to_json(plane):
+    kubectl, group = Kubectl(KUBECTLS["new"], plane), "defaults.example.com"
+    crd = definition(group, storage=False)
+    plain = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"size": {"type": "integer"}}}}}
+    crd["spec"]["versions"].append({"name": "v2", "served": True, "storage": True, "schema": {"openAPIV3Schema": plain}})
+    kubectl("create", "-f", "-", stdin=json.dumps(crd))
+    kubectl("wait", "--for=condition=established", f"crd/widgets.{group}", "--timeout=60s")
+    for version in ("v1", "v2"):
+        kubectl("create", "-f", "-", stdin=json.dumps({**widget(group, version), "apiVersion": f"{group}/{version}"}))
+    path, protobuf = f"/apis/{group}/v1/namespaces/default/widgets", "Accept: application/vnd.kubernetes.protobuf"
+    items = json.loads(plane.curl(path, "-H", f"{protobuf},application/json")[1])["items"]
+    assert [item["spec"] for item in items] == [{"size": 1}, {}]
+    assert plane.curl(path, "-H", protobuf)[0] == 406

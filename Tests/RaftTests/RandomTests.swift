@@ -6,7 +6,7 @@ import Testing
 /// Clusters under random faults: the invariants hold at every step, and once the faults stop, the cluster makes
 /// progress.
 @Suite struct RandomTests {
-    @Test(arguments: 20..<80 as Range<UInt64>)
+    @Test(arguments: 40..<80 as Range<UInt64>)
     func threeMembersKeepTheirPromises(seed: UInt64) {
         torment(members: 3, spares: 1, seed: seed)
     }
@@ -24,18 +24,18 @@ import Testing
     /// Quiet runs prove nothing, so the first seeds of three members also count what happens.
     @Test func theStormsAreStorms() {
         var (counts, committed) = (Cluster.Counts(), 0)
-        for seed in 0..<20 as Range<UInt64> {
+        for seed in 0..<40 as Range<UInt64> {
             let storm = torment(members: 3, spares: 1, seed: seed)
             counts.add(storm.counts)
             committed += Int(storm.invariants.committedIndex.number)
         }
-        #expect(committed > 200)
-        #expect(counts.leaders > 40)
-        #expect(counts.truncations > 10)
-        #expect(counts.snapshots > 5)
-        #expect(counts.memberships > 40)
-        #expect(counts.reads > 100)
-        #expect(counts.losses > 3)
+        #expect(committed > 400)
+        #expect(counts.leaders > 80)
+        #expect(counts.truncations > 20)
+        #expect(counts.snapshots > 10)
+        #expect(counts.memberships > 80)
+        #expect(counts.reads > 200)
+        #expect(counts.losses > 5)
     }
 
     /// Returns the cluster as it is when the faults end.

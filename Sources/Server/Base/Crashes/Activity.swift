@@ -25,10 +25,18 @@ package struct Activity: Hashable, Sendable {
     }
 
     /// Runs `work` as this activity. Tasks that it starts inherit the activity.
-    package func run<Value>(_ work: () -> Value) -> Value { Self.$current.withValue(self, operation: work) }
+    package func run<Value>(_ work: () -> Value) -> Value {
+        Self.$current.withValue(self) {
+            trapIfInjected()
+            return work()
+        }
+    }
 
     package func run<Value>(_ work: () async -> Value) async -> Value {
-        await Self.$current.withValue(self) { await work() }
+        await Self.$current.withValue(self) {
+            trapIfInjected()
+            return await work()
+        }
     }
 
     /// Runs work of the current component on an object.
