@@ -55,19 +55,22 @@ def server(tmp_path):
     assert plane.stop() == 0
 
 
-@pytest.mark.parametrize("component, kind", [("deployment-controller", "Deployment"), ("scheduler", "Pod")])
+@pytest.mark.parametrize(
+    "component, kind", [("deployment-controller", ""), ("deployment-controller", "Deployment"), ("scheduler", "Pod")]
+)
 def test_the_api_stays_up_after_two_traps(server, component, kind):
+    """Without a kind, the trap is in the controller's worker. With one, it is where the object arrives."""
     deploy(server, "fatal")
     deploy(server, "harmless")
     create(server, PODS, "fatal", SPEC)
     assert server.stop() == 0
     server.flags = ("--simulated-nodes", "1")
-    server.environment["MARTLET_TRAP_AT"] = f"{component}/fatal"
+    server.environment["MARTLET_TRAP_AT"] = f"{component}/{kind}/fatal"
     for _ in range(2):
         server.launch()
         assert server.process.wait(120) < 0
     server.start()
-    eventually(lambda: is_ready(server, "harmless") and list(reports(server)) == [(kind, "fatal")])
+    eventually(lambda: is_ready(server, "harmless") and list(reports(server)) == [(kind or "Deployment", "fatal")])
     assert skips(server) == [f'martlet_skipped_after_crashes{{component="{component}",scope="object"}} 1']
 
 

@@ -99,4 +99,4 @@ def test_a_read_has_the_defaults_of_the_stored_version_and_falls_back_to_json(pl
     path, protobuf = f"/apis/{group}/v1/namespaces/default/widgets", "Accept: application/vnd.kubernetes.protobuf"
     items = json.loads(plane.curl(path, "-H", f"{protobuf},application/json")[1])["items"]
     assert [item["spec"] for item in items] == [{"size": 1}, {}]
-    assert plane.curl(path, "-H", protobuf)[0] == 406
+    assert plane.curl(path, "-H", protobuf, "-o", "/dev/null")[0] == 406
