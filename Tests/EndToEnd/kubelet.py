@@ -8,6 +8,7 @@ import ssl
 import struct
 import tarfile
 import threading
+import time
 import urllib.parse
 
 import spdy
@@ -82,7 +83,18 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 self.server.going_on.wait()
         self.wfile.write(b"0\r\n\r\n")
 
+    def has_early_bytes(self):
+        time.sleep(0.1)
+        self.connection.setblocking(False)
+        try:
+            return bool(self.rfile.peek(1))
+        except ssl.SSLWantReadError:
+            return False
+        finally:
+            self.connection.setblocking(True)
+
     def switch(self, protocol, **fields):
+        assert not self.has_early_bytes(), "a real kubelet loses what arrives before its response"
         self.send_response(101)
         self.send_header("connection", "Upgrade")
         self.send_header("upgrade", protocol)

@@ -78,7 +78,7 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { (waiter: HeadWaiter) in
                 onLoop {
-                    (self.isUploading, self.kind) = (upload != nil || kind == .connect, kind)
+                    (self.isUploading, self.kind) = (upload != nil || kind == .upgrade || kind == .connect, kind)
                     self.begin(bytes, waiter)
                     if let timeout { self.limit(to: timeout) }
                     upload?()

@@ -40,11 +40,15 @@ extension HTTPClient {
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         let connection = try await connect()
         let bytes = encode(request, upload.framing)
-        var kind: ClientConnection.RequestKind = request.method == .head ? .head : .plain
-        if case .upgrade = upload.framing { kind = .upgrade }
-        return try await connection.send(bytes, kind: kind, timeout: nil) {
-            Task { await connection.send(upload) }
+        guard case .upgrade = upload.framing else {
+            return try await connection.send(bytes, kind: request.method == .head ? .head : .plain, timeout: nil) {
+                Task { await connection.send(upload) }
+            }
         }
+        // Go's servers lose the bytes that arrive before they have switched.
+        let response = try await connection.send(bytes, kind: .upgrade, timeout: nil)
+        if response.status == 101 { Task { await connection.send(upload) } }
+        return response
     }
 }
 
