@@ -128,8 +128,11 @@ struct ImportedObjects {
         case let problem?:
             // What ends with the program that wrote it is of no use to another one, and neither are Martlet's empty marks.
             guard entry.lease == 0, !entry.value.isEmpty else { return }
-            LogOutput.writeLine(
-                "\(String(decoding: entry.key, as: UTF8.self)) is kept, and not served: \(problem)")
+            let name = String(decoding: entry.key, as: UTF8.self)
+            // The bitmap of node ports is no object.
+            if !name.hasSuffix("/ranges/servicenodeports") {
+                LogOutput.writeLine("\(name) is kept, and not served: \(problem)")
+            }
             stored.key = objects.keys.storeKey(ofOther: entry.key) ?? stored.key
         }
         try store.add(
