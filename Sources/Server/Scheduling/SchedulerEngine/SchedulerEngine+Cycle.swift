@@ -321,7 +321,9 @@ extension SchedulerEngine {
             attach(entry, now: now, because: .attemptFailure)
             return .reject(rejection)
         }
-        addUnschedulable(entry, isBlockedByPods: cache.isBlockedByPods(table), now: now)
+        // A node that lacks room now may turn out to be blocked by pods when victims are looked for.
+        let isBlockedByPods = cache.isBlockedByPods(table) || cache.domainFilters != nil && outranksPods(entry.podClass)
+        addUnschedulable(entry, isBlockedByPods: isBlockedByPods, now: now)
         return .reject(rejection)
     }
 
@@ -335,56 +337,5 @@ extension SchedulerEngine {
         guard isBlockedByPods, !entry.podClass.isBlockedByPods else { return }
         entry.podClass.isBlockedByPods = true
         blockedClasses.append(entry.podClass)
-    }
-
-    /// Retries the pods that may now fit on an improved node. Retries all pods if the strategy has changed,
-    /// because the previous one may have excluded nodes.
-    private mutating func retryAfterChanges(now: Duration) {
-        if strategy.epoch != lastEpoch {
-            lastEpoch = strategy.epoch
-            for podClass in queue.waitingClasses { queue.retry(podClass, now: now, because: .forceActivate) }
-        }
-        if !table.improved.isEmpty {
-            let nodes = table.drainImproved()
-            let areNodesChanged = table.descriptionChanges.position != nodesPosition
-            for podClass in queue.waitingClasses where fits(podClass, onAnyOf: nodes) {
-                if podClass.isBlockedByPods {
-                    podClass.mayBeUnblocked = true
-                } else {
-                    queue.retry(podClass, now: now, because: areNodesChanged ? .nodeUpdate : .assignedPodDelete)
-                }
-            }
-        }
-        retryBlocked(now: now)
-    }
-
-    /// Retries the pods that were blocked by other pods, or by missing ones, and now have a feasible node.
-    private mutating func retryBlocked(now: Duration) {
-        let position = table.descriptionChanges.position
-        let areNodesChanged = position != nodesPosition
-        nodesPosition = position
-        guard !blockedClasses.isEmpty else { return }
-        for podClass in blockedClasses where podClass.mayBeUnblocked || areNodesChanged {
-            podClass.mayBeUnblocked = false
-            guard !podClass.waiting.isEmpty else { continue }
-            // Room that is made for one of them is reserved against the others.
-            if evaluate(podClass).feasibleCount > 0 || podClass.waiting.contains(where: { $0.nominatedNode != nil }) {
-                queue.retry(podClass, now: now, because: areNodesChanged ? .nodeUpdate : .assignedPodAdd)
-            }
-        }
-        for podClass in blockedClasses where podClass.waiting.isEmpty {
-            podClass.isBlockedByPods = false
-        }
-        blockedClasses.removeAll { !$0.isBlockedByPods }
-    }
-
-    private func fits(_ podClass: PodClass, onAnyOf nodes: [Int]) -> Bool {
-        nodes.contains { node in
-            guard let description = table.nodes[node]?.description,
-                table.status(NodeTrial(node), for: podClass) == .feasible
-            else { return false }
-            return podClass.key.demand.status(of: description, names: podClass.nodeNames)
-                == .feasible
-        }
     }
 }

@@ -69,6 +69,8 @@ final class PodClass {
     var isBlockedByPods = false
     /// A change since the last attempt may have unblocked its pods.
     var mayBeUnblocked = false
+    /// After such a change it still fits nowhere, but a preemption may now help.
+    var mayHaveVictims = false
     /// The results for all nodes, while they are cached.
     var cache: ClassCache?
     /// The results that it shares with other classes, while they are cached.
