@@ -65,6 +65,7 @@ private struct CronJobWorld {
         case "suspend": cronJob.spec.suspend = line.name == "true"
         case "complete": end(line.name, "Complete")
         case "fail": end(line.name, "Failed")
+        case "delete": jobs[line.name]?.metadata.deletionTimestamp = now
         case "lose": jobs[line.name] = nil
         case "by-hand":
             jobs[line.name] = BatchV1.Job {

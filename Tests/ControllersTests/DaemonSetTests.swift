@@ -175,7 +175,7 @@ private struct DaemonSetScript {
                 $0.spec.template.spec.tolerations = [CoreV1.Toleration { ($0.key, $0.operator) = (key, "Exists") }]
             }
             $0.spec.updateStrategy.type = line.says("on-delete") ? "OnDelete" : "RollingUpdate"
-            guard !line.says("on-delete") else { return }
+            guard !line.says("on-delete") || line["surge"] != nil else { return }
             $0.spec.updateStrategy.rollingUpdate = AppsV1.RollingUpdateDaemonSet {
                 $0.maxSurge = line["surge"].map(Self.amount) ?? .int(0)
                 $0.maxUnavailable = line["unavailable"].map(Self.amount) ?? .int(line["surge"] == nil ? 1 : 0)

@@ -212,6 +212,8 @@ private struct EvictionScript {
                     $0.tolerationSeconds = line.int("seconds")
                 }
             ]
+            guard let seconds = line.int("others") else { return }
+            $0.spec.tolerations.append(CoreV1.Toleration { ($0.operator, $0.tolerationSeconds) = ("Exists", seconds) })
         }
     }
 

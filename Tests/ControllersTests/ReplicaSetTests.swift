@@ -164,7 +164,7 @@ private struct ReplicaSetScript {
                 lines.append(line)
             }
         }
-        if let again = report.requeueAfter { lines.append("again \(again)") }
+        if let again = report.requeueAfter ?? plan.requeueAfter { lines.append("again \(again)") }
         return lines
     }
 

@@ -22,7 +22,7 @@ public struct CronJobController: Controller {
         writer = Writer(context)
         cronJobs = context.informers.informer(BatchV1.CronJob.messageType)
         jobs = context.informers.informer(BatchV1.Job.messageType, .controller)
-        loop.reconciles(cronJobs)
+        loop.reconciles(cronJobs).retriesAfterQuotaChanges(context)
         loop.watches(jobs) { change in
             let owners = [change.old, change.new].compactMap {
                 $0?.controller(of: BatchV1.CronJob.messageType)
@@ -45,6 +45,8 @@ public struct CronJobController: Controller {
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
+        // The status records a Job's end before the Job is deleted.
+        if let before = observe(key), !before.outdatedJobs.isEmpty { try await writer.perform(before.report()) }
         guard let observed = observe(key) else { return nil }
         let decision = observed.plan()
         var failure: APIError?

@@ -26,6 +26,8 @@ extension ObservedCronJob {
                 }
                 updated.status.recordSuccess(of: job)
             } else if job.metadata.isBeingDeleted {
+                // Its pods may still run, so it stays active unless the next Job replaces it.
+                guard cronJob.spec.concurrencyPolicy == "Replace" else { continue }
                 updated.status.active.removeAll { $0.uid == job.metadata.uid }
             } else if !isListed {
                 if cronJob.scheduledTime(of: job) != nil {

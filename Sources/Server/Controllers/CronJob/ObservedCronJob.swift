@@ -111,7 +111,7 @@ struct ObservedCronJob: Sendable {
     }
 
     /// Ended Jobs beyond the history limits, oldest first.
-    private var outdatedJobs: [BatchV1.Job] {
+    var outdatedJobs: [BatchV1.Job] {
         func outdated(_ condition: String, _ limit: Int?) -> [BatchV1.Job] {
             let ended = jobs.filter {
                 $0.status.trueCondition(condition) != nil && !$0.metadata.isBeingDeleted

@@ -127,7 +127,10 @@ struct ObservedDaemonSet: Sendable {
 
     // MARK: Rolling updates
 
-    private var allowsSurge: Bool { share(set.spec.updateStrategy.rollingUpdate?.maxSurge, of: 1) > 0 }
+    private var allowsSurge: Bool {
+        let strategy = set.spec.updateStrategy
+        return strategy.type == "RollingUpdate" && share(strategy.rollingUpdate?.maxSurge, of: 1) > 0
+    }
 
     /// How many pods may be added and be unavailable during an update. At least one is not zero.
     private var limits: (surge: Int, unavailable: Int) {

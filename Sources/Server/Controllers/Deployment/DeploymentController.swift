@@ -21,7 +21,7 @@ public struct DeploymentController: Controller {
         self.sets = sets
         pods = context.informers.informer(CoreV1.Pod.messageType, .controller)
         pods.addDigest(PodDigest.self)
-        loop.reconciles(sets.owners).owns(sets)
+        loop.reconciles(sets.owners).owns(sets).retriesAfterQuotaChanges(context)
         loop.watches(pods) { change in
             guard change.new == nil else { return [] }
             let set = change.old?.controller(of: AppsV1.ReplicaSet.messageType)

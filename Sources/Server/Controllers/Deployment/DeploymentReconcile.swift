@@ -148,7 +148,9 @@ struct Rollout {
 
     private mutating func roll() {
         scaleUpNewSet(create: true)
-        guard let new = plan.new else { return }
+        // A status of an earlier size may count pods that are gone, and lack pods that exist.
+        guard let new = plan.new, plan.all.allSatisfy({ $0.status.observedGeneration >= $0.metadata.generation })
+        else { return }
         let target = min(newSetSize(has: new.size), deployment.wanted)
         if new.size != target { return plan.scale(new, to: target) }
         if shrinkOldSets(new) { return }
@@ -158,7 +160,7 @@ struct Rollout {
     /// Returns the size that the new replica set may have now.
     private func newSetSize(has size: Int) -> Int {
         guard deployment.isRollingUpdate, deployment.wanted > size else { return deployment.wanted }
-        let total = plan.all.map(\.size).reduce(0, +)
+        let total = plan.all.map { max($0.size, $0.status.replicas) }.reduce(0, +)
         let room = deployment.wanted + deployment.maxSurge - total
         return room <= 0 ? size : size + min(room, deployment.wanted - size)
     }
@@ -166,11 +168,11 @@ struct Rollout {
     /// Scales down old replica sets: unhealthy pods first, then as many as keep enough pods available.
     private mutating func shrinkOldSets(_ new: AppsV1.ReplicaSet) -> Bool {
         let total = plan.all.map(\.size).reduce(0, +)
-        let newMissing = new.size - new.status.availableReplicas
+        let newMissing = max(0, new.size - new.status.availableReplicas)
         let spare = total - deployment.minAvailable - newMissing
         guard plan.old.contains(where: { $0.size > 0 }), spare > 0 else { return false }
         let broken = shrink(by: spare) { max(0, $0.size - $0.status.availableReplicas) }
-        let available = plan.all.map(\.status.availableReplicas).reduce(0, +)
+        let available = plan.all.map { min($0.size, $0.status.availableReplicas) }.reduce(0, +)
         let surplus = available - deployment.minAvailable
         return broken + (surplus > 0 ? shrink(by: surplus, \.size) : 0) > 0
     }
@@ -210,6 +212,7 @@ struct Rollout {
         let active = plan.all.filter { $0.size > 0 }
         if active.count <= 1 {
             guard let only = active.first ?? plan.new ?? plan.all.last else { return }
+            guard only.size != deployment.wanted || isToBeScaled else { return }
             return plan.scale(only, to: deployment.wanted)
         }
         if let new = plan.new, new.isSaturated(deployment) {

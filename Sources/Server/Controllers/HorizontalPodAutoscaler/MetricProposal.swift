@@ -123,7 +123,7 @@ extension ObservedAutoscaler {
                 or: "invalid object metric source: neither a value target nor an average value target was set")
         } catch {
             throw isAverage && source.target.averageValue != nil
-                ? MetricError("failed to get \(source.metric.name) object metric: \(error)") : error
+                ? error.prefixed("failed to get \(source.metric.name) object metric: ") : error
         }
         return MetricProposal(
             replicas: total.replicas,
@@ -151,8 +151,8 @@ extension ObservedAutoscaler {
                 source.target, isAverage, reading,
                 or: "invalid external metric source: neither a value target nor an average value target was set")
         } catch {
-            if isAverage { throw MetricError("failed to get \(name) external metric: \(error)") }
-            throw source.target.value == nil ? error : MetricError("failed to get external metric \(name): \(error)")
+            if isAverage { throw error.prefixed("failed to get \(name) external metric: ") }
+            throw source.target.value == nil ? error : error.prefixed("failed to get external metric \(name): ")
         }
         return MetricProposal(
             replicas: total.replicas, name: "external metric \(name)(\(source.metric.goSelector))",

@@ -84,7 +84,7 @@ struct ObservedAutoscaler: Sendable {
             } catch {
                 // Keeps the position of a metric without a value.
                 statuses.append(AutoscalingV2.MetricStatus())
-                failures.append((metric.failureReason, error, "\(metric.failure): \(error)"))
+                failures.append((metric.failureReason, error, "\(metric.failure): \(error.prefix)\(error)"))
                 outcome.record(.warning, metric.failureReason, error.description, autoscaler)
             }
         }

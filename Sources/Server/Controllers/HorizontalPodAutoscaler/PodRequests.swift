@@ -4,8 +4,16 @@ import Wire
 /// Why a metric gives no number of replicas, with Kubernetes' messages.
 struct MetricError: Error, Hashable, CustomStringConvertible {
     let description: String
+    /// Precedes the description in the event about all metrics.
+    var prefix = ""
 
     init(_ description: String) { self.description = description }
+
+    func prefixed(_ prefix: String) -> MetricError {
+        var error = self
+        error.prefix = prefix
+        return error
+    }
 }
 
 extension CoreV1.Pod {

@@ -18,6 +18,7 @@ public struct JobController: Controller {
     private let loop: ControllerLoop
     private let writer: Writer
     private let pods: ControlledObjects<BatchV1.Job, CoreV1.Pod>
+    private let namespaces: Informer
     private let untracking: JobPodUntracking
     /// Backoffs of Jobs whose last pods failed.
     private let backoffs = BackoffTable()
@@ -29,7 +30,9 @@ public struct JobController: Controller {
         loop = ControllerLoop(context, workersMin: Self.workersMin)
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
-        loop.reconciles(pods.owners).ownsMany(pods)
+        namespaces = context.informers.informer(CoreV1.Namespace.messageType)
+        // The deletion of a namespace's pods enqueues their Jobs.
+        loop.reconciles(pods.owners).ownsMany(pods).watches(namespaces) { _ in [] }.retriesAfterQuotaChanges(context)
         untracking = JobPodUntracking(context, pods)
         let features = context.settings.optionalAPIs.features
         workloads = features.has(.workloadWithJob) && features.has(.genericWorkload) ? JobWorkloads(context, loop) : nil
@@ -89,7 +92,10 @@ public struct JobController: Controller {
             job: job, selector: try LabelSelector(checked: job.spec.selector),
             pods: pods.controlled(by: job), orphans: pods.orphans(for: job),
             backoff: known?.uid == job.metadata.uid ? known?.backoff : nil, ending: ending,
-            isBusy: loop.keyCount >= Self.busyCount, now: context.time.now)
+            isBusy: loop.keyCount >= Self.busyCount,
+            isInTerminatingNamespace: job.spec.backoffLimitPerIndex != nil
+                && namespaces.object(ObjectKey(name: key.namespace))?.objectMeta.isBeingDeleted == true,
+            now: context.time.now)
     }
 }
 

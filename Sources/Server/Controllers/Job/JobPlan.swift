@@ -18,6 +18,8 @@ struct ObservedJob: Sendable {
     var isBusy = false
     /// The name of the PodGroup of its pods; nil if they are scheduled one by one.
     var podGroup: String?
+    /// Whether its namespace is being deleted, so that no pod can be replaced.
+    var isInTerminatingNamespace = false
     var now: Timestamp
 
     /// Maximum number of pods created or deleted in one round.
@@ -32,7 +34,7 @@ struct ObservedJob: Sendable {
     var progress: JobProgress { progress(claim.owned) }
 
     private func progress(_ pods: [CoreV1.Pod]) -> JobProgress {
-        JobProgress(job, pods: pods, backoff: backoff, isEnding: ending != nil)
+        JobProgress(job, pods: pods, backoff: backoff, ending: ending)
     }
 
     /// Why the Job ends, even if pods still run; nil if it continues.

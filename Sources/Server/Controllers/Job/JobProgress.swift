@@ -24,8 +24,9 @@ struct JobProgress: Sendable {
     /// - Parameters:
     ///   - backoff: The backoff after the pods that the status has counted; nil if it is unknown, for example after a
     ///     change of the leader.
-    ///   - isEnding: Whether pods are being deleted because the Job ends. Such deletions are not failures of an index.
-    init(_ job: BatchV1.Job, pods: [CoreV1.Pod], backoff: PodBackoff?, isEnding: Bool) {
+    ///   - ending: Why the Job ends, if its pods are being deleted for that. Such deletions are not failures of an
+    ///     index, and no failures at all if the Job succeeds.
+    init(_ job: BatchV1.Job, pods: [CoreV1.Pod], backoff: PodBackoff?, ending: JobOutcome?) {
         self.job = job
         self.pods = pods.sorted { a, b in
             (a.completionIndex ?? -1, a.metadata.name) < (b.completionIndex ?? -1, b.metadata.name)
@@ -39,7 +40,8 @@ struct JobProgress: Sendable {
             $0.isTracked && !known.contains($0.metadata.uid) && job.hasValidIndex($0)
         }
         let newSucceeded = new.filter { $0.status.phase == "Succeeded" }
-        let newFailed = new.filter(job.isFailed)
+        let isSucceeding = ending?.isSuccess == true
+        let newFailed = new.filter { job.isFailed($0) && !(isSucceeding && $0.isBeingDeleted) }
         succeeded = status.succeeded + newSucceeded.count + uncounted.succeeded.count
         failed = status.failed + newFailed.count { job.judge($0).isCounted } + uncounted.failed.count
         let counted = self.pods.filter { !$0.isTracked || known.contains($0.metadata.uid) }
@@ -49,7 +51,7 @@ struct JobProgress: Sendable {
                 succeeded: counted.filter { $0.status.phase == "Succeeded" },
                 failed: counted.filter(job.isFailed))
         self.backoff = before.after(succeeded: newSucceeded, failed: newFailed)
-        if job.isIndexed { findIndexes(isEnding) }
+        if job.isIndexed { findIndexes(ending != nil) }
     }
 
     private mutating func findIndexes(_ isEnding: Bool) {
@@ -84,6 +86,8 @@ struct JobProgress: Sendable {
 enum JobOutcome: Hashable, Sendable {
     case success(reason: String, message: String)
     case failure(reason: String, message: String)
+
+    var isSuccess: Bool { if case .success = self { true } else { false } }
 }
 
 extension JobProgress {

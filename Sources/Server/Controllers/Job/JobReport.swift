@@ -55,7 +55,8 @@ extension ObservedJob {
             progress.countAll(in: &updated.status)
             notes += updated.finish(outcome, now)
         } else {
-            report.removals = progress.count(progress.endedPods(outcome), outcome, in: &updated.status)
+            let ended = progress.endedPods(outcome, areReplaced: !isInTerminatingNamespace)
+            report.removals = progress.count(ended, outcome, in: &updated.status)
         }
         if updated.status != job.status {
             if let pause = pause(before: updated.status, progress) {
@@ -90,7 +91,9 @@ extension ObservedJob {
 
 extension JobProgress {
     /// Pods whose finalizer can be removed, because they or the Job have ended.
-    fileprivate func endedPods(_ outcome: JobOutcome?) -> [CoreV1.Pod] {
+    ///
+    /// - Parameter areReplaced: Whether a failed pod can wait for the next pod of its index.
+    fileprivate func endedPods(_ outcome: JobOutcome?, areReplaced: Bool) -> [CoreV1.Pod] {
         pods.filter { pod in
             guard pod.isTracked else { return false }
             if outcome != nil || job.metadata.isBeingDeleted || pod.status.phase == "Succeeded" {
@@ -98,7 +101,7 @@ extension JobProgress {
             }
             guard job.isFailed(pod) else { return false }
             let waiting = pod.completionIndex.flatMap { predecessors[$0] }
-            return waiting?.metadata.uid != pod.metadata.uid
+            return !areReplaced || waiting?.metadata.uid != pod.metadata.uid
         }
     }
 
@@ -153,7 +156,7 @@ extension JobProgress {
     /// that have not ended.
     private func isFailure(_ pod: CoreV1.Pod, _ outcome: JobOutcome?) -> Bool {
         guard job.hasValidIndex(pod) else { return false }
-        let isJobFailing = if case .failure? = outcome { true } else { false }
-        return (isJobFailing || job.isFailed(pod)) && job.judge(pod).isCounted
+        if outcome?.isSuccess == true, pod.isBeingDeleted { return false }
+        return (outcome?.isSuccess == false || job.isFailed(pod)) && job.judge(pod).isCounted
     }
 }

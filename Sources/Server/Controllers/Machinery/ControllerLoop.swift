@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import Kubernetes
 import Logging
 import Synchronization
 import Wire
@@ -50,6 +51,21 @@ final class ControllerLoop: Sendable {
         let feed = Feed(informer: objects.objects, keys: objects.owners(of:)) {
             Self.delay(objectCount: objects.countControlled(with: $0.object))
         }
+        feeds.withLock { $0.append(feed) }
+        return self
+    }
+
+    /// Retries the failed objects of a namespace when the limits of one of its quotas change, without their backoff.
+    @discardableResult
+    func retriesAfterQuotaChanges(_ context: ControllerContext) -> ControllerLoop {
+        let quotas = context.informers.informer(CoreV1.ResourceQuota.messageType)
+        var feed = Feed(informer: quotas) { [workers] change in
+            let limits = [change.old, change.new].map { $0.flatMap(CoreV1.ResourceQuota.init)?.status.hard }
+            guard change.old != nil, limits[0] != limits[1] else { return [] }
+            return workers.failedKeys.filter { $0.namespace == change.key.namespace }
+        }
+        // Admission may see the change a moment later.
+        feed.delay = { _ in .milliseconds(500) }
         feeds.withLock { $0.append(feed) }
         return self
     }

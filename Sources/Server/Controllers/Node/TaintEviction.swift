@@ -88,8 +88,8 @@ public final class TaintEviction: Controller {
         var decision = Decision()
         for pod in pods where !pod.metadata.isBeingDeleted {
             let left = taints.compactMap { taint in
-                pod.toleratedTime(of: taint).map { tolerated in
-                    let left = tolerated - times.age(taint, on: pod, uptime: uptime)
+                times.deadline(of: pod, under: taint, uptime: uptime).map { deadline in
+                    let left = deadline - uptime
                     let isOfReadiness = [NodeTaint.notReady, NodeTaint.unreachable].contains(taint.key)
                     return isOfReadiness ? max(left, hearsNodesAt - uptime) : left
                 }
@@ -117,12 +117,10 @@ extension CoreV1.Pod {
         return [.announce(note), .mergeStatus(self, status), .delete(tree, DeleteOptions())]
     }
 
-    /// How long the pod can stay on a node with this taint; nil for any time. For a pod that was bound after the taint
-    /// was added, this time starts at the binding.
-    fileprivate func toleratedTime(of taint: CoreV1.Taint) -> Duration? {
-        let tolerations = spec.tolerations.filter { $0.tolerates(taint) }
-        guard !tolerations.isEmpty else { return .zero }
-        return tolerations.compactMap(\.tolerationSeconds).min().map(Duration.tolerated)
+    /// How long the pod can stay on a node with this taint, by the first toleration that matches; nil for any time.
+    func toleratedTime(of taint: CoreV1.Taint) -> Duration? {
+        guard let toleration = spec.tolerations.first(where: { $0.tolerates(taint) }) else { return .zero }
+        return toleration.tolerationSeconds.map(Duration.tolerated)
     }
 }
 

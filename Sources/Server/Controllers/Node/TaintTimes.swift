@@ -9,6 +9,9 @@ struct TaintTimes: Sendable {
     private var taints: [CoreV1.Taint: Duration] = [:]
     /// When pods were bound to the node, by their uid.
     private var pods: [String: Duration] = [:]
+    /// Of each pod that has to leave: since when that has been so without a pause, and until when it can stay. A taint
+    /// that replaces another does not restart the time.
+    private var stays: [String: (since: Duration, until: Duration)] = [:]
 
     /// Records the taints and the pods of the node, and removes all others.
     mutating func observe(_ taints: [CoreV1.Taint], _ pods: [CoreV1.Pod], now: Timestamp, uptime: Duration) {
@@ -20,11 +23,32 @@ struct TaintTimes: Sendable {
             let uid = pod.metadata.uid
             self.pods[uid] = knownPods[uid] ?? time(since: pod.boundAt ?? Timestamp(seconds: 0))
         }
+        let knownStays = stays
+        stays = [:]
+        for pod in pods {
+            let limits = taints.compactMap { taint in
+                pod.toleratedTime(of: taint).map { (since: start(of: taint, on: pod, uptime), tolerated: $0) }
+            }
+            guard var since = limits.map(\.since).min(), let shortest = limits.map(\.tolerated).min(),
+                var until = limits.map({ $0.since + $0.tolerated }).min()
+            else { continue }
+            if let known = knownStays[pod.metadata.uid] {
+                (since, until) = (known.since, min(until, max(known.since + shortest, known.until)))
+            }
+            stays[pod.metadata.uid] = (since, until)
+        }
     }
 
-    /// How long an observed taint has applied to an observed pod.
-    func age(_ taint: CoreV1.Taint, on pod: CoreV1.Pod, uptime: Duration) -> Duration {
-        uptime - max(taints[taint] ?? uptime, pods[pod.metadata.uid] ?? uptime)
+    /// When an observed pod has to leave because of an observed taint; nil for never.
+    func deadline(of pod: CoreV1.Pod, under taint: CoreV1.Taint, uptime: Duration) -> Duration? {
+        guard let tolerated = pod.toleratedTime(of: taint) else { return nil }
+        let own = start(of: taint, on: pod, uptime) + tolerated
+        return stays[pod.metadata.uid].map { min(own, max($0.since + tolerated, $0.until)) } ?? own
+    }
+
+    /// For a pod that was bound after the taint was added, the time starts at the binding.
+    private func start(of taint: CoreV1.Taint, on pod: CoreV1.Pod, _ uptime: Duration) -> Duration {
+        max(taints[taint] ?? uptime, pods[pod.metadata.uid] ?? uptime)
     }
 }
 

@@ -34,7 +34,7 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
         pods.objects.addDigest(PodDigest.self)
-        loop.reconciles(pods.owners).ownsMany(pods)
+        loop.reconciles(pods.owners).ownsMany(pods).retriesAfterQuotaChanges(context)
     }
 
     func run() async {
@@ -43,7 +43,8 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         guard let observed = try observe(key) else { return nil }
-        let writes = observed.plan().writes
+        let plan = observed.plan()
+        let writes = plan.writes
         var failure: APIError?
         do throws(APIError) {
             try await writer.perform(writes)
@@ -51,7 +52,8 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
             failure = error
         }
         guard let result = writes.isEmpty ? observed : try observe(key) else { return nil }
-        let report = result.report(failure: failure)
+        var report = result.report(failure: failure)
+        if let pause = plan.requeueAfter { report.requeue(after: pause) }
         try await writer.perform(report.writes)
         if let failure { throw failure }
         return report.requeueAfter

@@ -24,7 +24,7 @@ public struct StatefulSetController: Controller {
         claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType, .controller)
         pods.objects.addDigest(PodDigest.self)
         claims.addDigest(ClaimDigest.self)
-        loop.reconciles(pods.owners).owns(pods)
+        loop.reconciles(pods.owners).owns(pods).retriesAfterQuotaChanges(context)
         loop.watches(claims) { change in
             // A pod may be waiting for the deletion of its predecessor's claim.
             guard change.new == nil else { return [] }
@@ -38,9 +38,8 @@ public struct StatefulSetController: Controller {
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
-        guard let set = pods.owners.view(AppsV1.StatefulSet.self, key), !set.metadata.isBeingDeleted else {
-            return nil
-        }
+        guard let set = pods.owners.view(AppsV1.StatefulSet.self, key) else { return nil }
+        guard !set.metadata.isBeingDeleted else { return try await reportRemainingPods(of: set) }
         let selector = try LabelSelector(checked: set.spec.selector)
         let history = RevisionHistory(
             of: set.tree, selector: selector, controlled: revisions.controlled(by: set),
@@ -62,6 +61,17 @@ public struct StatefulSetController: Controller {
         try await writer.perform(report.writes)
         if let failure { throw failure }
         try await writer.perform(pastRevisions(history, [current, update], result))
+        return report.requeueAfter
+    }
+
+    /// The garbage collector deletes the pods and the revisions of a set that is being deleted.
+    private func reportRemainingPods(of set: AppsV1.StatefulSet) async throws(APIError) -> Duration? {
+        let report = ObservedStatefulSet(
+            set: set, pods: pods.digests(by: set).filter { set.ordinal(of: $0) != nil },
+            current: StatefulSetRevision(name: set.status.currentRevision, set: set),
+            update: StatefulSetRevision(name: set.status.updateRevision, set: set), now: context.time.now
+        ).report()
+        try await writer.perform(report.writes)
         return report.requeueAfter
     }
 

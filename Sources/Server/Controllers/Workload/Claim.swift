@@ -55,6 +55,8 @@ struct Claim<Object: Claimable>: Sendable {
 
     private mutating func adopt(_ object: Object, by owner: Message) {
         var (object, tree) = (object, object.tree)
+        // The object may already name the owner, though not as its controller.
+        tree.objectMeta.ownerReferences.removeAll { $0.uid == owner.objectMeta.uid }
         tree.objectMeta.ownerReferences.append(MetaV1.OwnerReference(controller: owner))
         if let finalizer, !tree.objectMeta.finalizers.contains(finalizer) {
             tree.objectMeta.finalizers.append(finalizer)

@@ -104,6 +104,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     /// Number of failures of `key` since ``forget(_:)``.
     public func failureCount(_ key: Key) -> Int { failures[key, default: 0] }
 
+    var failedKeys: [Key] { Array(failures.keys) }
+
     /// Returns the next key to process, or nil. The caller must call ``finish(_:)`` afterwards.
     public mutating func next(now: Duration) -> Key? {
         advance(to: now)

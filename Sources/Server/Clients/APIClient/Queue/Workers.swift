@@ -46,6 +46,9 @@ public final class Workers<Key: WorkKey>: Sendable {
     /// Number of consecutive failures of `key`.
     public func failureCount(_ key: Key) -> Int { state.withLock { $0.queue.failureCount(key) } }
 
+    /// The keys whose last attempt has failed.
+    public var failedKeys: [Key] { state.withLock { $0.queue.failedKeys } }
+
     /// Returns whether keys were dropped since the last call, so that all must be added again.
     public func resetDropped() -> Bool {
         state.withLock { state in
