@@ -74,7 +74,8 @@ struct WebhookRuleTests {
         try await world.webhook(kind, "w", resources: #"["*/*"]"#)
         try await world.must(
             .post(
-                "/api/v1/namespaces/a/pods/p/binding", #"{"target":{"kind":"Node","name":"n"}}"#))
+                "/api/v1/namespaces/a/pods/p/binding", #"{"metadata":{"name":"p"},"target":{"kind":"Node","name":"n"}}"#
+            ))
         try await world.must(.post("/api/v1/namespaces/a/pods/q/eviction", #"{"metadata":{"name":"q"}}"#))
         try await world.must(.post("/api/v1/namespaces/a/serviceaccounts/default/token", "{}"))
         try await world.must(

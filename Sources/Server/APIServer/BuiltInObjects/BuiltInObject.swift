@@ -75,16 +75,26 @@ extension APIClient {
 
     private func make(_ object: Message) async throws(APIError) -> Message {
         let address = ResourceAddress(object.type, namespace: object.objectMeta.namespace)
-        return try await create(object, at: address, WriteOptions())
+        return try await create(object, at: address, WriteOptions(of: object))
     }
 
     private func apply(_ correction: Correction) async throws(APIError) -> Message {
         switch correction {
         case .update(let object):
-            return try await update(object, at: ResourceAddress(of: object), WriteOptions())
+            return try await update(object, at: ResourceAddress(of: object), WriteOptions(of: object))
         case .recreate(let object, let uid):
             _ = try await delete(ResourceAddress(of: object), DeleteOptions(uid: uid))
             return try await make(object)
+        }
+    }
+}
+
+extension WriteOptions {
+    /// Names the field manager that the object has in Kubernetes.
+    fileprivate init(of object: Message) {
+        self.init()
+        if object.type.group == "flowcontrol.apiserver.k8s.io" {
+            fieldManager = "api-priority-and-fairness-config-producer-v1"
         }
     }
 }

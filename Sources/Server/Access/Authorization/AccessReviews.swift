@@ -68,6 +68,12 @@ public struct AccessReviews: Sendable {
         var faults =
             question.faults + review.spec.subjectFaults
             + ReviewedSelectors.faults(question.resource)
+        var others = review.metadata
+        (others.namespace, others.managedFields) = ("", [])
+        if !others.tree.isEmpty {
+            let shown = String(decoding: Value.message(review.metadata.tree).json, as: UTF8.self)
+            faults.append(.invalid("metadata", shown, "must be empty except for namespace"))
+        }
         if let asked = question.resource, asked.namespace != review.metadata.namespace {
             faults.append(
                 .invalid(

@@ -60,7 +60,18 @@ struct RuleMatcher: Sendable {
     }
 
     private func allows(resource: String, subresource: String) -> Bool {
-        resources.contains { pattern in
+        // A review may name both in its resource: `pods/exec`.
+        if subresource.isEmpty, let slash = resource.utf8.firstIndex(of: UInt8(ascii: "/")) {
+            let (main, rest) = (String(resource[..<slash]), String(resource[slash...].dropFirst()))
+            return resources.contains { pattern in
+                switch pattern {
+                case .everything: true
+                case .anySubresource: false
+                case .exact(let one, let other): one == main && other == rest && !rest.isEmpty
+                }
+            }
+        }
+        return resources.contains { pattern in
             switch pattern {
             case .everything: true
             case .anySubresource(let wanted): wanted == subresource

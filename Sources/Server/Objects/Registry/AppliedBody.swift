@@ -150,9 +150,12 @@ extension Registry {
         _ body: AppliedBody, to current: Message?, _ operation: Operation
     ) async throws(APIError) -> Message {
         let now = environment.now().wholeSeconds
-        return try await withVersions(of: operation) { (versions) throws(APIError) in
+        var object = try await withVersions(of: operation) { (versions) throws(APIError) in
             try body.applied(to: current, at: now, &versions)
         }
+        // A configuration may have fields that are pruned, below a part that preserves unknown ones.
+        if object.type.isCustom { try object.removeUnknownFields() }
+        return object
     }
 }
 

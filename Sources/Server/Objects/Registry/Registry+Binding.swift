@@ -10,12 +10,15 @@ extension Registry {
         guard let binding = CoreV1.Binding(sent) else {
             throw .badRequest("the body is no Binding")
         }
+        let name = operation.name ?? binding.metadata.name
+        guard binding.metadata.name == name else {
+            throw .badRequest("name in URL does not match name in Binding object")
+        }
         try checkTarget(binding.target)
         try setNamespace(of: &sent, operation)
         var pods = operation
         pods.verb = .update
         pods.write.fieldManager = ""  // As in Kubernetes, no manager owns the pod's node.
-        let name = operation.name ?? binding.metadata.name
         let now = Timestamp(seconds: environment.now().seconds)
         _ = try await change(pods, name: name, retries: true) {
             (current: Message) throws(APIError) in

@@ -79,7 +79,7 @@ extension Registry {
             $0.status = "Success"
             $0.details = MetaV1.StatusDetails {
                 $0.name = tree.metadata.name
-                $0.group = tree.type.group
+                $0.group = operation.servedType.group
                 $0.kind = operation.resource.name
                 $0.uid = tree.metadata.uid
             }

@@ -16,7 +16,7 @@ extension Registry {
             throw .badRequest("the body is no Eviction")
         }
         let name = operation.name ?? ""
-        guard eviction.metadata.name.isEmpty || eviction.metadata.name == name else {
+        guard eviction.metadata.name == name else {
             throw .badRequest("name in URL does not match name in Eviction object")
         }
         var deletion = operation

@@ -6,8 +6,9 @@ extension Operation {
     /// Returns the manager that will own the written fields; nil for writes by the server itself.
     func fieldManager(_ operation: FieldManager.Operation) -> FieldManager? {
         guard !write.fieldManager.isEmpty else { return nil }
+        let type = subresource?.name == "token" ? bodyType : servedType
         return FieldManager(
-            write.fieldManager, operation, apiVersion: servedType.apiVersion, subresource: subresource?.name ?? "")
+            write.fieldManager, operation, apiVersion: type.apiVersion, subresource: subresource?.name ?? "")
     }
 
     /// Fields that the operation can't change.
@@ -20,7 +21,7 @@ extension Registry {
     /// - Parameters:
     ///   - object: With its defaults, which the writer also owns.
     ///   - old: Nil if the object is created.
-    func recordOwners(of object: inout Message, replacing old: Message?, _ operation: Operation) async {
+    package func recordOwners(of object: inout Message, replacing old: Message?, _ operation: Operation) async {
         guard !operation.write.hasOwners, object.type.hasObjectMeta,
             let manager = operation.fieldManager(.update)
         else { return }
@@ -78,8 +79,9 @@ extension Registry {
     ) -> (ManagedFields, isGiven: Bool) {
         // As in Kubernetes, invalid stored managed fields are discarded.
         let stored = old.flatMap { try? ManagedFields(of: $0, isStored: true) } ?? ManagedFields()
-        guard operation.subresource == nil, let given = object.managedFields, given != old?.managedFields else {
-            return (stored, false)
+        guard operation.subresource == nil, object.managedFields != old?.managedFields else { return (stored, false) }
+        guard object.managedFields != nil else {
+            return operation.sendsEmptyManagedFields ? (ManagedFields(), true) : (stored, false)
         }
         if object.resetsManagedFields { return (ManagedFields(), true) }
         guard let managed = try? ManagedFields(of: object, isStored: false), !managed.isEmpty, managed != stored

@@ -1,5 +1,6 @@
 import APIErrors
 import Kubernetes
+import Validation
 import Wire
 
 extension Operation {
@@ -29,11 +30,7 @@ extension Registry {
             return .tree(try Self.scale(of: tree, main).tree, status: 200)
         case .update:
             let asked = try decodedScale(operation)
-            guard asked.metadata.name == operation.name else {
-                throw .badRequest(
-                    "the name of the object (\(asked.metadata.name)) does not match the name on the URL (\(operation.name ?? ""))"
-                )
-            }
+            try Self.checkName(of: asked, operation)
             return try await setScale(main) { (current: Message) async throws(APIError) in
                 try await scaled(current, asked, operation)
             }
@@ -41,14 +38,16 @@ extension Registry {
             let body = try AppliedBody(operation)
             return try await setScale(main) { (current: Message) async throws(APIError) in
                 let applied = try await apply(body, to: current, operation)
-                try Self.check(Self.scale(of: applied, main))
+                try Self.check(Self.scale(of: applied, main), rulesContext(operation))
                 return applied
             }
         case .patch:
             let patch = try PatchBody(operation)
             return try await setScale(main) { (current: Message) async throws(APIError) in
                 let patched = try patch.applied(to: Self.scale(of: current, main).tree)
-                return try await scaled(current, AutoscalingV1.Scale(unchecked: patched), operation)
+                let wanted = AutoscalingV1.Scale(unchecked: try inNamespace(patched, operation))
+                try Self.checkName(of: wanted, operation)
+                return try await scaled(current, wanted, operation)
             }
         default: throw .methodNotAllowed
         }
@@ -59,6 +58,11 @@ extension Registry {
             throw .badRequest("the body is no Scale")
         }
         return scale
+    }
+
+    private static func checkName(of scale: AutoscalingV1.Scale, _ operation: Operation) throws(APIError) {
+        let name = operation.name ?? ""
+        guard scale.metadata.name == name else { throw .nameMismatch(scale.metadata.name, path: name) }
     }
 
     private func setScale(
@@ -73,10 +77,10 @@ extension Registry {
     func scaled(
         _ current: Message, _ wanted: AutoscalingV1.Scale, _ operation: Operation
     ) async throws(APIError) -> Message {
-        try Self.check(wanted)
+        try Self.check(wanted, rulesContext(operation))
         try checkIsMeant(current.metadata, by: wanted, operation)
         var new = current
-        new.metadata.resourceVersion = wanted.metadata.resourceVersion
+        if !wanted.metadata.namesNoVersion { new.metadata.resourceVersion = wanted.metadata.resourceVersion }
         let replicas = Value.int(Int64(wanted.spec.replicas))
         if let paths = operation.type.structure?.scale {
             new.content.set(replicas, at: paths.specReplicas)
@@ -104,16 +108,10 @@ extension Registry {
             because: "Precondition failed: UID in precondition: \(given), UID in object meta: \(current.uid)")
     }
 
-    private static func check(_ scale: AutoscalingV1.Scale) throws(APIError) {
-        guard scale.spec.replicas < 0 else { return }
-        throw .invalid(
-            GroupKind(group: "autoscaling", kind: "Scale"), scale.metadata.name,
-            causes: [
-                APIError.Cause(
-                    reason: "FieldValueInvalid",
-                    message: "Invalid value: \(scale.spec.replicas): must be greater than or equal to 0",
-                    field: "spec.replicas")
-            ])
+    private static func check(_ scale: AutoscalingV1.Scale, _ context: ValidationContext) throws(APIError) {
+        let errors = ObjectRules.errors(inScale: scale.tree, context)
+        guard !errors.isEmpty else { return }
+        throw .invalid(GroupKind(group: "autoscaling", kind: "Scale"), scale.metadata.name, causes: errors.map(\.cause))
     }
 
     private static func setting(_ value: Value, _ field: String, _ to: Value) -> Value {

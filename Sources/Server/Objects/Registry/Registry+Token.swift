@@ -11,7 +11,9 @@ extension Registry {
             throw .badRequest("the body is no TokenRequest")
         }
         sent.spec.expirationSeconds = sent.spec.expirationSeconds ?? TokenRequests.lifetimeSecondsDefault
-        var admission = admissionRequest(sent.tree, replacing: nil, operation)
+        var owned = sent.tree
+        await recordOwners(of: &owned, replacing: nil, operation)
+        var admission = admissionRequest(owned, replacing: nil, operation)
         try await Admission.mutate(&admission)
         var main = operation
         main.subresource = nil

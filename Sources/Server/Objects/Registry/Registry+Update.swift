@@ -107,9 +107,7 @@ extension Registry {
             guard newMeta.resourceVersion == oldMeta.resourceVersion else {
                 throw .conflict(operation.qualified, oldMeta.name)
             }
-        } else if operation.verb == .update,
-            operation.type.traits.contains(.updateNamesVersion)
-        {
+        } else if operation.type.traits.contains(.updateNamesVersion) {
             throw .missingResourceVersion(operation.qualified, oldMeta.name)
         }
     }

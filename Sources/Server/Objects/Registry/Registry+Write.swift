@@ -60,6 +60,7 @@ extension Registry {
             return try await store(complete, over: current, operation)
         }
         var admitted = proposal
+        if old == nil { admitted.removeDeletion() }
         ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
         await recordOwners(of: &admitted, replacing: old, operation)
         try await mutate(&admitted, replacing: old, operation)
@@ -128,5 +129,14 @@ extension Registry {
 
     private func generatedName(_ prefix: String) -> String {
         GeneratedName.make(prefix: prefix, random: environment.random())
+    }
+}
+
+extension Message {
+    /// A new object is not being deleted, so its creator must not own the fields that say so.
+    fileprivate mutating func removeDeletion() {
+        guard metadata.deletionTimestamp != nil || metadata.deletionGracePeriodSeconds != nil else { return }
+        metadata.deletionTimestamp = nil
+        metadata.deletionGracePeriodSeconds = nil
     }
 }

@@ -3,7 +3,7 @@ internal import Wire
 
 /// How a kind uses `metadata.generation`.
 enum Generation {
-    /// Always 0.
+    /// Stays as it was created.
     case none
     /// Always 1.
     case one
@@ -18,10 +18,10 @@ enum Generation {
         static let annotations = Metadata(rawValue: 1 << 1)
     }
 
-    /// The generation of a new object.
-    var first: Int {
+    /// The generation of a new object; nil for the one that it was sent with.
+    var first: Int? {
         switch self {
-        case .none, .changesAfterCreation: 0
+        case .none, .changesAfterCreation: nil
         case .one, .changes: 1
         }
     }

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// An immutable field.
@@ -21,8 +22,12 @@ struct ImmutableField: Sendable {
     func check(_ new: Message, _ old: Message, _ errors: inout ErrorCollector) {
         let value = value(in: new)
         if value != self.value(in: old) {
-            errors.invalid(path, JSONValue(value), "field is immutable")
+            errors.invalid(path, Self.shown(value), "field is immutable")
         }
+    }
+
+    private static func shown(_ value: Value?) -> any BadValue {
+        if case .message(let message) = value { InternalValue(message) } else { JSONValue(value) }
     }
 
     private func value(in message: Message) -> Value? {

@@ -15,7 +15,7 @@ extension ObjectRules {
             metadata.deletionTimestamp = nil
             metadata.deletionGracePeriodSeconds = nil
             metadata.selfLink = ""
-            metadata.generation = rules.generation.first
+            if let first = rules.generation.first { metadata.generation = first }
         }
         if tree.type.hasStatusSubresource, tree.type !== CoreV1.Node.messageType {
             tree["status"] = nil
@@ -88,7 +88,7 @@ extension ObjectRules {
 
 extension MetaV1.ObjectMeta {
     /// The metadata that clients write.
-    static let writtenFields = ["labels", "annotations", "finalizers", "ownerReferences"]
+    static let writtenFields = ["labels", "annotations", "finalizers", "ownerReferences", "deletionTimestamp"]
 
     /// Restores `fields` of the metadata to their old values.
     mutating func restore(_ fields: [String], from old: MetaV1.ObjectMeta) {

@@ -77,7 +77,7 @@ public enum ObjectRules {
             if errors.all.isEmpty { break }
         }
         errors.at("metadata") {
-            MetadataChecks.addedFinalizers(metadata(of: new), metadata(of: old), of: new.type, &$0)
+            MetadataChecks.changed(metadata(of: new), metadata(of: old), of: new.type, &$0)
         }
         errors.custom(new, old: old, subresource: subresource)
         if subresource == "status" {
@@ -96,6 +96,14 @@ public enum ObjectRules {
         check(old, &known)
         let before = Set(known.all)
         return errors.all.filter { !before.contains($0) }
+    }
+
+    /// Returns the errors in the body of a `scale` subresource.
+    public static func errors(inScale scale: Message, _ context: ValidationContext) -> [FieldError] {
+        var errors = ErrorCollector(context)
+        errors.at("metadata") { MetadataChecks.labelsAndOwners(metadata(of: scale), &$0) }
+        errors.atLeast(0, "spec.replicas", AutoscalingV1.Scale(unchecked: scale).spec.replicas)
+        return errors.all
     }
 
     /// Returns warnings about a valid object that may not work as its author expects, with Kubernetes' messages.

@@ -61,8 +61,13 @@ public struct FieldChanges: Equatable, Sendable {
         var inner = FieldChanges()
         switch schema.resolved(old, new) {
         case .whole, .free:
-            changed.append(step, isMember: new != nil && old != new)
-            removed.append(step, isMember: new == nil)
+            if case .free = schema {
+                // A value without a schema may turn into a map, or cease to be one.
+                inner.compare(old?.asMap ?? ValueMap(), new?.asMap ?? ValueMap(), .all(.free))
+                inner.sort()
+            }
+            changed.append(step, isMember: new != nil && old != new, inner.changed)
+            removed.append(step, isMember: new == nil, inner.removed)
             return
         case .message(let type):
             switch (old, new) {

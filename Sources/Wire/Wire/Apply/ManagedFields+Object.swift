@@ -22,7 +22,11 @@ extension ManagedFields {
     public init(of object: Message, isStored: Bool) throws(ManagedFieldsError) {
         guard case .list(let list)? = object.managedFields else { return }
         entries.reserveCapacity(list.count)
-        for case .message(let entry) in list { entries.append(try Self.entry(entry, isStored)) }
+        for case .message(let message) in list {
+            let entry = try Self.entry(message, isStored)
+            // Of a client's entries for one manager, the last one counts.
+            if !isStored, let index = index(of: entry.manager) { entries[index] = entry } else { entries.append(entry) }
+        }
     }
 
     private static func entry(_ message: Message, _ isStored: Bool) throws(ManagedFieldsError) -> Entry {

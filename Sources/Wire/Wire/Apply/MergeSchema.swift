@@ -16,13 +16,18 @@ enum MergeSchema {
     enum Element {
         case whole, free
         case message(MessageType)
+        /// A message that is replaced as a whole.
+        case atomic(MessageType)
+        /// A message in the form of JSON.
+        case members(MessageType)
         case node(SchemaNode)
 
         var schema: MergeSchema {
             switch self {
-            case .whole: .whole
+            case .whole, .atomic: .whole
             case .free: .free
             case .message(let type): .message(type)
+            case .members(let type): .map(.message(type))
             case .node(let node): MergeSchema(node)
             }
         }
@@ -31,7 +36,8 @@ enum MergeSchema {
         func keyDefault(_ name: String) -> Value? {
             switch self {
             case .whole, .free: nil
-            case .message(let type): type.path(to: name)?.field.keyDefault
+            case .message(let type), .members(let type): type.path(to: name)?.field.keyDefault
+            case .atomic(let type): type.path(to: name)?.field.empty
             case .node(let node): node.property(name)?.defaultValue
             }
         }
@@ -42,24 +48,48 @@ enum MergeSchema {
         case all(Element)
         /// The fields of a custom kind's object.
         case fields(SchemaNode)
+        /// The fields of a message in the form of JSON: the metadata of an embedded resource.
+        case message(MessageType)
+
+        private static let metadata = Schema.messageType("kubernetes.meta.v1.ObjectMeta")
 
         func schema(of name: String) -> MergeSchema {
             switch self {
             case .all(let element): element.schema
+            case .fields(let node) where node.isEmbeddedResource && name == "metadata": .map(.message(Self.metadata))
             case .fields(let node): node.field(name).map(MergeSchema.init) ?? .free
+            case .message(let type): type.field(name)?.mergeSchema.ofJSON ?? .free
             }
         }
 
         /// Whether a member is a field in the schema, not a key of a map.
         func names(_ name: String) -> Bool {
-            guard case .fields(let node) = self else { return false }
-            return node.property(name) != nil
+            switch self {
+            case .all: false
+            case .fields(let node):
+                node.property(name) != nil
+                    || node.isEmbeddedResource && ["apiVersion", "kind", "metadata"].contains(name)
+            case .message(let type): type.field(name) != nil
+            }
         }
 
         /// Whether a member of this name is allowed.
         func allows(_ name: String) -> Bool {
-            guard case .fields(let node) = self else { return true }
-            return node.preservesUnknownFields || node.allowsAdditionalProperties || node.field(name) != nil
+            switch self {
+            case .all: true
+            case .fields(let node):
+                node.isWithinPreserved || node.allowsAdditionalProperties || !node.hasProperties || names(name)
+            case .message: names(name)
+            }
+        }
+    }
+
+    /// The same schema for a value whose messages are maps.
+    private var ofJSON: MergeSchema {
+        switch self {
+        case .message(let type): .map(.message(type))
+        case .list(let keys, .message(let type)): .list(keys: keys, .members(type))
+        default: self
         }
     }
 
@@ -102,8 +132,8 @@ extension Field {
     }
 
     private var element: MergeSchema.Element {
-        guard kind == .message, let type, type.form == .fields, isGranular || !type.isAtomic else { return .whole }
-        return .message(type)
+        guard kind == .message, let type, type.form == .fields else { return .whole }
+        return isGranular || !type.isAtomic ? .message(type) : .atomic(type)
     }
 
     /// The default of this field, if it identifies the items of a list.

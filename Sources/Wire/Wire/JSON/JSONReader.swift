@@ -275,13 +275,18 @@ extension JSONReader {
     private mutating func one(_ number: Int, into message: inout Message) throws(JSONError) {
         guard let type = message.type.field(number)?.type else { return }
         var inner = Message(type)
+        // Go decodes these forms on their own, and never strictly.
+        let known = issues.count
         try object(into: &inner)
+        issues.removeSubrange(known...)
         message[number] = .message(inner)
     }
 
     private mutating func many(_ number: Int, into message: inout Message) throws(JSONError) {
         guard let field = message.type.field(number) else { return }
+        let known = issues.count
         message[number] = .list(try list(of: field))
+        issues.removeSubrange(known...)
     }
 }
 

@@ -18,9 +18,18 @@ public struct MergePatch: Sendable {
             case .null: result[entry.key] = nil
             case .map(let inner):
                 result[entry.key] = merge(inner, into: result[entry.key] ?? .null)
-            default: result[entry.key] = entry.value
+            default: result[entry.key] = withoutNulls(entry.value)
             }
         }
         return .map(result)
+    }
+
+    /// Unlike RFC 7386, Kubernetes also removes the null members of objects in a list.
+    private static func withoutNulls(_ value: Value) -> Value {
+        switch value {
+        case .list(let items): .list(items.map(withoutNulls))
+        case .map(let map): merge(map, into: .null)
+        default: value
+        }
     }
 }

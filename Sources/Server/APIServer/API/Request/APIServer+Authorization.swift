@@ -95,7 +95,9 @@ extension APIServer {
     func evaluateReview(_ operation: Operation) async throws(APIError) -> Outcome {
         guard operation.verb == .create else { throw .methodNotAllowed }
         let registry = operation.batch.map(registry.over) ?? registry
-        let review = try await registry.admitted(sent: registry.decode(operation), operation)
+        var sent = try registry.decode(operation)
+        await registry.recordOwners(of: &sent, replacing: nil, operation)
+        let review = try await registry.admitted(sent: sent, operation)
         let now = registry.environment.now()
         let answer: Message?
         if let review = AuthenticationV1.TokenReview(review) {

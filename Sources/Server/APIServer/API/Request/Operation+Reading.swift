@@ -22,9 +22,15 @@ extension Operation {
         definition = route.definition
         audit = request.audit?.ifLogged
         if let advice = route.definition.deprecationWarning { warnings.add(advice) }
-        list.tableObjects = try IncludedObject(parameter: query["includeObject"] ?? "")
+        if let included = query["includeObject"], request.header("accept").contains("as=Table") {
+            list.tableObjects = try IncludedObject(parameter: included)
+        }
         switch verb {
-        case .get: list.resourceVersion = query["resourceVersion"] ?? ""
+        case .get:
+            if query.flag("export") {
+                throw .badRequest("the export parameter, deprecated since v1.14, is no longer supported")
+            }
+            list.resourceVersion = query["resourceVersion"] ?? ""
         case .list, .watch: try list.read(query, isWatch: verb == .watch)
         case .create, .update: try await readObject(request, query)
         case .patch: try await readPatch(request, query)

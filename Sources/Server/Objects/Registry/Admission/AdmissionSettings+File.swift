@@ -15,7 +15,8 @@ extension AdmissionSettings {
     ) throws(Problem) {
         guard case .map(let map) = configuration, map["kind"] == .string("AdmissionConfiguration"),
             let version = map["apiVersion"],
-            ["v1", "v1alpha1"].map({ .string("apiserver.config.k8s.io/\($0)") }).contains(version)
+            ["apiserver.config.k8s.io/v1", "apiserver.config.k8s.io/v1alpha1", "apiserver.k8s.io/v1alpha1"]
+                .map(Value.string).contains(version)
         else { throw Self.problem("takes an AdmissionConfiguration of apiserver.config.k8s.io/v1") }
         guard case .list(let plugins)? = map["plugins"] else { return }
         for plugin in plugins {

@@ -49,9 +49,10 @@ enum DefinitionRules {
     /// Runs all checks except for those of the metadata.
     static func check(_ new: Definition, old: Definition?, _ errors: inout ErrorCollector) {
         if old == nil {
-            let name = new.metadata.name
-            if name != "\(new.spec.names.plural).\(new.spec.group)" {
-                errors.invalid("metadata.name", name, #"must be spec.names.plural+"."+spec.group"#)
+            let (prefix, expected) = (new.metadata.generateName, "\(new.spec.names.plural).\(new.spec.group)")
+            for (field, name) in [("generateName", prefix.isEmpty ? expected : prefix), ("name", new.metadata.name)]
+            where name != expected {
+                errors.invalid("metadata.\(field)", name, #"must be spec.names.plural+"."+spec.group"#)
             }
         }
         errors.at("spec") { DefinitionChecks(new.spec, old: old).run(&$0) }

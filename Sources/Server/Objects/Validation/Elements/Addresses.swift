@@ -27,7 +27,7 @@ extension ErrorCollector {
 
     /// Checks a CIDR block.
     mutating func addressBlock(_ field: String?, _ text: String) {
-        if let block = AddressRange(text, isLenient: true) {
+        if let block = AddressRange(text, isLenient: true), text.hasSuffix("/\(block.prefixLength)") {
             if block.address.mappedIPv4 != nil {
                 invalid(field, text, "must not have an IPv4-mapped IPv6 address")
             } else if block.masked != block {

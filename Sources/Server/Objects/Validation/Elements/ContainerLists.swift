@@ -79,7 +79,9 @@ enum ContainerLists {
             let target = container.targetContainerName
             if !target.isEmpty, !others.contains(target) { errors.notFound("targetContainerName", target) }
             for field in common.tree.type.fields where notForEphemeral.contains(field.name) {
-                if common.tree[field.number]?.isZero == false { errors.forbidden(field.name, detail) }
+                if let value = common.tree[field.number], !value.isZero || field.presence == .optional {
+                    errors.forbidden(field.name, detail)
+                }
             }
             errors.each("volumeMounts", of: common.volumeMounts) { errors, mount in
                 if !mount.subPath.isEmpty { errors.forbidden("subPath", detail) }

@@ -111,8 +111,12 @@ enum EnvironmentChecks {
         _ selector: CoreV1.ObjectFieldSelector, _ supported: [String], _ errors: inout ErrorCollector
     ) {
         let path = selector.fieldPath
-        if supported.contains(path) { return }
         if path.isEmpty { return errors.required("fieldPath") }
+        guard ["", "v1"].contains(selector.apiVersion) else {
+            return errors.invalid(
+                "fieldPath", path, "error converting fieldPath: unsupported pod version: \(selector.apiVersion)")
+        }
+        if supported.contains(path) { return }
         if let bracket = path.firstIndex(of: "["), path.hasSuffix("']") {
             let key = path[bracket...].dropFirst(2).dropLast(2)
             switch path[..<bracket] {

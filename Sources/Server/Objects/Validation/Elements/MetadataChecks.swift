@@ -58,9 +58,10 @@ enum MetadataChecks {
         }
     }
 
-    private static func finalizers(_ finalizers: [String], _ errors: inout ErrorCollector) {
+    private static func finalizers(_ finalizers: [String], except known: [String] = [], _ errors: inout ErrorCollector)
+    {
         guard !finalizers.isEmpty else { return }
-        for finalizer in finalizers {
+        for finalizer in finalizers where !known.contains(finalizer) {
             errors.invalid("finalizers", finalizer, Syntax.qualifiedName(finalizer))
         }
         if finalizers.contains("orphan"), finalizers.contains("foregroundDeletion") {
@@ -79,12 +80,16 @@ enum MetadataChecks {
             ].contains(type.group)
     }
 
-    /// Checks the finalizers that an update adds.
-    static func addedFinalizers(
+    /// Checks the finalizers and the `generateName` of an update if it changes them.
+    static func changed(
         _ new: MetaV1.ObjectMeta, _ old: MetaV1.ObjectMeta, of type: MessageType, _ errors: inout ErrorCollector
     ) {
-        if new.tree.hasSame("finalizers", as: old.tree) || takesAnyFinalizer(type) { return }
-        qualified(new.finalizers, except: old.finalizers, &errors)
+        if !new.tree.hasSame("generateName", as: old.tree), !new.generateName.isEmpty {
+            errors.invalid("generateName", new.generateName, KindRules.of(type).names(masked(new.generateName)))
+        }
+        guard !new.tree.hasSame("finalizers", as: old.tree) else { return }
+        finalizers(new.finalizers, except: old.finalizers, &errors)
+        if !takesAnyFinalizer(type) { qualified(new.finalizers, except: old.finalizers, &errors) }
     }
 
     private static func qualified(
@@ -99,7 +104,7 @@ enum MetadataChecks {
         }
     }
 
-    private static func labelsAndOwners(_ meta: MetaV1.ObjectMeta, _ errors: inout ErrorCollector) {
+    static func labelsAndOwners(_ meta: MetaV1.ObjectMeta, _ errors: inout ErrorCollector) {
         if case .map(let labels)? = meta.tree["labels"] { errors.labels("labels", labels) }
         if case .map(let map)? = meta.tree["annotations"] { annotations(map, &errors) }
         let owners = meta.ownerReferences
@@ -156,6 +161,15 @@ enum MetadataChecks {
     static func template(_ meta: MetaV1.ObjectMeta, _ errors: inout ErrorCollector) {
         if case .map(let labels)? = meta.tree["labels"] { errors.labels("labels", labels) }
         if case .map(let map)? = meta.tree["annotations"] { annotations(map, &errors) }
+    }
+
+    /// The same for the template of a claim, which must not have other metadata.
+    static func claimTemplate(_ meta: MetaV1.ObjectMeta, _ errors: inout ErrorCollector) {
+        template(meta, &errors)
+        for field in meta.tree.type.fields
+        where meta.tree[field.number] != nil && !["labels", "annotations"].contains(field.name) {
+            errors.forbidden(field.name, "cannot be set")
+        }
     }
 
     private static func noNewFinalizers(

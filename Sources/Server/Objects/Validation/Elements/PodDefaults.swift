@@ -149,14 +149,6 @@ enum PodDefaults {
 
     /// Returns `Always` for an image with the tag `latest` or without a tag and digest, else `IfNotPresent`.
     static func pullPolicy(of image: String) -> String {
-        let bytes = image.utf8
-        if bytes.contains(UInt8(ascii: "@")) { return "IfNotPresent" }
-        // A colon before the last slash is part of the registry's port.
-        let (colon, slash) = (UInt8(ascii: ":"), UInt8(ascii: "/"))
-        guard let mark = bytes.lastIndex(where: { $0 == colon || $0 == slash }),
-            bytes[mark] == colon
-        else { return "Always" }
-        let isLatest = bytes[bytes.index(after: mark)...].elementsEqual("latest".utf8)
-        return isLatest ? "Always" : "IfNotPresent"
+        ImageReference(image).isLatest ? "Always" : "IfNotPresent"
     }
 }

@@ -128,13 +128,7 @@ enum VolumeChecks {
     @Sendable private static func claimTemplate(
         _ template: CoreV1.PersistentVolumeClaimTemplate, _ errors: inout ErrorCollector
     ) {
-        errors.at("metadata") { errors in
-            MetadataChecks.template(template.metadata, &errors)
-            for field in template.metadata.tree.type.fields
-            where template.metadata.tree[field.number] != nil && !["labels", "annotations"].contains(field.name) {
-                errors.forbidden(field.name, "cannot be set")
-            }
-        }
+        errors.at("metadata") { MetadataChecks.claimTemplate(template.metadata, &$0) }
     }
 
     private static let downwardFields = [

@@ -15,6 +15,7 @@ enum APIServiceRules {
                 checks(ApiregistrationV1.APIService.self, .rule(name), .each("spec")),
                 checks(ApiregistrationV1.APIServiceSpec.self, .rule(version), .rule(target)),
             ]
+            service.metadataKeptByStatus = MetaV1.ObjectMeta.writtenFields
             service.checkStatus = { new, _, errors in
                 errors.each("status.conditions", of: new.status.conditions) { errors, condition in
                     errors.oneOf(["True", "False", "Unknown"], "status", condition.status)

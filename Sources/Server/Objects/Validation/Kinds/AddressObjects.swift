@@ -16,7 +16,6 @@ enum AddressRules {
                     .form("name", Syntax.pathSegment, isRequired: true),
                     .form("namespace", Syntax.pathSegment)),
             ]
-            address.checksWholeUpdate = false
             address.immutableFields = ["spec.parentRef"]
         },
         KindRules(NetworkingV1.ServiceCIDR.self) { range in

@@ -30,7 +30,13 @@ enum AdmissionPolicyRules {
                         .oneOf("failurePolicy", "Fail", "Ignore", isRequired: true), .each("paramKind"),
                         .required("matchConstraints"), .each("matchConstraints"), .resourceRules, .matchConditions,
                         .rule(validations)),
+                    checks(
+                        AdmissionregistrationV1.ValidatingAdmissionPolicyStatus.self, .each("typeChecking"),
+                        .elements("conditions", uniqueBy: "type")),
+                    checks(AdmissionregistrationV1.TypeChecking.self, .each("expressionWarnings")),
+                    checks(AdmissionregistrationV1.ExpressionWarning.self, .required("warning"), .required("fieldRef")),
                 ]
+            policy.checksStatus = true
             policy.metadataKeptByStatus = MetaV1.ObjectMeta.writtenFields
             policy.warnings = { new, _ in OtherWarnings.staticName(new) }
         },

@@ -50,13 +50,9 @@ enum CertificateRequestRules {
     ) {
         for index in new.conditions.indices {
             let condition = new.conditions[index]
-            let before = old.conditions.first { $0.type == condition.type }
-            if condition.lastUpdateTime == nil { new.conditions[index].lastUpdateTime = now }
-            if condition.lastTransitionTime == nil || before?.status != condition.status {
-                new.conditions[index].lastTransitionTime =
-                    before?.status == condition.status
-                    ? before?.lastTransitionTime : now
-            }
+            let before = old.conditions.first { $0.type == condition.type && $0.status == condition.status }
+            new.conditions[index].lastUpdateTime = condition.lastUpdateTime ?? now
+            new.conditions[index].lastTransitionTime = condition.lastTransitionTime ?? before?.lastTransitionTime ?? now
         }
     }
 

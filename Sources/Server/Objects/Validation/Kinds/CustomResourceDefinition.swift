@@ -11,6 +11,9 @@ enum CustomResourceDefinitionRules {
             definition.prepareForUpdate = DefinitionRules.prepareForUpdate
             definition.checkCreate = { new, errors in DefinitionRules.check(new, old: nil, &errors) }
             definition.checkUpdate = { new, old, _, errors in DefinitionRules.check(new, old: old, &errors) }
+            definition.checkStatus = { new, _, errors in
+                errors.at("status.acceptedNames") { DefinitionNames.check(new.status.acceptedNames, &$0) }
+            }
             definition.warnings = FormatWarnings.definition
         }
     ]

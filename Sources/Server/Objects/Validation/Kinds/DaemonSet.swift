@@ -6,6 +6,11 @@ enum DaemonSetRules {
         KindRules(AppsV1.DaemonSet.self) { set in
             set.generation = .changes()
             set.defaults = [
+                defaults(AppsV1.DaemonSet.self) { set in
+                    if set.metadata.annotations[templateGeneration] == nil {
+                        set.metadata.annotations[templateGeneration] = "0"
+                    }
+                },
                 defaults(AppsV1.DaemonSetSpec.self, ["revisionHistoryLimit": 10]),
                 defaults(AppsV1.DaemonSetUpdateStrategy.self, ["type": "RollingUpdate"]) { strategy in
                     guard strategy.type == "RollingUpdate" else { return }

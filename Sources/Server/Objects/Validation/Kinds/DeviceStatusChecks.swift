@@ -34,7 +34,7 @@ enum DeviceStatusChecks {
                 let names = DeviceClaimChecks.requestNames(of: new.spec.devices)
                 return errors.at("allocation") { self.allocation(allocation, names, &$0) }
             }
-            if allocation != known { errors.invalid("allocation", JSONValue(allocation), "field is immutable") }
+            if allocation != known { errors.invalid("allocation", InternalValue(allocation), "field is immutable") }
         }
     }
 
@@ -47,6 +47,8 @@ enum DeviceStatusChecks {
                 errors.driver("driver", result.driver)
                 errors.pool("pool", result.pool)
                 errors.invalid("device", result.device, Syntax.dnsLabel(result.device))
+                ResourceSliceChecks.binding(result.bindingConditions, result.bindingFailureConditions, &errors)
+                shareID(result.shareID, &errors)
             }
             errors.limited("config", allocation.devices.config, countMax: configMax) { errors, config in
                 if config.source.isEmpty {
@@ -63,6 +65,18 @@ enum DeviceStatusChecks {
         if let selector = allocation.nodeSelector {
             errors.at("nodeSelector") { ObjectRules.check(selector.tree, &$0) }
         }
+    }
+
+    private static func shareID(_ id: String?, _ errors: inout ErrorCollector) {
+        guard let id else { return }
+        let groups = id.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
+        if groups.map(\.count) == [8, 4, 4, 4, 12], groups.joined().allSatisfy("0123456789abcdef".utf8.contains) {
+            return
+        }
+        errors.invalid(
+            "shareID", id,
+            "uid must be in RFC 4122 normalized form, `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx` with lowercase "
+                + "hexadecimal characters")
     }
 
     /// Removes what drivers said of devices that this update takes from the claim. Who releases a claim need not know
@@ -87,11 +101,14 @@ enum DeviceStatusChecks {
     private static func devices(_ status: ResourceV1.ResourceClaimStatus, _ errors: inout ErrorCollector) {
         if status.devices.isEmpty { return }
         let allocated = allocated(by: status)
+        var seen: Set<String> = []
         errors.each("devices", of: status.devices) { errors, device in
             errors.driver("driver", device.driver)
             errors.pool("pool", device.pool)
             errors.invalid("device", device.device, Syntax.dnsLabel(device.device))
             let name = Self.name(device.driver, device.pool, device.device, device.shareID)
+            shareID(device.shareID, &errors)
+            if !seen.insert(name).inserted { errors.duplicate(nil, name) }
             if !allocated.contains(name) {
                 errors.invalid(nil, name, "must be an allocated device in the claim")
             }

@@ -35,10 +35,9 @@ enum DeviceRules {
                 checks(
                     ResourceV1.ResourceClaimTemplateSpec.self,
                     .rule { (spec: ResourceV1.ResourceClaimTemplateSpec, errors) in
-                        errors.at("metadata") { MetadataChecks.template(spec.metadata, &$0) }
+                        errors.at("metadata") { MetadataChecks.claimTemplate(spec.metadata, &$0) }
                     }, .each("spec")),
             ]
-            template.checksWholeUpdate = false
             template.immutableFields = ["spec"]
         },
         KindRules(ResourceV1.DeviceClass.self) { kind in

@@ -16,9 +16,28 @@ enum EndpointSliceRules {
                     .rule(endpoints))
             ]
             slice.immutableFields = ["addressType"]
+            slice.prepareForCreate = { slice, _ in dropTopology(&slice, old: []) }
+            slice.prepareForUpdate = { new, old, _, _ in dropTopology(&new, old: old.endpoints) }
             slice.warnings = NetworkWarnings.endpointSlice
         }
     ]
+
+    /// Only v1beta1 could write the topology. A node that it named moves to `nodeName` when the endpoints change.
+    private static func dropTopology(_ slice: inout DiscoveryV1.EndpointSlice, old: [DiscoveryV1.Endpoint]) {
+        let (endpoints, hostname) = (slice.endpoints, "kubernetes.io/hostname")
+        guard endpoints.contains(where: { $0.tree["deprecatedTopology"] != nil }), endpoints != old else { return }
+        let nodes = Set(old.compactMap { $0.deprecatedTopology[hostname] })
+        slice.endpoints = endpoints.map { endpoint in
+            var endpoint = endpoint
+            if endpoint.nodeName == nil, let node = endpoint.deprecatedTopology[hostname], nodes.contains(node),
+                Syntax.dnsSubdomain(node).isEmpty
+            {
+                endpoint.nodeName = node
+            }
+            endpoint.deprecatedTopology = [:]
+            return endpoint
+        }
+    }
 
     private static let (endpointsMax, addressesMax, portsMax, labelsMax, hintsMax) = (1000, 100, 20_000, 16, 8)
 

@@ -6,6 +6,7 @@ enum EventRules {
     static let kinds = [
         KindRules(CoreV1.Event.self) { event in
             event.traits = [.createdByUpdate, .hasNoDependents]
+            event.names = Syntax.pathSegment
             event.checks = [checks(CoreV1.Event.self, .rule(checkCore))]
         },
         KindRules(EventsV1.Event.self) { event in
@@ -14,7 +15,8 @@ enum EventRules {
             event.checkCreate = checkCreate
             event.immutableFields = [
                 "eventTime", "regarding", "related", "note", "reason", "type", "action",
-                "reportingController", "reportingInstance",
+                "reportingController", "reportingInstance", "deprecatedSource", "deprecatedFirstTimestamp",
+                "deprecatedLastTimestamp", "deprecatedCount",
             ]
         },
     ]

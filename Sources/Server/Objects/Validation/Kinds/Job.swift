@@ -46,8 +46,9 @@ enum JobRules {
         let uid = job.metadata.uid
         let name = job.metadata.name
         let all = job.spec.template.metadata.labels.merging(labels(name: name, uid: uid)) { $1 }
+        // A Job without labels of its own has its template's.
+        if job.metadata.labels == job.spec.template.metadata.labels { job.metadata.labels = all }
         job.spec.template.metadata.labels = all
-        if job.metadata.labels.isEmpty { job.metadata.labels = all }
         var selector = job.spec.selector ?? MetaV1.LabelSelector()
         selector.matchLabels["batch.kubernetes.io/controller-uid"] = uid
         job.spec.selector = selector
@@ -72,16 +73,21 @@ enum JobRules {
         }
     }
 
-    /// The selector of a new job is the server's, unless it says that it has its own. The names of the pods
-    /// of an indexed job are host names.
-    @Sendable private static func checkCreate(_ job: BatchV1.Job, _ errors: inout ErrorCollector) {
-        let (name, uid) = (job.metadata.name, job.metadata.uid)
-        if job.spec.manualSelector != true, let selector = job.spec.selector {
-            let expected = CoreV1.PodTemplateSpec { $0.metadata.labels = labels(name: name, uid: uid) }
-            if !WorkloadTemplate.selects(selector, expected) {
-                errors.invalid("spec.selector", JSONValue(selector.value), "`selector` not auto-generated")
-            }
+    /// The selector of a job is the server's, unless it says that it has its own.
+    private static func generatedSelector(_ job: BatchV1.Job, _ errors: inout ErrorCollector) {
+        guard job.spec.manualSelector != true, let selector = job.spec.selector else { return }
+        let expected = CoreV1.PodTemplateSpec {
+            $0.metadata.labels = labels(name: job.metadata.name, uid: job.metadata.uid)
         }
+        if !WorkloadTemplate.selects(selector, expected) {
+            errors.invalid("spec.selector", JSONValue(selector.value), "`selector` not auto-generated")
+        }
+    }
+
+    /// The names of the pods of an indexed job are host names.
+    @Sendable private static func checkCreate(_ job: BatchV1.Job, _ errors: inout ErrorCollector) {
+        let name = job.metadata.name
+        generatedSelector(job, &errors)
         guard job.spec.completionMode == "Indexed", let completions = job.spec.completions, completions > 0
         else { return }
         let last = "\(name)-\(completions - 1)"
@@ -107,6 +113,7 @@ enum JobRules {
                 "spec.completions", JSONValue(now.completions),
                 "can only be modified in tandem with spec.parallelism")
         }
+        if before.manualSelector == true { generatedSelector(new, &errors) }
         template(now.template, before.template, new, old, &errors)
     }
 
@@ -119,8 +126,7 @@ enum JobRules {
         var template = new
         let isSuspended = oldJob.status.conditions.contains { $0.type == "Suspended" && $0.status == "True" }
         if wasSuspended, oldJob.status.startTime == nil || isSuspended, oldJob.status.active == 0 {
-            template.metadata.labels = old.metadata.labels
-            template.metadata.annotations = old.metadata.annotations
+            template.metadata = old.metadata
             template.spec.nodeSelector = old.spec.nodeSelector
             var affinity = new.spec.affinity ?? CoreV1.Affinity()
             affinity.nodeAffinity = old.spec.affinity?.nodeAffinity
@@ -131,7 +137,7 @@ enum JobRules {
             keepAmounts(&template.spec.initContainers, old.spec.initContainers)
         }
         if template != old {
-            errors.invalid("spec.template", JSONValue(new.value), "field is immutable")
+            errors.invalid("spec.template", InternalValue(new), "field is immutable")
         }
     }
 

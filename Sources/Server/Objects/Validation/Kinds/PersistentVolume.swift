@@ -6,11 +6,13 @@ enum PersistentVolumeRules {
         KindRules(CoreV1.PersistentVolume.self) { volume in
             volume.traits = .deletionReturnsObject
             volume.defaults = [
-                defaults(
-                    CoreV1.PersistentVolumeSpec.self,
-                    [
-                        "persistentVolumeReclaimPolicy": "Retain", "volumeMode": "Filesystem",
-                    ]),
+                // The spec in a VolumeAttachment has no defaults.
+                defaults(CoreV1.PersistentVolume.self) { volume in
+                    if volume.spec.persistentVolumeReclaimPolicy.isEmpty {
+                        volume.spec.persistentVolumeReclaimPolicy = "Retain"
+                    }
+                    if volume.spec.volumeMode == nil { volume.spec.volumeMode = "Filesystem" }
+                },
                 defaults(CoreV1.PersistentVolumeStatus.self, ["phase": "Pending"]),
             ]
             volume.checks = [
@@ -114,7 +116,8 @@ enum PersistentVolumeRules {
         if source != old.spec.persistentVolumeSource {
             errors.forbidden(
                 "spec.persistentvolumesource",
-                "spec.persistentvolumesource is immutable after creation\n")
+                "spec.persistentvolumesource is immutable after creation\n"
+                    + InternalValue(source).difference(from: old.spec.persistentVolumeSource))
         }
         if new.spec.volumeMode != old.spec.volumeMode {
             errors.invalid("volumeMode", JSONValue(new.spec.volumeMode), "field is immutable")

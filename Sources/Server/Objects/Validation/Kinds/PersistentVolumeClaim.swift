@@ -19,9 +19,9 @@ enum PersistentVolumeClaimRules {
                         let storage = spec.resources.requests["storage"]
                         PersistentVolumeRules.positive("resources[storage]", storage, &errors)
                     },
-                    .form("storageClassName", Syntax.dnsSubdomain),
+                    .emptyOrForm("storageClassName", Syntax.dnsSubdomain),
                     .oneOf("volumeMode", "Block", "Filesystem"), .rule(sources),
-                    .form("volumeAttributesClassName", Syntax.dnsSubdomain)),
+                    .emptyOrForm("volumeAttributesClassName", Syntax.dnsSubdomain)),
             ]
             claim.prepareForCreate = { claim, _ in
                 claim.status.phase = "Pending"
@@ -55,7 +55,8 @@ enum PersistentVolumeClaimRules {
             errors.forbidden(
                 "spec",
                 "spec is immutable after creation except resources.requests "
-                    + "and volumeAttributesClassName for bound claims\n")
+                    + "and volumeAttributesClassName for bound claims\n"
+                    + InternalValue(spec).difference(from: before))
         }
         checkSize(new, old, &errors)
         if new.spec.volumeMode != old.spec.volumeMode {
@@ -91,11 +92,24 @@ enum PersistentVolumeClaimRules {
     ) {
         errors.at("status") { errors in
             errors.amounts("capacity", new.status.capacity)
-            errors.amounts("allocatedResources", new.status.allocatedResources)
-            let states = new.status.allocatedResourceStatuses.sorted { $0.key.precedes($1.key) }
-            for (name, state) in states where !resizeStates.contains(state) {
-                errors.notSupported("allocatedResourceStatuses", name, resizeStates)
+            for (name, state) in new.status.allocatedResourceStatuses.sorted(by: { $0.key.precedes($1.key) }) {
+                resourceName("allocatedResourceStatuses", name, &errors)
+                if !resizeStates.contains(state) {
+                    errors.notSupported("allocatedResourceStatuses", name, resizeStates)
+                }
             }
+            for name in new.status.allocatedResources.keys.sorted() {
+                resourceName("allocatedResources", name, &errors)
+            }
+            errors.amounts("allocatedResources", new.status.allocatedResources)
+        }
+    }
+
+    private static func resourceName(_ field: String, _ name: String, _ errors: inout ErrorCollector) {
+        let problems = Syntax.qualifiedName(name)
+        errors.invalid(field, name, problems)
+        if problems.isEmpty, !name.contains("/") || name.contains("kubernetes.io/") {
+            errors.oneOf(["storage"], field, name)
         }
     }
 

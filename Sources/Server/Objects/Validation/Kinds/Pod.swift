@@ -16,6 +16,7 @@ enum PodRules {
             pod.prepareForUpdate = update
             pod.checkCreate = checkCreate
             pod.checkUpdate = PodUpdate.check
+            pod.metadataKeptByStatus = ["deletionTimestamp"]
             pod.checkStatus = PodStatusUpdate.check
             pod.warnings = WorkloadWarnings.pod
             pod.statusWarnings = NetworkWarnings.podStatus

@@ -5,6 +5,7 @@ enum DisruptionBudgetRules {
     static let kinds = [
         KindRules(PolicyV1.PodDisruptionBudget.self) { budget in
             budget.traits = .updateNamesVersion
+            budget.names = Syntax.pathSegment
             budget.generation = .changes()
             budget.defaults = [defaults(PolicyV1.PodDisruptionBudgetSpec.self, then: removeOldLabel)]
             budget.checks = [

@@ -52,7 +52,10 @@ enum PodResize {
     private static func wholePod(
         _ new: CoreV1.ResourceRequirements?, _ old: CoreV1.ResourceRequirements?, _ errors: inout ErrorCollector
     ) {
-        guard let old else { return }
+        guard let old else {
+            if new?.tree.isEmpty == true { errors.forbidden(nil, "only cpu and memory resources are mutable") }
+            return
+        }
         guard let new else { return errors.forbidden("resources", "pod-level resources cannot be removed") }
         for (name, new, old) in [("request", new.requests, old.requests), ("limit", new.limits, old.limits)]
         where old.keys.contains(where: { new[$0] == nil }) {

@@ -42,7 +42,7 @@ enum PodUpdate {
                     + "`spec.containers[*].image`,`spec.initContainers[*].image`,"
                     + "`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing "
                     + "tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if "
-                    + "it was previously negative)\n")
+                    + "it was previously negative)\n" + InternalValue(allowed).difference(from: old))
         }
     }
 
@@ -147,10 +147,11 @@ enum PodUpdate {
                 errors.forbidden(
                     "spec.ephemeralContainers",
                     "existing ephemeral containers \(name.goQuoted) may not be removed\n")
-            } else if now[name] != container {
+            } else if let changed = now[name], changed != container {
                 errors.forbidden(
                     "spec.ephemeralContainers",
-                    "existing ephemeral containers \(name.goQuoted) may not be changed\n")
+                    "existing ephemeral containers \(name.goQuoted) may not be changed\n"
+                        + InternalValue(changed).difference(from: container))
             }
         }
     }

@@ -9,7 +9,10 @@ enum ResourceQuotaRules {
                 checks(CoreV1.ResourceQuota.self, .each("spec")),
                 checks(CoreV1.ResourceQuotaSpec.self, .rule(checkSpec)),
             ]
-            quota.immutableFields = ["spec.scopes"]
+            quota.checkUpdate = { new, old, _, errors in
+                guard Set(new.spec.scopes) != Set(old.spec.scopes) else { return }
+                errors.invalid("spec.scopes", JSONValue(new.spec.tree["scopes"]), "field is immutable")
+            }
             quota.checkStatus = { new, _, errors in
                 errors.at("status") { errors in
                     amounts("hard", new.status.hard, &errors)

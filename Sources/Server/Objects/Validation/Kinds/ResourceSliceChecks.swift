@@ -167,7 +167,7 @@ enum ResourceSliceChecks {
     }
 
     /// Conditions under which a pod is bound to the node of its device.
-    private static func binding(_ good: [String], _ bad: [String], _ errors: inout ErrorCollector) {
+    static func binding(_ good: [String], _ bad: [String], _ errors: inout ErrorCollector) {
         for (field, conditions) in [("bindingConditions", good), ("bindingFailureConditions", bad)] {
             errors.limited(field, conditions, countMax: bindingConditionsMax, uniqueBy: \.self) {
                 $0.invalid(nil, $1, Syntax.qualifiedName($1))

@@ -66,7 +66,10 @@ enum SecretRules {
         errors.at(key: key) { errors in
             guard let bytes = data[key] else { return errors.required() }
             do throws(JSONError) {
-                _ = try Value(json: bytes)
+                switch try Value(json: bytes) {
+                case .map, .null: break
+                default: errors.invalid(nil, "<secret contents redacted>", "must be a JSON object")
+                }
             } catch {
                 errors.invalid(nil, "<secret contents redacted>", error.description)
             }

@@ -24,7 +24,6 @@ enum StorageClassRules {
                     .oneOf("volumeBindingMode", "Immediate", "WaitForFirstConsumer", isRequired: true),
                     .rule(topologies))
             ]
-            storage.checksWholeUpdate = false
             storage.immutableFields = ["parameters", "provisioner", "reclaimPolicy", "volumeBindingMode"]
             storage.warnings = { new, _ in NodeLabelWarnings.storageClass(new) }
         },
@@ -60,7 +59,8 @@ enum StorageClassRules {
 
     /// Where volumes of the class may be: terms that differ, each with its labels once.
     @Sendable private static func topologies(_ storage: StorageV1.StorageClass, _ errors: inout ErrorCollector) {
-        var seen: Set<[String: Set<String>]> = []
+        // Kubernetes reports a term without labels as a duplicate.
+        var seen: Set<[String: Set<String>]> = [[:]]
         errors.each("allowedTopologies", of: storage.allowedTopologies) { errors, term in
             var labels: [String: Set<String>] = [:]
             errors.each("matchLabelExpressions", of: term.matchLabelExpressions) { errors, requirement in

@@ -55,7 +55,6 @@ enum StorageDriverRules {
                         }
                     })
             ]
-            capacity.checksWholeUpdate = false
             capacity.immutableFields = ["nodeTopology", "storageClassName"]
             capacity.warnings = { new, _ in NodeLabelWarnings.storageCapacity(new) }
         },

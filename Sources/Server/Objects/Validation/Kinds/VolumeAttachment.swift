@@ -21,6 +21,7 @@ enum VolumeAttachmentRules {
                     }),
             ]
             attachment.immutableFields = ["spec"]
+            attachment.metadataKeptByStatus = MetaV1.ObjectMeta.writtenFields
             attachment.checksStatus = true
         }
     ]

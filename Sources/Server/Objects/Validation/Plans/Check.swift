@@ -18,7 +18,8 @@ struct Check: Sendable {
         case value(@Sendable (Value, inout ErrorCollector) -> Void)
     }
 
-    /// What an absent field means. For ``Test/oneOf(_:)`` and ``Test/form(_:)``, an empty text is absent.
+    /// What an absent field means. For ``Test/oneOf(_:)`` and ``Test/form(_:)``, an empty text is absent, unless the
+    /// field distinguishes the two.
     enum Absence: Sendable {
         case allowed
         case refused(detail: String)
@@ -108,6 +109,11 @@ extension Check {
     /// The field must match a syntax. It may be missing unless it `isRequired`.
     static func form(_ name: String, _ syntax: @escaping Syntax.Check, isRequired: Bool = false) -> Check {
         Check([name], .form(syntax), isRequired ? .refused(detail: "") : .allowed)
+    }
+
+    /// The same for a field in which an empty text has a meaning of its own.
+    static func emptyOrForm(_ name: String, _ syntax: @escaping Syntax.Check) -> Check {
+        form(name, { $0.isEmpty ? [] : syntax($0) })
     }
 
     /// The field must be within a range if it is set. A field that does not distinguish zero from absent is zero.

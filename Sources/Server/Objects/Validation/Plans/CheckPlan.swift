@@ -107,7 +107,9 @@ extension ErrorCollector {
     ) {
         let name = field.name
         switch (test, value) {
-        case (.oneOf, .string("")), (.form, .string("")): _ = standIn(for: field, absence)
+        case (.oneOf, .string("")) where field.presence != .optional,
+            (.form, .string("")) where field.presence != .optional:
+            _ = standIn(for: field, absence)
         case (.oneOf(let supported), .string(let text)): oneOf(supported, name, text)
         case (.form(let syntax), .string(let text)): invalid(name, text, syntax(text))
         case (.range(let range, let detail), .int(let number)):

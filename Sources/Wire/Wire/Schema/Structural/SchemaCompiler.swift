@@ -66,6 +66,9 @@ struct SchemaCompiler {
         let isDefaulted = children.contains { $0 != 0 && tables.nodes[Int($0)].flags.contains(.hasDefaultsWithin) }
         if isDefaulted || record.flags.contains(.hasDefault) { record.flags.insert(.hasDefaultsWithin) }
         tables.nodes[index] = record
+        if record.flags.contains(.preservesUnknownFields) {
+            for inner in index..<tables.nodes.count { tables.nodes[inner].flags.insert(.withinPreserved) }
+        }
         return Int32(index)
     }
 

@@ -54,6 +54,8 @@ public struct SchemaNode: Sendable {
     public var isNullable: Bool { record.flags.contains(.nullable) }
     /// `x-kubernetes-preserve-unknown-fields`: fields that no schema describes are kept.
     public var preservesUnknownFields: Bool { record.flags.contains(.preservesUnknownFields) }
+    /// Whether it or a node above it preserves unknown fields.
+    var isWithinPreserved: Bool { record.flags.contains(.withinPreserved) }
     /// `x-kubernetes-embedded-resource`: an object with apiVersion, kind and metadata of its own.
     public var isEmbeddedResource: Bool { record.flags.contains(.embeddedResource) }
     /// `x-kubernetes-list-type`; `.unset` is the same as `.atomic`.
@@ -162,6 +164,7 @@ struct NodeRecord: Sendable {
         /// The node or one below it has a default, so that defaulting must visit it.
         static let hasDefaultsWithin = Flags(rawValue: 64)
         static let forbidsAdditionalProperties = Flags(rawValue: 128)
+        static let withinPreserved = Flags(rawValue: 256)
     }
 
     var kind = SchemaNode.Kind.any
