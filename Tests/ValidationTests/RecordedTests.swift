@@ -46,8 +46,7 @@ struct RecordedTests {
         case (.untried, _), (_, 400), (_, 404), (_, 409), (_, 405), (_, 415): return "untried"
         case (.invalid(let message), 422):
             guard let want = step.answer?["message"]?.text else { return nil }
-            // Recordings lack the lines of a diff.
-            let got = placeholders(message.firstRange(of: "@@ -").map { String(message[..<$0.lowerBound]) } ?? message)
+            let got = placeholders(message.replacing(/@@ -(?s:.*)/, with: "<diff>"))
             return got == want ? nil : "want \(want)\n    got  \(got)"
         case (.forbidden(let message), 403):
             let want = step.answer?["message"]?.text ?? ""

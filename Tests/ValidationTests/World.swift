@@ -60,6 +60,10 @@ struct World {
 
     private func create(_ body: String, _ place: Place) -> Outcome {
         guard var object = read(body, place.type) else { return .untried("not decoded") }
+        var context = context
+        object.modify("metadata") { (metadata: inout MetaV1.ObjectMeta) in
+            context.isSentWithoutLabels = metadata.labels.isEmpty
+        }
         ObjectRules.applyDefaults(to: &object)
         object.modify("metadata") { (metadata: inout MetaV1.ObjectMeta) in
             if metadata.namespace.isEmpty { metadata.namespace = place.namespace }

@@ -20,7 +20,7 @@ extension MessageType {
             $0.storageVersionHash = resource.isStored ? storage.storageVersionHash : ""
         }
         return [own]
-            + resource.sortedSubresources.map { sub in
+            + subresources(of: resource).map { sub in
                 MetaV1.APIResource {
                     $0.name = "\(resource.name)/\(sub.name)"
                     $0.namespaced = resource.isNamespaced
@@ -43,7 +43,7 @@ extension MessageType {
             $0.verbs = resource.verbs
             $0.shortNames = resource.shortNames
             $0.categories = resource.categories
-            $0.subresources = resource.sortedSubresources.map { sub in
+            $0.subresources = subresources(of: resource).map { sub in
                 ApidiscoveryV2.APISubresourceDiscovery {
                     $0.subresource = sub.name
                     $0.responseKind = MetaV1.GroupVersionKind {
@@ -58,11 +58,14 @@ extension MessageType {
     }
 }
 
-extension Resource {
-    fileprivate var sortedSubresources: [Subresource] {
-        subresources.sorted { $0.name.precedes($1.name) }
+extension MessageType {
+    /// As in Kubernetes, a custom kind has `status` before `scale`.
+    private func subresources(of resource: Resource) -> [Resource.Subresource] {
+        isCustom ? resource.subresources : resource.subresources.sorted { $0.name.precedes($1.name) }
     }
+}
 
+extension Resource {
     /// Whether objects are stored. Reviews and bindings are not; component statuses are computed.
     fileprivate var isStored: Bool { verbs.contains("create") && verbs.contains("get") }
 }

@@ -61,6 +61,7 @@ extension Registry {
         }
         var admitted = proposal
         if old == nil { admitted.removeDeletion() }
+        let isSentWithoutLabels = old == nil && admitted.metadata.tree["labels"] == nil
         ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
         await recordOwners(of: &admitted, replacing: old, operation)
         try await mutate(&admitted, replacing: old, operation)
@@ -70,7 +71,8 @@ extension Registry {
         for attempt in 1...Self.generatedNamesMax {
             var object = admitted
             if isNameGenerated { object.metadata.name = generatedName(prefix) }
-            let context = rulesContext(operation)
+            var context = rulesContext(operation)
+            context.isSentWithoutLabels = isSentWithoutLabels
             prepare(&object, replacing: old, operation, context)
             try validate(object, replacing: old, operation, context)
             try await Admission.validate(admissionRequest(object, replacing: old, operation))

@@ -37,6 +37,8 @@ public struct ValidationContext: Sendable {
     public var optionalAPIs = OptionalAPIs()
     /// The fields of features that are off.
     public var disabledFields = DisabledFields.standard
+    /// Whether a new object had no labels before its defaults were applied.
+    public var isSentWithoutLabels = false
 
     public init(
         now: Timestamp, uid: String = "", requester: Requester = Requester(),

@@ -1076,7 +1076,7 @@ static const martlet_field kubernetes__core__v1__azure_file_persistent_volume_so
   {"secretName", 0, 0, 1, 2, 0, 2, "The secret with the account's name and key."},
   {"shareName", 0, 0, 2, 2, 0, 2, "The name of the share."},
   {"readOnly", 0, 0, 3, 0, 0, 0, "Whether the volume is mounted for reading only."},
-  {"secretNamespace", 0, 0, 4, 1, 0, 0, "The namespace of the secret; that of the pod if absent."},
+  {"secretNamespace", 0, 0, 4, 1, 0, 256, "The namespace of the secret; that of the pod if absent."},
 };
 
 static const martlet_field kubernetes__core__v1__azure_file_volume_source_fields[] = {
@@ -2742,13 +2742,13 @@ static const martlet_field kubernetes__core__v1__topology_spread_constraint_fiel
 };
 
 static const martlet_field kubernetes__core__v1__typed_local_object_reference_fields[] = {
-  {"apiGroup", 0, 0, 1, 1, 0, 0, "The group of its kind; the core group if absent."},
+  {"apiGroup", 0, 0, 1, 1, 0, 256, "The group of its kind; the core group if absent."},
   {"kind", 0, 0, 2, 2, 0, 2, "Its kind."},
   {"name", 0, 0, 3, 2, 0, 2, "The name of the object."},
 };
 
 static const martlet_field kubernetes__core__v1__typed_object_reference_fields[] = {
-  {"apiGroup", 0, 0, 1, 1, 0, 0, "The group of its kind; the core group if absent."},
+  {"apiGroup", 0, 0, 1, 1, 0, 256, "The group of its kind; the core group if absent."},
   {"kind", 0, 0, 2, 2, 0, 2, "Its kind."},
   {"name", 0, 0, 3, 2, 0, 2, "The name of the object."},
   {"namespace", 0, 0, 4, 1, 0, 0, "The namespace of the object."},

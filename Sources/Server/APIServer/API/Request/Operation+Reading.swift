@@ -112,6 +112,7 @@ extension ResponseFormat {
     ///   it only for their metadata.
     init(_ request: APIRequest, for route: Router.Route) throws(APIError) {
         self = try ResponseFormat(request, shapes: route.shapes)
+        if shape == .metadata { try checkMetadata(for: route.verb) }
         guard route.type.isCustom, route.subresource?.name != "scale", shape == .object,
             encoding == .protobuf, route.verb != .delete
         else { return }
@@ -124,6 +125,17 @@ extension ResponseFormat {
             code: 406, reason: .notAcceptable,
             message: "object *unstructured.\(object) does not implement the protobuf marshalling "
                 + "interface and cannot be encoded to a protobuf message")
+    }
+
+    /// - Throws: 406 if the metadata of a list is requested for one object, or the reverse.
+    private func checkMetadata(for verb: Operation.Verb) throws(APIError) {
+        let isList = verb == .list || verb == .deletecollection
+        guard verb != .watch, verb != .delete, isList != isMetadataList else { return }
+        let message =
+            isList
+            ? "you requested PartialObjectMetadata, but the requested object is a list"
+            : "you requested PartialObjectMetadataList, but the requested object is not a list"
+        throw APIError(code: 406, reason: .notAcceptable, message: message)
     }
 
     /// - Throws: 406 if the client accepts no supported format.

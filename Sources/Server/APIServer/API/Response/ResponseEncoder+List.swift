@@ -16,9 +16,9 @@ extension ResponseEncoder {
         case (.table, .json) where TableLayout.layout(of: operation.type).isOrdered: return try tableOf(list)
         case (.table, .json):
             let table = TableWriter(
-                of: operation.type, included: operation.list.tableObjects, apiVersion: form.tableVersion, now: now)
+                of: operation.type, included: operation.list.tableObjects, apiVersion: form.metaVersion, now: now)
             return try parts(of: list, .table, table)
-        case (.metadata, .json): return try parts(of: list, .metadata)
+        case (.metadata, .json): return try parts(of: list, .metadata(apiVersion: form.metaVersion))
         case (.object, .yaml) where list.type.isCustom: return try customYAML(list)
         case (.object, .yaml), (.metadata, _):
             return Self.tree(try wholeList(list), status: 200, form: form)
@@ -100,7 +100,7 @@ private struct ListParts: Sendable {
     enum Format: Sendable {
         case objects
         /// Unlike in other lists, each item has its kind.
-        case metadata
+        case metadata(apiVersion: String)
         case protobuf(itemBytes: Int)
         case table
     }
@@ -142,10 +142,10 @@ private struct ListParts: Sendable {
         switch format {
         case .objects:
             writer.beginJSONList(apiVersion: list.type.apiVersion, kind: list.listKind, list.metadata)
-        case .metadata:
+        case .metadata(let apiVersion):
             var metadata = list.metadata
             metadata.showsEnd = false
-            writer.beginJSONList(apiVersion: "meta.k8s.io/v1", kind: "PartialObjectMetadataList", metadata)
+            writer.beginJSONList(apiVersion: apiVersion, kind: "PartialObjectMetadataList", metadata)
         case .protobuf(let itemBytes):
             writer.beginProtobufList(
                 apiVersion: list.type.apiVersion, kind: list.listKind, list.metadata, itemBytes: itemBytes)
@@ -172,10 +172,10 @@ private struct ListParts: Sendable {
             }
         } catch { throw .damaged(list.type, error) }
         let object = list.object(bytes, revision)
-        if case .table = format {
-            table?.write(try object.tree(), into: &writer)
+        if case .metadata(let apiVersion) = format {
+            ObjectCodec.encode(try PartialMetadata.of(object), .json, apiVersion: apiVersion, into: &writer)
         } else {
-            ObjectCodec.encode(try PartialMetadata.of(object), .json, into: &writer)
+            table?.write(try object.tree(), into: &writer)
         }
     }
 

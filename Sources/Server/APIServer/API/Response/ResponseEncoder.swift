@@ -81,7 +81,7 @@ struct ResponseEncoder: Sendable {
     ) {
         TableWriter.write(
             trees, of: type, list: metadata, included: operation.list.tableObjects,
-            apiVersion: form.tableVersion, showsColumns: showsColumns, now: now, into: &writer)
+            apiVersion: form.metaVersion, showsColumns: showsColumns, now: now, into: &writer)
     }
 
     /// Returns a response with a table.
@@ -111,7 +111,7 @@ struct ResponseEncoder: Sendable {
         _ object: EncodedObject, to writer: inout ByteWriter
     ) throws(APIError) {
         ObjectCodec.encode(
-            try PartialMetadata.of(object), form.encoding.codec, into: &writer)
+            try PartialMetadata.of(object), form.encoding.codec, apiVersion: form.metaVersion, into: &writer)
     }
 
     var contentType: String {
@@ -121,7 +121,8 @@ struct ResponseEncoder: Sendable {
     /// Encodes a message.
     static func tree(_ tree: Message, status: Int, form: ResponseFormat) -> APIResponse {
         var writer = ByteWriter()
-        ObjectCodec.encode(tree, form.encoding.codec, into: &writer)
+        let isMetadata = tree.type === MetaV1.PartialObjectMetadataList.messageType
+        ObjectCodec.encode(tree, form.encoding.codec, apiVersion: isMetadata ? form.metaVersion : nil, into: &writer)
         if form.encoding == .json { writer.append(UInt8(ascii: "\n")) }
         return APIResponse(
             status: status, contentType: form.encoding.mediaType, body: .bytes(writer.array()))

@@ -22,8 +22,10 @@ public struct ResponseFormat: Sendable, Hashable {
 
     public var encoding: Encoding
     public var shape: Shape
-    /// The apiVersion of a table.
-    public var tableVersion = "meta.k8s.io/v1"
+    /// The apiVersion of a table or of metadata.
+    public var metaVersion = "meta.k8s.io/v1"
+    /// Whether metadata was requested as `PartialObjectMetadataList`.
+    public var isMetadataList = false
 
     public static let json = ResponseFormat(encoding: .json, shape: .object)
 
@@ -84,7 +86,7 @@ public struct ResponseFormat: Sendable, Hashable {
             parts.dropFirst().compactMap(parameter), uniquingKeysWith: { first, _ in first })
         var form = ResponseFormat(encoding: encoding, shape: .object)
         switch parameters["as"] {
-        case nil: return form
+        case nil: return parameters["g"] == nil && parameters["v"] == nil ? form : nil
         case "Table" where encoding != .protobuf: form.shape = .table
         case "PartialObjectMetadata", "PartialObjectMetadataList": form.shape = .metadata
         default: return nil
@@ -92,7 +94,8 @@ public struct ResponseFormat: Sendable, Hashable {
         guard parameters["g"] == "meta.k8s.io",
             let version = parameters["v"], ["v1", "v1beta1"].contains(version)
         else { return nil }
-        form.tableVersion = "meta.k8s.io/\(version)"
+        form.isMetadataList = parameters["as"] == "PartialObjectMetadataList"
+        form.metaVersion = "meta.k8s.io/\(version)"
         return form
     }
 

@@ -43,11 +43,11 @@ package struct Router: Sendable {
         // Authorization goes by the target's namespace, so it must be the object's. A Namespace is in itself.
         let ownNamespace = found.type === Registry.namespaceType ? target.name : nil
         guard resource.isNamespaced || target.namespace == ownNamespace else { throw .unknownPath }
-        let isReach = target.name != nil || target.verb == "create"
+        let isWrite = target.verb == "create" || target.verb == "deletecollection"
         if resource.isNamespaced, target.namespace == nil {
             // Only lists and watches can cover all namespaces.
-            if target.name != nil || found.custom != nil && isReach { throw .unknownPath }
-            if isReach || target.verb == "deletecollection" { throw .methodNotAllowed }
+            if target.name != nil || found.custom != nil && isWrite { throw .unknownPath }
+            if isWrite { throw .methodNotAllowed }
         }
         guard let name = target.subresource else {
             return try main(found, target)

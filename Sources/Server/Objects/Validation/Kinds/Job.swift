@@ -47,7 +47,9 @@ enum JobRules {
         let name = job.metadata.name
         let all = job.spec.template.metadata.labels.merging(labels(name: name, uid: uid)) { $1 }
         // A Job without labels of its own has its template's.
-        if job.metadata.labels == job.spec.template.metadata.labels { job.metadata.labels = all }
+        if context.isSentWithoutLabels, job.metadata.labels == job.spec.template.metadata.labels {
+            job.metadata.labels = all
+        }
         job.spec.template.metadata.labels = all
         var selector = job.spec.selector ?? MetaV1.LabelSelector()
         selector.matchLabels["batch.kubernetes.io/controller-uid"] = uid
