@@ -99,3 +99,13 @@ def test_a_container_for_debugging_runs(in_namespace):
     in_namespace("wait", "--for=condition=ready", "pod/web", "--timeout=60s")
     in_namespace("debug", "web", "--image=example.com/shell", "--container=shell", "--attach=false")
     eventually(lambda: "running" in read(in_namespace, "pod", "web")["status"]["ephemeralContainerStatuses"][0]["state"])
+
+
+def test_a_job_that_counts_failures_by_index_lets_its_namespace_go(kubectl):
+    kubectl("create", "namespace", "by-index")
+    indexed = json.loads(job(completionMode="Indexed", completions=2, parallelism=2, backoffLimitPerIndex=3))
+    indexed["spec"]["template"]["spec"]["nodeSelector"] = {"none": "true"}
+    kubectl("-n", "by-index", "create", "-f", "-", stdin=json.dumps(indexed))
+    eventually(lambda: len(kubectl.json("-n", "by-index", "get", "pods")["items"]) == 2)
+    kubectl("delete", "namespace", "by-index", "--wait=false")
+    eventually(lambda: not kubectl("get", "namespace", "by-index", "--ignore-not-found"), 120)

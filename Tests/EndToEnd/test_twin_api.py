@@ -1,0 +1,206 @@
+"""Seeded requests get the same responses from kube-apiserver and Martlet. MARTLET_TWIN_SEED selects other requests.
+
+If both accept a request, the status, the media type, the warnings and the object are compared."""
+
+import copy
+import os
+import pathlib
+import random
+import re
+
+import pytest
+import yaml
+
+from twins import APPLY, JSON, MERGE, PROTOBUF, Request, Twins, differences, send
+from upstream import needs_kubernetes
+
+pytestmark = needs_kubernetes
+
+SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
+TEXT = pathlib.Path(__file__).with_name("twin-objects.yaml").read_text()
+OBJECTS = yaml.safe_load(TEXT.replace("/NS/", "/namespaces/default/"))
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+PODS, TREES = "/api/v1/namespaces/default/pods", "/apis/example.com/v1/namespaces/default/trees"
+REQUESTS_PER_KIND = 60
+ABSENT = object()
+VALUES = [ABSENT, ABSENT, None, "", "a", "A_b", "a/b", "1", 0, 1, -1, 70000, True, {}, [], {"unknown": 1}]
+META = "g=meta.k8s.io;v=v1"
+ACCEPTS = [
+    f"{PROTOBUF},{JSON}",
+    f"text/html,{JSON};q=0.5",
+    f"application/yaml,{JSON};q=0.1",
+    f"{JSON};as=Table;{META},{JSON}",
+    f"{JSON};as=PartialObjectMetadata;{META}",
+    f"{JSON};as=PartialObjectMetadata;{META}beta1",
+    f"{JSON};as=Unknown;{META},{JSON}",
+    f"{JSON};{META}",
+    "text/html",
+]
+
+#: A pattern for "REQUEST -> DIFFERENCE", and the reason.
+KNOWN = {
+    r"PartialObjectMetadata.*deprecated\.daemonset\.template": "oddity: only whole DaemonSets have this annotation",
+    r"service\.name='1' -> 422 in Kubernetes": "version skew: v1.36 allows Service names that start with a digit",
+    r"managed \[.*managedFields\.unknown/Update": "oddity: a manager named unknown takes over a custom object",
+    r"422 in Kubernetes, 201 in Martlet.*`selector` not auto-generated": "open: exported Jobs have their old selector",
+    r"^head -> 405 in Kubernetes": "improvement: HEAD works like GET",
+    r"^custom object without a kind -> 400 in Kubernetes": "open: the path gives the kind, as for built-in kinds",
+}
+
+
+@pytest.fixture(scope="module")
+def twins(tmp_path_factory):
+    twins = Twins(tmp_path_factory.mktemp("twins"), "--disable-admission-plugins=ServiceAccount")
+    try:
+        for path in sorted(OBJECTS, key=lambda path: path != DEFINITIONS):
+            for cluster in twins.clusters:
+                cluster.until(lambda: cluster.must("POST", path, complete(path, twins)))  # noqa: B023
+        yield twins
+    finally:
+        twins.close()
+
+
+def complete(path, twins):
+    """The valid object of a collection, with its type and name."""
+    group, resource = path.replace("/namespaces/default", "").rsplit("/", 1)
+    found = twins.clusters[0].get(group)
+    [kind] = [entry["kind"] for entry in found["resources"] if entry["name"] == resource]
+    metadata = {"name": "stored", "labels": {"a": "b"}, "finalizers": ["example.com/a"]}
+    return {"apiVersion": found["groupVersion"], "kind": kind, "metadata": metadata, **copy.deepcopy(OBJECTS[path])}
+
+
+def places(value, path=()):
+    for key in value if isinstance(value, dict) else range(len(value)) if isinstance(value, list) else ():
+        yield value, key, (*path, key)
+        yield from places(value[key], (*path, key))
+
+
+def vary(document, chance):
+    """Changes one place of a document, and describes the change."""
+    fixed = [("apiVersion",), ("kind",), ("metadata",), ("metadata", "name")]
+    parent, key, path = chance.choice([place for place in places(document) if place[2] not in fixed])
+    value, name = chance.choice(VALUES), ".".join(map(str, path))
+    if isinstance(parent, list) and chance.random() < 0.3:
+        parent.append(copy.deepcopy(parent[key]))
+        return f"{name} twice"
+    if value is ABSENT:
+        del parent[key]
+        return f"{name} absent"
+    parent[key] = value
+    return f"{name}={value!r}"
+
+
+def managed_fields(document, chance):
+    def entry(manager, label):
+        fields = {"f:metadata": {"f:labels": {f"f:{label}": {}}}}
+        version = {"apiVersion": document["apiVersion"], "fieldsType": "FieldsV1"}
+        return {"manager": manager, "operation": "Update", "fieldsV1": fields, **version}
+
+    return chance.choice(
+        [[], [{}], [entry("other", "a")], [entry("other", "b"), entry("other", "a")], [{"manager": "a"}]]
+    )
+
+
+def generate(path, valid, twins, chance):
+    """Returns a description and a dry run."""
+    document, one = copy.deepcopy(valid), f"{path}/{valid['metadata']['name']}"
+    way = chance.choice(["create", "create", "strict", "protobuf", "merge", "merge", "apply", "managed", "accept"])
+    if way == "accept":
+        accept = chance.choice(ACCEPTS)
+        return f"accept {accept}", Request("GET", one, accept=accept)
+    if way == "managed":
+        entries = managed_fields(valid, chance)
+        return f"managed {entries}", Request(
+            "PATCH", f"{one}?dryRun=All", {"metadata": {"managedFields": entries}}, MERGE
+        )
+    what = f"{way} {vary(document, chance)}"
+    if way == "merge":
+        return what, Request("PATCH", f"{one}?dryRun=All", document, MERGE)
+    if way == "apply":
+        return what, Request("PATCH", f"{one}?dryRun=All&fieldManager=applier&force=true", document, APPLY)
+    document["metadata"]["name"] = "new"
+    if path == DEFINITIONS and isinstance(document.get("spec"), dict):
+        document["metadata"]["name"], document["spec"]["group"] = "trees.example.org", "example.org"
+    request = Request("POST", f"{path}?dryRun=All{'&fieldValidation=Strict' * (way == 'strict')}", document)
+    if way == "protobuf" and path != TREES:
+        # kube-apiserver encodes the body.
+        encoded = send(twins.clusters[0], request._replace(accept=PROTOBUF))
+        if encoded.status < 300:
+            return what, request._replace(body=encoded.body, content_type=PROTOBUF)
+    return what, request
+
+
+def compare(twins, what, request):
+    """Returns whether Kubernetes accepts a request, and the differences that are not known."""
+    theirs, ours = twins.send(request)
+    if theirs.status >= 300 or ours.status >= 300:
+        messages = [one.body.get("message", "") if isinstance(one.body, dict) else "" for one in (theirs, ours)]
+        found = [f"{theirs.status} in Kubernetes, {ours.status} in Martlet: {' '.join(messages)}"]
+        found = [] if min(theirs.status, ours.status) >= 300 else found
+    else:
+        found = differences(
+            *({**one._asdict(), "body": one.body if isinstance(one.body, dict) else None} for one in (theirs, ours))
+        )
+    lines = [f"{what} -> {line}" for line in found]
+    return theirs.status < 300, [line for line in lines if not any(re.search(known, line) for known in KNOWN)]
+
+
+@pytest.mark.parametrize("path", OBJECTS, ids=lambda path: path.rpartition("/")[2])
+def test_varied_objects(twins, path):
+    chance, valid = random.Random(f"{SEED}{path}"), complete(path, twins)
+    results = [compare(twins, *generate(path, valid, twins, chance)) for _ in range(REQUESTS_PER_KIND)]
+    assert not (unknown := [line for _, lines in results for line in lines]), "\n".join(unknown)
+    assert {is_accepted for is_accepted, _ in results} == {True, False}
+
+
+OWNER = {"apiVersion": "v1", "kind": "Node", "name": "a", "uid": "a"}
+SCALE = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "stored"}, "spec": {"replicas": 5}}
+TREE = {"apiVersion": "example.com/v1", "kind": "Tree", "metadata": {"name": "new"}}
+WATCH = "/api/v1/namespaces/default/secrets?watch=1&timeoutSeconds=1"
+CLUSTER_TREES = "/apis/example.com/v1/trees"
+FIXED = {
+    "binding of another pod": Request(
+        "POST", f"{PODS}/stored/binding?dryRun=All", {"metadata": {"name": "b"}, "target": {"name": "a"}}
+    ),
+    "eviction without a name": Request(
+        "POST", f"{PODS}/stored/eviction?dryRun=All", {"apiVersion": "policy/v1", "kind": "Eviction"}
+    ),
+    "scale without a version": Request("PUT", f"{TREES}/stored/scale?dryRun=All", SCALE),
+    "scale with another name": Request("PATCH", f"{TREES}/stored/scale?dryRun=All", {"metadata": {"name": "b"}}, MERGE),
+    "changed pod": Request("PATCH", f"{PODS}/stored?dryRun=All", {"spec": {"hostname": "b"}}, MERGE),
+    "export": Request("GET", f"{PODS}/stored?export=true"),
+    "includeObject without a table": Request("GET", f"{PODS}/stored?includeObject=a"),
+    "list as the metadata of one": Request("GET", PODS, accept=f"{JSON};as=PartialObjectMetadata;{META}"),
+    "one as the metadata of a list": Request(
+        "GET", f"{PODS}/stored", accept=f"{JSON};as=PartialObjectMetadataList;{META}"
+    ),
+    "head": Request("HEAD", f"{PODS}/stored"),
+    "watch of metadata": Request("GET", WATCH, accept=f"{JSON};as=PartialObjectMetadata;{META}beta1"),
+    "watch of tables": Request("GET", WATCH, accept=f"{JSON};as=Table;{META}beta1"),
+    "repeated owner": Request(
+        "POST", f"{TREES}?dryRun=All", {**TREE, "metadata": {"name": "new", "ownerReferences": [OWNER, OWNER]}}
+    ),
+    "custom object without a kind": Request("POST", f"{TREES}?dryRun=All", {**TREE, "kind": None}),
+    "custom object of another kind": Request("POST", f"{TREES}?dryRun=All", {**TREE, "kind": "Bush"}),
+    "custom create without a namespace": Request("POST", f"{CLUSTER_TREES}?dryRun=All", TREE),
+    "custom get without a namespace": Request("GET", f"{CLUSTER_TREES}/stored"),
+    "custom deletion without a namespace": Request("DELETE", f"{CLUSTER_TREES}?dryRun=All"),
+    "custom discovery": Request("GET", "/apis/example.com/v1"),
+    "review of a subresource": Request(
+        "POST",
+        "/apis/authorization.k8s.io/v1/subjectaccessreviews",
+        {
+            "spec": {
+                "user": "system:kube-scheduler",
+                "resourceAttributes": {"verb": "create", "resource": "pods/binding"},
+            }
+        },
+    ),
+}
+
+
+@pytest.mark.parametrize("what", FIXED)
+def test_single_requests(twins, what):
+    assert compare(twins, what, FIXED[what])[1] == []
+    theirs, ours = twins.send(FIXED[what])
+    assert theirs.status == ours.status or min(theirs.status, ours.status) < 300

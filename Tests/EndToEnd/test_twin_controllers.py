@@ -1,0 +1,126 @@
+"""After each seeded action, Kubernetes' controllers and scheduler reach the same state as Martlet's.
+
+MARTLET_TWIN_SEED selects other actions."""
+
+import collections
+import os
+import random
+
+import pytest
+
+from conftest import eventually
+from twins import MAKERS, MERGE, Twins, differences
+from upstream import CONTROLLERS, SCHEDULER, needs_kubernetes
+
+pytestmark = needs_kubernetes
+
+SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
+STEPS = 8
+#: A pod with this image stays pending, so that its rollout stops halfway.
+STUCK = "stuck"
+#: Fields of a status that are not compared, and the reason.
+KNOWN = {
+    "terminatingReplicas": "version skew: off by default in v1.34",
+    "startTime": "version skew: v1.36 clears it when a Job is suspended",
+    "currentRevision": "hashes depend on the version",
+    "updateRevision": "hashes depend on the version",
+    "conditions": "their reasons show intermediate states, whose timing differs",
+}
+
+
+@pytest.fixture(scope="module")
+def twins(tmp_path_factory):
+    twins = Twins(tmp_path_factory.mktemp("twins"))
+    try:
+        for cluster, maker in zip(twins.clusters, MAKERS, strict=True):
+            cluster.start_nodes()
+            cluster.use(CONTROLLERS, maker, "--kube-api-qps=300", "--kube-api-burst=300")
+            cluster.use(SCHEDULER, maker)
+        for cluster in twins.clusters:
+            cluster.until(lambda cluster=cluster: len(cluster.get("/api/v1/nodes")["items"]) == 2)
+        yield twins
+    finally:
+        twins.close()
+
+
+def template(name, image, **spec):
+    selector = {"none": "true"} if image == STUCK else None
+    containers = [{"name": "a", "image": image}]
+    return {
+        "metadata": {"labels": {"app": name}},
+        "spec": {"containers": containers, "nodeSelector": selector, "terminationGracePeriodSeconds": 0, **spec},
+    }
+
+
+def workload(name, **spec):
+    return {"selector": {"matchLabels": {"app": name}}, "template": template(name, "a"), **spec}
+
+
+def rollout(name, chance):
+    return {"template": template(name, chance.choice(["a", "b", "c", STUCK]))}
+
+
+def deployment(chance):
+    limits = {"maxSurge": chance.choice([1, "50%"]), "maxUnavailable": chance.choice([0, 2])}
+    yield workload("deployments", replicas=4, strategy={"rollingUpdate": limits})
+    while True:
+        yield chance.choice([rollout("deployments", chance), {"replicas": chance.randint(0, 6)}])
+
+
+def stateful_set(chance):
+    yield workload("statefulsets", replicas=3, podManagementPolicy=chance.choice(["Parallel", "OrderedReady"]))
+    while True:
+        partition = {"updateStrategy": {"rollingUpdate": {"partition": chance.randint(0, 2)}}}
+        image = {"template": template("statefulsets", chance.choice("abc"))}
+        yield chance.choice([image, partition, {"replicas": chance.randint(0, 4)}])
+
+
+def daemon_set(chance):
+    yield workload("daemonsets")
+    while True:
+        strategy = {"updateStrategy": {"type": chance.choice(["OnDelete", "RollingUpdate"])}}
+        yield chance.choice([rollout("daemonsets", chance), strategy])
+
+
+def job(chance):
+    yield {"completions": 9, "template": template("jobs", STUCK, restartPolicy="Never")}
+    while True:
+        yield chance.choice([{"parallelism": chance.randint(0, 4)}, {"suspend": chance.random() < 0.5}])
+
+
+def state(cluster, path, name):
+    """The status of a workload, and its pods by image and phase."""
+    found = cluster.get(f"{path}/{name}")
+    assert found["status"].get("observedGeneration", found["metadata"]["generation"]) == found["metadata"]["generation"]
+    pods = cluster.get(f"/api/v1/namespaces/default/pods?labelSelector=app%3D{name}")["items"]
+    counts = collections.Counter(f"{pod['spec']['containers'][0]['image']} {pod['status']['phase']}" for pod in pods)
+    assert all(key.endswith("Running") != key.startswith(STUCK) for key in counts), counts
+    return {"pods": dict(counts), "status": {key: value for key, value in found["status"].items() if key not in KNOWN}}
+
+
+@pytest.mark.parametrize(
+    "group, name, specs",
+    [
+        ("apps", "deployments", deployment),
+        ("apps", "statefulsets", stateful_set),
+        ("apps", "daemonsets", daemon_set),
+        ("batch", "jobs", job),
+    ],
+)
+def test_seeded_changes(twins, group, name, specs):
+    path, specs, history = f"/apis/{group}/v1/namespaces/default/{name}", specs(random.Random(f"{SEED}{name}")), []
+    recent = collections.deque(maxlen=5)
+
+    def have_settled():
+        recent.append([state(cluster, path, name) for cluster in twins.clusters])
+        assert differences(*recent[-1]) == [], history
+        return recent.count(recent[-1]) == recent.maxlen
+
+    for step in range(STEPS):
+        history.append(next(specs))
+        if step == 0:
+            twins.must("POST", path, {"metadata": {"name": name}, "spec": history[-1]})
+        else:
+            twins.must("PATCH", f"{path}/{name}", {"spec": history[-1]}, MERGE)
+        recent.clear()
+        eventually(have_settled, 180)
