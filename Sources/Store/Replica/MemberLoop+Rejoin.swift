@@ -112,10 +112,13 @@ extension MemberLoop {
             restart(.damaged, replica)
         case .ask(let leader, let request): send(.rejoin(envelope(to: leader, replica), request), replica)
         case .askAll(let request):
-            for (member, address) in replica.members.addresses.sorted(by: { $0.key < $1.key })
-            where member != id {
+            var known = replica.members.addresses.mapValues(\.peer)
+            if let leader = rejoin.leaderOfFormerID, !known.values.contains(leader.address) {
+                known[leader.member] = leader.address
+            }
+            for (member, address) in known.sorted(by: { $0.key < $1.key }) where member != id {
                 let frame = MemberFrame.rejoin(envelope(to: .anyMember, replica), request)
-                perform(.send(frame, to: member, at: address.peer))
+                perform(.send(frame, to: member, at: address))
             }
         }
     }

@@ -261,7 +261,9 @@ package struct MemberLoop: Sendable {
             return nil
         }
         guard envelope.to == id else {
-            if case .raft(let frame) = frame, frame.message.isFromLeader { recordFormerID(envelope.to, replica) }
+            guard case .raft(let frame) = frame, frame.message.isFromLeader else { return nil }
+            recordFormerID(envelope.to, replica)
+            if !frame.address.isEmpty { rejoin.leaderOfFormerID = (envelope.from, frame.address) }
             return nil
         }
         switch frame {

@@ -10,6 +10,8 @@ package struct RejoinState: Sendable {
     private var locations: Set<Location> = []
     /// What the others are asked for, until they have done it.
     package private(set) var request: RejoinRequest?
+    /// The last leader that wrote to an earlier ID of this member. All others that this one knows may have left.
+    var leaderOfFormerID: (member: MemberID, address: String)?
     private var ticksUntilAsking = 0
     /// Whether the leader has been asked since all were.
     private var hasAskedLeader = false
