@@ -75,7 +75,14 @@ extension APIClient {
 
     private func make(_ object: Message) async throws(APIError) -> Message {
         let address = ResourceAddress(object.type, namespace: object.objectMeta.namespace)
-        return try await create(object, at: address, WriteOptions(of: object))
+        do throws(APIError) {
+            let made = try await create(object, at: address, WriteOptions(of: object))
+            return made
+        } catch {
+            // If another member has just created a service, its address is taken before its name is checked.
+            guard error.code == 422, let made = try await found(object) else { throw error }
+            return made
+        }
     }
 
     private func apply(_ correction: Correction) async throws(APIError) -> Message {
