@@ -59,6 +59,25 @@ struct CancellationTests {
         await task.value
     }
 
+    @Test("while the served kinds are announced")
+    func stopDuringAnnouncement() async {
+        for _ in 0..<300 {
+            let kinds = ServedKinds(client: api, time: time, logger: Logger(label: "test"))
+            let streams = (0..<50).map { _ in kinds.changes() }
+            let observers = Task {
+                await withDiscardingTaskGroup { group in
+                    for stream in streams { group.addTask { for await _ in stream {} } }
+                }
+            }
+            for _ in 0..<100 { await Task.yield() }
+            async let announcing: Void = kinds.complete()
+            observers.cancel()
+            await announcing
+            await observers.value
+            #expect(await kinds.changes().contains { if case .complete = $0 { true } else { false } })
+        }
+    }
+
     /// Objects for which controllers make calls of all sorts.
     private func prepare() async throws {
         for name in ["default", "kube-system"] {

@@ -19,14 +19,19 @@ public final class ServedKinds: Sendable {
         var custom = CustomTypes()
         var discovered = DiscoveredKinds()
         var isComplete: Bool = false
-        var observers: [Int: AsyncStream<Change>.Continuation] = [:]
-        var observerCount: Int = 0
+        var observers: [AsyncStream<Change>.Continuation] = []
 
         mutating func set(_ served: [MessageType], _ name: String) {
             let before: [MessageType] = custom.all[name] ?? []
             let types: [MessageType] = custom.set(served, name)
             guard types != before else { return }
-            for observer in observers.values { observer.yield(.kind(name: name, types: types)) }
+            announce(.kind(name: name, types: types))
+        }
+
+        /// Also removes the streams that have ended. They must not remove themselves: `onTermination` runs while the
+        /// cancelled task is locked, and `yield` waits for that task with this state locked.
+        mutating func announce(_ change: Change) {
+            observers.removeAll { if case .terminated = $0.yield(change) { true } else { false } }
         }
     }
 
@@ -74,9 +79,10 @@ public final class ServedKinds: Sendable {
         }
     }
 
-    private func complete() {
+    /// Announces that the kinds at the start are known.
+    func complete() {
         state.withLock { state in
-            if !state.isComplete { for observer in state.observers.values { observer.yield(.complete) } }
+            if !state.isComplete { state.announce(.complete) }
             state.isComplete = true
         }
         isComplete.open()
@@ -102,14 +108,11 @@ public final class ServedKinds: Sendable {
     /// Returns the kinds that are not built in, and then their changes.
     func changes() -> AsyncStream<Change> {
         let (changes, observer) = AsyncStream<Change>.makeStream()
-        let number: Int = state.withLock { state in
+        state.withLock { state in
             for (name, types) in state.custom.all { observer.yield(.kind(name: name, types: types)) }
             if state.isComplete { observer.yield(.complete) }
-            state.observerCount += 1
-            state.observers[state.observerCount] = observer
-            return state.observerCount
+            state.observers.append(observer)
         }
-        observer.onTermination = { [weak self] _ in self?.state.withLock { $0.observers[number] = nil } }
         return changes
     }
 
