@@ -86,7 +86,10 @@ struct ObservedStatefulSet: Sendable {
         }
         if pod.phase == "Pending", !pod.isBeingDeleted { createClaims(ordinal, &plan) }
         let isSettled = isAvailable(pod) && !pod.isBeingDeleted
-        guard isSettled || !set.isOrdered else { return false }
+        guard isSettled || !set.isOrdered else {
+            if pod.phase == "Pending" { correctClaims(of: pod, ordinal, &plan) }
+            return false
+        }
         correct(pod, ordinal, &plan)
         return isSettled
     }
