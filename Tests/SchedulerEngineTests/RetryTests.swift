@@ -19,6 +19,19 @@ import Testing
         }
         #expect(preemptions > 40)
     }
+
+    @Test func preemptBeforeLessImportantOnesAreBound() {
+        var cluster = FullCluster(seed: 1)
+        cluster.add(node: "a", milliCPU: 4000)
+        cluster.add("shy", priority: 2, milliCPU: 2000, app: "x", avoiding: "y")
+        cluster.add("cheap", priority: 1, milliCPU: 2000, app: "x")
+        #expect(cluster.decide(after: .seconds(11)) == ["bind shy", "bind cheap"])
+        cluster.add("important", priority: 2, milliCPU: 3000, app: "y")
+        cluster.add("small", priority: 1, milliCPU: 1000, app: "y")
+        #expect(cluster.decide(after: .seconds(11)) == [])
+        cluster.remove("shy")
+        #expect(cluster.decide(after: .seconds(11)) == ["preempt for important"])
+    }
 }
 
 /// A few small nodes with more pods than fit. Victims leave only by a later event.
@@ -79,6 +92,29 @@ private struct FullCluster: ~Copyable {
         }
         publish(pod)
         return "\(name) arrives"
+    }
+
+    mutating func add(node name: String, milliCPU: Int64) {
+        let allocatable = ResourceAmounts(milliCPU: milliCPU, pods: 10)
+        engine.upsert(NodeDescription(name: name, labels: ["host": name], allocatable: allocatable))
+    }
+
+    mutating func add(_ name: String, priority: Int32, milliCPU: Int64, app: String, avoiding other: String? = nil) {
+        var pod = PodDescription(
+            name: PodName("default", name), uid: name, labels: ["app": app], priority: priority,
+            requests: PodRequests(exact: ResourceAmounts(milliCPU: milliCPU)))
+        if let other {
+            let selector = LabelSelector(matching: ["app": other])
+            pod.interPodRules = InterPodRules(antiAffinity: [
+                PodAffinityTerm(topologyKey: "host", selector: selector, namespaces: ["default"])
+            ])
+        }
+        publish(pod)
+    }
+
+    mutating func remove(_ name: String) {
+        pods[name] = nil
+        engine.remove(pod: PodName("default", name))
     }
 
     private mutating func publish(_ pod: PodDescription) {

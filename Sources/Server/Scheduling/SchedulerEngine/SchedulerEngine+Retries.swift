@@ -40,9 +40,10 @@ extension SchedulerEngine {
                 podClass.mayHaveVictims = outranksPods(podClass)
             }
         }
-        // The search for victims looks at all nodes, so it waits until no other pod does.
-        for podClass in blockedClasses where podClass.mayHaveVictims && queue.activeCount == 0 {
-            podClass.mayHaveVictims = false
+        for podClass in blockedClasses where podClass.mayHaveVictims {
+            // The search for victims looks at all nodes, so it seldom delays other pods.
+            guard queue.activeCount == 0 || now >= podClass.nextVictimSearch else { continue }
+            (podClass.mayHaveVictims, podClass.nextVictimSearch) = (false, now + SchedulingQueue.backoffFirst)
             var reasons = ReasonCounts()
             if let entry = podClass.waiting.first,
                 preemptionCandidate(for: entry, evaluate(podClass), reasons: &reasons) != nil

@@ -71,6 +71,8 @@ final class PodClass {
     var mayBeUnblocked = false
     /// After such a change it still fits nowhere, but a preemption may now help.
     var mayHaveVictims = false
+    /// Until this time, the next search for such victims waits for the active pods.
+    var nextVictimSearch: Duration = .zero
     /// The results for all nodes, while they are cached.
     var cache: ClassCache?
     /// The results that it shares with other classes, while they are cached.
