@@ -168,7 +168,7 @@ private struct GarbageScript {
         case .delete(let propagation): "delete \(propagation.rawValue)"
         case .forget(let owners): "forget \(owners.joined(separator: " "))"
         case .release: "release"
-        case .examine(let uids): (["examine"] + uids).joined(separator: " ")
+        case .examine(let uid): "examine \(uid)"
         }
     }
 }

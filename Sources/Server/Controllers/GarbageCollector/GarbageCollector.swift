@@ -136,9 +136,7 @@ public struct GarbageCollector: Controller {
                 return try await change(node, uid) { object in
                     object.objectMeta.finalizers.removeAll { $0 == OwnerGraph.Node.foreground }
                 }
-            case .examine(let dependents):
-                for dependent in dependents { tasks.add(.examine(dependent)) }
-                return
+            case .examine(let dependent): return tasks.add(.examine(dependent))
             }
         }
     }

@@ -159,16 +159,19 @@ struct OwnerGraph: Sendable {
         var tasks: [Task] = []
         if node.isLeavingOrphans { tasks.append(.orphan(uid)) }
         if node.isDeletedInForeground {
-            tasks += dependents(of: uid).map(Task.examine)
+            if before?.isDeletedInForeground != true { tasks += dependents(of: uid).map(Task.examine) }
             tasks.append(.examine(uid))
         } else if !node.owners.isEmpty, !node.isBeingDeleted {
             tasks.append(.examine(uid))
         }
         // Owners that wait for this object may no longer have to.
-        for owner in before?.owners ?? [] where nodes[owner.uid]?.isDeletedInForeground == true {
-            tasks.append(.examine(owner.uid))
-        }
+        for owner in before?.owners ?? [] where isAwaited(by: owner) { tasks.append(.examine(owner.uid)) }
         return tasks
+    }
+
+    /// Whether the deletion of an owner waits for the object with this reference.
+    private func isAwaited(by owner: MetaV1.OwnerReference) -> Bool {
+        owner.blockOwnerDeletion == true && nodes[owner.uid]?.isDeletedInForeground == true
     }
 
     /// Removes a deleted object.
@@ -178,9 +181,7 @@ struct OwnerGraph: Sendable {
         var tasks = dependents(of: uid).map(Task.examine)
         for owner in node.owners {
             unlink(uid, from: owner)
-            if nodes[owner.uid]?.isDeletedInForeground == true {
-                tasks.append(.examine(owner.uid))
-            }
+            if isAwaited(by: owner) { tasks.append(.examine(owner.uid)) }
         }
         return tasks
     }
@@ -219,6 +220,9 @@ struct OwnerGraph: Sendable {
 extension OwnerGraph.Node {
     static let foreground = "foregroundDeletion"
     static let orphan = "orphan"
+
+    /// Whether the deletion of an owner in the foreground waits for this object.
+    func blocks(_ uid: String) -> Bool { owners.contains { $0.uid == uid && $0.blockOwnerDeletion == true } }
 
     init(_ type: MessageType, _ metadata: MetaV1.ObjectMeta) {
         self.type = type

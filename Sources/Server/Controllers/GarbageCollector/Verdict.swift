@@ -13,8 +13,8 @@ enum Verdict: Hashable, Sendable {
     case forget([String])
     /// Remove the finalizer: no dependent blocks the deletion any more.
     case release
-    /// Check these dependents, which block the deletion.
-    case examine([String])
+    /// Check this dependent, which blocks the deletion.
+    case examine(String)
 }
 
 extension OwnerGraph {
@@ -59,17 +59,17 @@ extension OwnerGraph {
 
     /// Returns whether dependents still block the deletion of an object.
     private func evaluateDependents(of uid: String) -> Verdict {
-        let blocking = blockers(of: uid).filter { !waits($0, for: uid) }
-        if blocking.isEmpty { return .release }
-        return .examine(blocking.filter { node($0)?.isDeletedInForeground == false }.sorted())
+        // Each dependent is examined when the deletion begins, so one is enough to keep it going.
+        for dependent in dependents(of: uid) where node(dependent)?.blocks(uid) == true {
+            guard node(dependent)?.isDeletedInForeground == true else { return .examine(dependent) }
+            if !waits(dependent, for: uid) { return .leave }
+        }
+        return .release
     }
 
     /// The dependents whose references block the deletion of their owner.
     private func blockers(of uid: String) -> Set<String> {
-        dependents(of: uid).filter { dependent in
-            node(dependent)?.owners.contains { $0.uid == uid && $0.blockOwnerDeletion == true }
-                ?? false
-        }
+        dependents(of: uid).filter { node($0)?.blocks(uid) == true }
     }
 
     /// Returns whether the deletion of `dependent` itself waits for the deletion of the object `uid`. Objects that own

@@ -56,7 +56,7 @@ struct ObservedJob: Sendable {
         let excess = progress.excessPods(max(0, progress.active.count - wanted))
         if !excess.isEmpty {
             // The finalizers are removed, because these pods did not fail.
-            let pods = job.isSuspended ? excess[...] : excess.prefix(Self.burstMax)
+            let pods = job.isSuspended ? excess[...] : excess.prefix(PodRanking.burst(surplus: excess.count))
             decision.writes.append(.together(pods.filter(\.isTracked).map(\.untracking)))
             decision.writes.append(.together(pods.map(deletion)))
         } else {

@@ -42,7 +42,10 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
-        guard let observed = try observe(key) else { return nil }
+        guard var observed = try observe(key) else { return nil }
+        if observed.wanted > 0, observed.pods.count(where: \.isActive) > observed.wanted {
+            observed.relatives = relatives(of: observed.owner)
+        }
         let plan = observed.plan()
         let writes = plan.writes
         var failure: APIError?
@@ -61,14 +64,10 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
 
     private func observe(_ key: ObjectKey) throws(APIError) -> ObservedReplicaSet<Owner>? {
         guard let owner = pods.owners.view(Owner.self, key) else { return nil }
-        var observed = ObservedReplicaSet(
+        return ObservedReplicaSet(
             owner: owner, selector: try LabelSelector(checked: owner.objectSelector),
             pods: pods.digests(by: owner), orphans: pods.orphans(for: owner).map { PodDigest($0) },
             now: context.time.now)
-        if observed.pods.count(where: \.isActive) > observed.wanted {
-            observed.relatives = relatives(of: owner)
-        }
-        return observed
     }
 
     /// The pods of all objects of the kind that have the same controller as `owner`.

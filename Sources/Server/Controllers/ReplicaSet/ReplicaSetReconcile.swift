@@ -15,7 +15,7 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
     var relatives: [CoreV1.Pod] = []
     var now: Timestamp
 
-    /// Maximum number of pods created or deleted in one round.
+    /// Maximum number of pods created in one round.
     static var burstMax: Int { 500 }
 
     var wanted: Int { owner.replicas ?? 1 }
@@ -35,9 +35,9 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
             let count = min(lacking, Self.burstMax)
             decision.writes.append(.together(Array(repeating: creation, count: count)))
         } else if lacking < 0 {
-            let count = min(-lacking, Self.burstMax)
-            let ranking = PodRanking(active: active.map(\.pod), relatives: relatives, now: now)
-            let deletions = ranking.first(count).map { pod in
+            let (pods, count) = (active.map(\.pod), PodRanking.burst(surplus: -lacking))
+            let surplus = wanted == 0 ? pods : PodRanking(active: pods, relatives: relatives, now: now).first(count)
+            let deletions = surplus.prefix(count).map { pod in
                 Write.delete(pod.tree, DeleteOptions(), .podDeletion(by: owner.tree))
             }
             decision.writes.append(.together(deletions))

@@ -28,6 +28,10 @@ struct PodRanking {
         ranks.sort()
     }
 
+    /// The number of pods to delete in one round. Each round ranks all pods, so a fixed number would make the cost of a
+    /// scale-down quadratic.
+    static func burst(surplus: Int) -> Int { min(surplus, max(500, surplus / 2)) }
+
     /// The first `count` pods to delete.
     func first(_ count: Int) -> [CoreV1.Pod] { ranks.prefix(count).map(\.pod) }
 }
