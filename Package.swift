@@ -326,7 +326,7 @@ targets += group(
     "tools/programs",
     [
         // The code of both is in `martlet` too, which acts as the program by whose name it is called.
-        module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging SimulatedNodes Transport Wire"),
+        module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging Posix SimulatedNodes Transport Wire"),
         program("martlet-nodes", uses: "ArgumentParser NodesProgram", linker: standalone),
         module("WireProgram", uses: "APIClient APIErrors ArgumentParser CZlib GRPC KubeClient Transport Wire"),
         program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone),
@@ -398,7 +398,7 @@ targets += group(
             "API",
             uses: """
                 API APIClient APIErrors Audit Authentication Authorization Encodings FlowControl InProcess Kubernetes
-                Monitoring PKI Registry SPDY Store StoreCore Threads Validation Waiting WebSockets Wire
+                Monitoring PKI Registry SeededRandomness SPDY Store StoreCore Threads Validation Waiting WebSockets Wire
                 """),
         tests("AccessControl", uses: "APIErrors Authentication Authorization Kubernetes Monitoring Wire"),
         tests(

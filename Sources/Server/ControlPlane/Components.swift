@@ -70,8 +70,8 @@ struct Components: Sendable {
         let logger = Logger(label: "nodes")
         let run: @Sendable (Int) async -> Void = { count in
             await SimulatedNodes(
-                count: count, shape: settings.nodeTemplate, clients: clients, informers: informers, time: time,
-                logger: logger
+                count: count, shape: settings.nodeTemplate, clients: clients,
+                watching: informers.map { .through($0) } ?? .together, time: time, logger: logger
             ).run()
         }
         let ownCount = settings.simulatedNodes

@@ -6,8 +6,24 @@ import Synchronization
 import Wire
 
 /// Nodes that are simulated by API clients. They register, renew their leases, and run the life cycle of the pods bound
-/// to them. All share one watch on pods.
+/// to them.
 public final class SimulatedNodes: Sendable {
+    /// How the nodes learn about their pods.
+    public enum Watching: Sendable {
+        /// All share one watch.
+        case together
+        /// All use the informers of the process, which the caller runs.
+        case through(InformerSet)
+        /// Each has the watches of a kubelet.
+        case likeKubelets
+    }
+
+    /// A pod on the node with an index.
+    private struct PodKey: WorkKey {
+        let node: Int
+        let subject: ObjectKey
+    }
+
     /// The identity that lists and watches pods for all nodes.
     public static let watcher = Identity(
         user: "system:simulated-nodes", groups: ["system:nodes", "system:authenticated"])
@@ -18,14 +34,15 @@ public final class SimulatedNodes: Sendable {
     private let places: [NodeLocation]
     private let indexByName: [String: Int]
     private let clients: [any APIClient]
-    private let pods: Informer
-    private let ownsInformer: Bool
+    /// One for all nodes, or one for each.
+    private let informers: [Informer]
+    private let watching: Watching
     private let time: any TimeSource
     private let logger: Logger
     private let failures: FailureLog
     private let events: EventRecorder
     private let devices: SimulatedDevices
-    private let podWork: Workers<ObjectKey>
+    private let podWork: Workers<PodKey>
     private let heartbeats: Workers<Int>
     private let state: Mutex<State>
 
@@ -37,32 +54,35 @@ public final class SimulatedNodes: Sendable {
     /// - Parameters:
     ///   - count: At most ``NodeTemplate/countMax``.
     ///   - clients: Returns a client for each node (`system:node:NAME`) and for ``watcher``.
-    ///   - informers: The informers of the process, if it has some. The nodes use their copy of the pods. The caller
-    ///     runs them.
     public init(
         count: Int, shape: NodeTemplate = NodeTemplate(), clients: ClientFactory,
-        informers: InformerSet? = nil, time: any TimeSource = SystemTime(), logger: Logger
+        watching: Watching = .together, time: any TimeSource = SystemTime(), logger: Logger
     ) {
         precondition((0...NodeTemplate.countMax).contains(count), "as many nodes have addresses")
         self.shape = shape
         let places = (0..<count).map { NodeLocation($0, shape) }
         self.places = places
         indexByName = Dictionary(uniqueKeysWithValues: places.map { ($0.name, $0.index) })
-        self.clients = places.map { clients(.node($0.name)) }
+        let nodeClients: [any APIClient] = places.map { clients(.node($0.name)) }
+        (self.clients, self.watching) = (nodeClients, watching)
         let watcher = clients(Self.watcher)
-        ownsInformer = informers == nil
-        pods =
-            informers?.informer(CoreV1.Pod.messageType)
-            ?? Informer(
-                CoreV1.Pod.messageType, selection: Selection(fields: "spec.nodeName!="),
-                client: watcher, time: time, logger: logger)
-        pods.addIndex(.node)
+        func pods(_ fields: String, _ client: any APIClient) -> Informer {
+            Informer(
+                CoreV1.Pod.messageType, selection: Selection(fields: fields), client: client, time: time, logger: logger
+            )
+        }
+        switch watching {
+        case .together: informers = [pods("spec.nodeName!=", watcher)]
+        case .through(let set): informers = [set.informer(CoreV1.Pod.messageType)]
+        case .likeKubelets: informers = places.map { pods("spec.nodeName=\($0.name)", nodeClients[$0.index]) }
+        }
+        for informer in informers { informer.addIndex(.node) }
         self.time = time
         self.logger = logger
         failures = FailureLog(time: time)
         events = EventRecorder(client: watcher, component: "kubelet", time: time, logger: logger, failures: failures)
         devices = SimulatedDevices(watcher: watcher, time: time, failures: failures, logger: logger) {
-            [indexByName, clients = self.clients] in indexByName[$0].map { clients[$0] }
+            [indexByName] in indexByName[$0].map { nodeClients[$0] }
         }
         podWork = Workers(time: time)
         heartbeats = Workers(time: time)
@@ -74,23 +94,41 @@ public final class SimulatedNodes: Sendable {
 
     /// Runs the nodes until the task is cancelled. They remain registered.
     public func run() async {
-        let handler = pods.onChange { [self] in notice($0) }
+        let handlers = informers.map { $0.onChange { [self] in notice($0) } }
         for place in places {
             heartbeats.add(place.index)
         }
         await withDiscardingTaskGroup { group in
-            if ownsInformer { group.addTask { [pods] in await pods.run() } }
+            group.addTask { [self] in await watch() }
             group.addTask { [events] in await events.run() }
             group.addTask { [devices] in await devices.run() }
             // At the priority of all other work: nodes that wait for it are lost, which makes more of that work.
             group.addTask { [self] in await heartbeats.run(count: Self.workers) { await self.beat($0) } }
             // New pods must not get the addresses of pods that are not listed yet.
-            await pods.waitUntilSynced()
-            await podWork.run(count: Self.workers, object: { [pods] in pods.object($0) }) { await self.work(on: $0) }
+            for informer in informers { await informer.waitUntilSynced() }
+            await podWork.run(count: Self.workers, object: { [self] in pods(of: $0.node).object($0.subject) }) {
+                await self.work(on: $0)
+            }
             group.cancelAll()
         }
-        pods.remove(handler)
+        for (informer, handler) in zip(informers, handlers) { informer.remove(handler) }
     }
+
+    private func watch() async {
+        if case .through = watching { return }
+        await withDiscardingTaskGroup { group in
+            for informer in informers { group.addTask { await informer.run() } }
+            guard case .likeKubelets = watching else { return }
+            for place in places {
+                let watches = KubeletWatches(
+                    node: place.name, pods: pods(of: place.index), client: clients[place.index], time: time,
+                    logger: logger)
+                group.addTask { await watches.run() }
+            }
+        }
+    }
+
+    private func pods(of node: Int) -> Informer { informers[informers.count == 1 ? 0 : node] }
 
     // MARK: Pods
 
@@ -103,11 +141,12 @@ public final class SimulatedNodes: Sendable {
         } else if let number = places[index].network.number(of: pod.status.podIP) {
             state.withLock { $0.pools[index].record(number, of: pod.metadata.uid) }
         }
-        if change.new != nil { podWork.add(change.key) }
+        if change.new != nil { podWork.add(PodKey(node: index, subject: change.key)) }
     }
 
-    private func work(on key: ObjectKey) async -> Workers<ObjectKey>.Outcome {
-        guard let pod = pods.view(CoreV1.Pod.self, key), let index = indexByName[pod.spec.nodeName]
+    private func work(on podKey: PodKey) async -> Workers<PodKey>.Outcome {
+        let (index, key) = (podKey.node, podKey.subject)
+        guard let pod = pods(of: index).view(CoreV1.Pod.self, key), pod.spec.nodeName == places[index].name
         else { return .done }
         guard let address = address(of: pod, index) else {
             logger.warning("\(key): no address left on \(places[index].name)")
@@ -115,10 +154,10 @@ public final class SimulatedNodes: Sendable {
         }
         var simulated = SimulatedPod(
             pod: pod, place: places[index], podIP: address, now: time.now)
-        if simulated.mayBeResized || simulated.needsAdmission { simulated.load = load(besides: pod) }
+        if simulated.mayBeResized || simulated.needsAdmission { simulated.load = load(besides: pod, index) }
         do throws(APIError) {
             simulated.lacksVolumes = try await lacksVolumes(pod, clients[index])
-            return try await perform(simulated.step(), pod, clients[index])
+            return try await perform(simulated.step(), pod, index)
         } catch {
             if error.isNotFound { return .done }
             if !error.isConflict, !Task.isCancelled { failures.warn("\(key)", error, logger) }
@@ -127,9 +166,9 @@ public final class SimulatedNodes: Sendable {
     }
 
     /// What the node has, and what its other pods use.
-    private func load(besides pod: CoreV1.Pod) -> NodeLoad {
+    private func load(besides pod: CoreV1.Pod, _ index: Int) -> NodeLoad {
         var used: [String: Quantity] = [:]
-        for other in pods.views(CoreV1.Pod.self, .node, pod.spec.nodeName)
+        for other in pods(of: index).views(CoreV1.Pod.self, .node, pod.spec.nodeName)
         where other.metadata.uid != pod.metadata.uid && !other.hasEnded {
             let allocated = other.status.allocatedResources
             used["pods", default: .zero] += Quantity(1)
@@ -150,25 +189,25 @@ public final class SimulatedNodes: Sendable {
         let uid = pod.metadata.uid
         let number = state.withLock { $0.pools[index].allocate(uid) }
         // The pod's deletion may have been noticed since it was read.
-        if pods.view(CoreV1.Pod.self, ObjectKey(pod.metadata))?.metadata.uid != uid {
+        if pods(of: index).view(CoreV1.Pod.self, ObjectKey(pod.metadata))?.metadata.uid != uid {
             state.withLock { $0.pools[index].release(uid) }
         }
         return number.map(place.network.address)
     }
 
     private func perform(
-        _ step: SimulatedPod.Step, _ pod: CoreV1.Pod, _ client: any APIClient
-    ) async throws(APIError) -> Workers<ObjectKey>.Outcome {
+        _ step: SimulatedPod.Step, _ pod: CoreV1.Pod, _ index: Int
+    ) async throws(APIError) -> Workers<PodKey>.Outcome {
         switch step {
         case .rest(let pause):
             return pause.map { .requeue(after: $0) } ?? .done
         case .report(let status, let pause):
-            try await report(status, of: pod, client)
+            try await report(status, of: pod, index)
             return pause.map { .requeue(after: $0) } ?? .done
         case .remove(let status):
-            if status != pod.status { try await report(status, of: pod, client) }
+            if status != pod.status { try await report(status, of: pod, index) }
             let options = DeleteOptions(uid: pod.metadata.uid, gracePeriodSeconds: 0)
-            try await client.delete(
+            try await clients[index].delete(
                 CoreV1.Pod.self, namespace: pod.metadata.namespace, name: pod.metadata.name,
                 options)
             return .done
@@ -176,16 +215,16 @@ public final class SimulatedNodes: Sendable {
     }
 
     private func report(
-        _ status: CoreV1.PodStatus, of pod: CoreV1.Pod, _ client: any APIClient
+        _ status: CoreV1.PodStatus, of pod: CoreV1.Pod, _ index: Int
     ) async throws(APIError) {
         var changed = pod
         changed.status = status
-        let written = try await client.update(
+        let written = try await clients[index].update(
             changed.tree, at: ResourceAddress(of: changed.tree, subresource: "status"),
             WriteOptions(returnsMetadata: true))
         if shape.recordsEvents { recordEvents(before: pod, after: changed) }
         if let revision = ResourceVersion(written.objectMeta.resourceVersion) {
-            await pods.waitUntil(revision)
+            await pods(of: index).waitUntil(revision)
         }
     }
 

@@ -17,7 +17,7 @@ extension SimulatedPod {
     /// Whether the pod may ask for other amounts than its containers have. Each change of the spec raises the generation.
     var mayBeResized: Bool {
         let status = pod.status
-        return status.resources != nil
+        return status.resources != nil && pod.metadata.deletionTimestamp == nil
             && (status.observedGeneration != pod.metadata.generation
                 || status.conditions.contains { ResizeCondition.all.contains($0.type) })
     }

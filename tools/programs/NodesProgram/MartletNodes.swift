@@ -2,6 +2,7 @@ import APIClient
 import ArgumentParser
 import KubeClient
 import Logging
+import Posix
 import SimulatedNodes
 import Transport
 import Wire
@@ -58,6 +59,11 @@ public struct MartletNodes: AsyncParsableCommand {
                 + " --node-monitor-grace-period must be as long."))
     var nodeLeaseDurationSeconds = NodeTemplate.leaseSecondsUsual
 
+    @Flag(
+        help: ArgumentHelp(
+            "Give each node its own connection and the watches of a kubelet, to load the API server as real nodes do."))
+    var likeKubelets: Bool = false
+
     public init() {}
 
     public func run() async throws {
@@ -69,17 +75,31 @@ public struct MartletNodes: AsyncParsableCommand {
         guard pods <= podsMax || podsMax == NodeTemplate.podsMax(nodeCount: 1) else {
             throw ValidationError("--pods: with \(count) nodes, each has addresses for \(podsMax) at most")
         }
-        let client: HTTPAPIClient
-        do { client = try HTTPAPIClient(try await cluster.load(), userAgent: "kubelet/martlet-nodes") } catch {
+        let config: Kubeconfig
+        let shared: HTTPAPIClient
+        let loops = HTTPClientLoops(threadCount: 1)
+        do {
+            config = try await cluster.load()
+            shared = RESTClient(try ClusterConnection(config, userAgent: Self.userAgent, loops: loops))
+        } catch {
             throw ValidationError(error is KubeconfigError ? "\(error)" : "--kubeconfig: \(error)")
         }
+        if likeKubelets, OpenFiles.raiseLimit() < count + 64 {
+            throw ValidationError("--like-kubelets: \(count) nodes need \(count + 64) open files; raise `ulimit -Hn`")
+        }
+        let clients: ClientFactory = { [likeKubelets] _ in
+            guard likeKubelets else { return shared }
+            return RESTClient(MultiplexedConnection(config, userAgent: Self.userAgent, loops: loops))
+        }
         let nodes = SimulatedNodes(
-            count: count, shape: shape, clients: { _ in client },
+            count: count, shape: shape, clients: clients, watching: likeKubelets ? .likeKubelets : .together,
             logger: Logger(label: "martlet-nodes"))
         print("running \(count) nodes from \(shape.namePrefix)1 on; Ctrl-C stops them")
         await nodes.run()
-        await client.shutdown()
+        await shared.shutdown()
     }
+
+    private static let userAgent: String = "kubelet/martlet-nodes"
 
     private func shape() throws -> NodeTemplate {
         var shape = NodeTemplate()

@@ -18,7 +18,7 @@ package enum OpenFiles {
     }
 
     /// Raises the soft limit to the hard limit, and returns the resulting limit.
-    private static func raiseLimit() -> Int {
+    package static func raiseLimit() -> Int {
         let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
         var limit = rlimit()
         guard unsafe getrlimit(resource, &limit) == 0 else { return sysconf(Int32(_SC_OPEN_MAX)) }

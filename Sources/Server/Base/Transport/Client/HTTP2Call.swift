@@ -1,4 +1,4 @@
-/// A POST request over HTTP/2 whose body is sent while the response arrives.
+/// A request over HTTP/2 whose body is sent while the response arrives.
 public final class HTTP2Call: Sendable {
     private let connection: HTTP2ClientConnection
     private let stream: HTTP2ClientStream

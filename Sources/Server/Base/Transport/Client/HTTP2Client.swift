@@ -2,7 +2,7 @@ import Glibc
 import NIOCore
 import NIOPosix
 
-/// A connection to a server that uses HTTP/2, for many POST requests at the same time.
+/// A connection to a server that uses HTTP/2, for many requests at the same time.
 public final class HTTP2Client: Sendable {
     private let connection: HTTP2ClientConnection
     private let authority: String
@@ -68,13 +68,13 @@ public final class HTTP2Client: Sendable {
     /// - Parameter timeout: For all of the response; nil for one without an end.
     /// - Throws: Why the connection has ended.
     public func begin(
-        target: String, headers: HTTPHeaders, timeout: Duration? = nil
+        _ method: HTTPMethod = .post, target: String, headers: HTTPHeaders, timeout: Duration? = nil
     ) async throws(HTTPClientError) -> HTTP2Call {
         var fields = headers
         for (name, value) in commonHeaders { fields.add(name, value) }
         let (headers, authority) = (fields, authority)
         let stream = try await connection.onLoop {
-            $0.begin(target: target, authority: authority, headers: headers, timeout: timeout)
+            $0.begin(method, target: target, authority: authority, headers: headers, timeout: timeout)
         }.get()
         return HTTP2Call(connection, stream)
     }

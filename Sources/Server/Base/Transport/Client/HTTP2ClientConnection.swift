@@ -39,11 +39,12 @@ final class HTTP2ClientConnection: ChannelInboundHandler, @unchecked Sendable {
 
     /// Begins a request.
     func begin(
-        target: String, authority: String, headers: HTTPHeaders, timeout: Duration?
+        _ method: HTTPMethod, target: String, authority: String, headers: HTTPHeaders, timeout: Duration?
     ) -> Result<HTTP2ClientStream, HTTPClientError> {
         guard failure == nil else { return .failure(.refusedRequest) }
         let scheme = tls == nil ? "http" : "https"
-        guard let number = session.begin(target: target, scheme: scheme, authority: authority, headers: headers) else {
+        guard let number = session.begin(method, target: target, scheme: scheme, authority: authority, headers: headers)
+        else {
             return .failure(.refusedRequest)
         }
         let stream = HTTP2ClientStream(number, session, of: self)

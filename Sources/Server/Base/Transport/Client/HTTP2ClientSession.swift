@@ -33,10 +33,11 @@ internal import CNghttp2
     }
 
     /// Begins a POST request, and returns its stream; nil if the server accepts no more of them.
-    func begin(target: String, scheme: String, authority: String, headers: HTTPHeaders) -> Int32? {
+    func begin(_ method: HTTPMethod, target: String, scheme: String, authority: String, headers: HTTPHeaders) -> Int32?
+    {
         guard unsafe nghttp2_session_check_request_allowed(raw) != 0 else { return nil }
         var fields: HTTPHeaders = [
-            ":method": "POST", ":scheme": scheme, ":path": target, ":authority": authority,
+            ":method": method.name, ":scheme": scheme, ":path": target, ":authority": authority,
         ]
         for (name, value) in headers { fields.add(name, value) }
         var provider = unsafe nghttp2_data_provider()

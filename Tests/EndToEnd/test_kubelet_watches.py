@@ -1,0 +1,42 @@
+"""`martlet-nodes --like-kubelets`: each node has its own connection and the watches of a kubelet."""
+
+import collections
+import re
+import subprocess
+
+from conftest import KUBECTLS, Kubectl, eventually
+from plane import BIN, ControlPlane, ordinary_user
+
+
+def watches(plane):
+    found = re.findall(r'^apiserver_longrunning_requests\{.*\bresource="(\w+)".*\} (\d+)$', plane.curl("/metrics")[1], re.M)
+    counts = collections.Counter()
+    for resource, count in found:
+        counts[resource] += int(count)
+    return counts
+
+
+def test_nodes_watch_what_their_pods_need(tmp_path):
+    plane = ControlPlane(tmp_path).start()
+    kubectl = Kubectl(KUBECTLS["new"], plane)
+    command = [BIN / "martlet-nodes", "--kubeconfig", plane.kubeconfig, "--count", "3", "--like-kubelets"]
+    nodes = subprocess.Popen(command, **ordinary_user())
+    try:
+        idle = {name: 3 for name in ("pods", "services", "runtimeclasses", "csidrivers")}
+        idle["nodes"] = 4  # One more serves the simulated devices of all nodes.
+        eventually(lambda: idle.items() <= watches(plane).items())
+        kubectl("create", "deployment", "web", "--image=web", "--replicas=6")
+        kubectl("rollout", "status", "deployment/web")
+        used = {pod["spec"]["nodeName"] for pod in kubectl.json("get", "pods")["items"]}
+        # The volume with a pod's token has the ConfigMap kube-root-ca.crt.
+        eventually(lambda: watches(plane)["configmaps"] == len(used))
+
+        plane.flags = ("--listen", plane.url.removeprefix("https://"))
+        assert plane.stop() == 0
+        plane.start()
+        kubectl("delete", "deployment", "web", "--cascade=foreground")
+        assert kubectl.json("get", "pods")["items"] == []
+        eventually(lambda: watches(plane)["configmaps"] == 0 and idle.items() <= watches(plane).items())
+    finally:
+        nodes.kill()
+        nodes.wait()
