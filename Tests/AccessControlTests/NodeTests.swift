@@ -9,12 +9,10 @@ import Wire
 /// `web` needs are named after the field that refers to them.
 private struct Cluster: NodeRelations {
     private let pods: [CoreV1.Pod]
-    private let claims: [CoreV1.PersistentVolumeClaim]
     private let volumes: [CoreV1.PersistentVolume]
 
     init() throws {
         pods = try Self.pods.map { try view($0) }
-        claims = try Self.claims.map { try view($0) }
         volumes = try Self.volumes.map { try view($0) }
     }
 
@@ -48,12 +46,6 @@ private struct Cluster: NodeRelations {
                 volumes: [{name: a, secret: {secretName: s-mirror}}]}}
         """,
     ]
-    private static let claims = [
-        """
-        {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {namespace: ns, name: data},
-         spec: {volumeName: disk}}
-        """
-    ]
     private static let volumes = [
         """
         {apiVersion: v1, kind: PersistentVolume, metadata: {name: disk}, spec: {
@@ -74,8 +66,8 @@ private struct Cluster: NodeRelations {
     func isPod(_ name: String, in namespace: String, on node: String) -> Bool {
         pods(on: node, in: namespace).contains { $0.metadata.name == name }
     }
-    func claim(_ name: String, in namespace: String) -> CoreV1.PersistentVolumeClaim? {
-        claims.first { $0.metadata.name == name && $0.metadata.namespace == namespace }
+    func volumes(ofClaim name: String, in namespace: String) -> [CoreV1.PersistentVolume] {
+        volumes.filter { $0.spec.claimRef?.name == name && $0.spec.claimRef?.namespace == namespace }
     }
     func volume(_ name: String) -> CoreV1.PersistentVolume? {
         volumes.first { $0.metadata.name == name }

@@ -25,7 +25,7 @@ public struct ListResult: Sendable {
     public let remainingCount: Int?
     /// Held as long as the list is read; nil if the response has it.
     package var slot: (any RequestSlot)?
-    private let storage: ObjectStorage
+    private let source: ListSource
     /// Spares the list the decoding of objects that are known to be valid.
     private let readability: Readability
     private let range: KeyRange
@@ -38,11 +38,11 @@ public struct ListResult: Sendable {
     /// - Parameter limit: 0 for no limit.
     /// - Throws: 410 if `revision` is compacted, before the response begins.
     init(
-        _ storage: ObjectStorage, _ readability: Readability, type: MessageType, range: KeyRange,
+        _ source: ListSource, _ readability: Readability, type: MessageType, range: KeyRange,
         at revision: Revision, selection: Selection, limit: Int, conversion: Conversion?,
         definition: ResourceDefinition?, token: (_ lastKey: [UInt8]) -> String
     ) throws(APIError) {
-        (self.storage, self.readability) = (storage, readability)
+        (self.source, self.readability) = (source, readability)
         self.type = conversion?.served ?? type
         storedType = type
         self.conversion = conversion
@@ -50,12 +50,12 @@ public struct ListResult: Sendable {
         listKind = conversion == nil ? definition?.listKind ?? "\(type.kind)List" : "\(self.type.kind)List"
         self.revision = revision
         self.selection = selection
-        guard revision >= storage.compactedRevision else { throw .expiredList }
+        guard revision >= source.storage.compactedRevision else { throw .expiredList }
         guard limit > 0 else {
             (self.range, continueToken, remainingCount) = (range, nil, nil)
             return
         }
-        let cut = try Self.cut(storage, type, range, revision, selection, limit)
+        let cut = try Self.cut(source, type, range, revision, selection, limit)
         guard let lastKey = cut.lastKey, let rest = cut.rest else {
             (self.range, continueToken, remainingCount) = (range, nil, nil)
             return
@@ -66,7 +66,7 @@ public struct ListResult: Sendable {
             remainingCount = nil
             return
         }
-        do throws(StoreError) { remainingCount = try storage.count(rest, at: revision) } catch {
+        do throws(StoreError) { remainingCount = try source.storage.count(rest, at: revision) } catch {
             throw APIError(store: error)
         }
     }
@@ -80,7 +80,7 @@ public struct ListResult: Sendable {
 
     /// Finds the key of the last object within the limit.
     private static func cut(
-        _ storage: ObjectStorage, _ type: MessageType, _ range: KeyRange, _ revision: Revision,
+        _ source: ListSource, _ type: MessageType, _ range: KeyRange, _ revision: Revision,
         _ selection: Selection, _ limit: Int
     ) throws(APIError) -> Cut {
         var cut = Cut()
@@ -90,7 +90,7 @@ public struct ListResult: Sendable {
             while true {
                 var lastSeen: [UInt8] = []
                 let page = selection.isEverything ? limit : pageObjects
-                let hasMore = try storage.page(of: next, at: revision, limit: page) { key, value, _ in
+                let hasMore = try source.page(of: next, at: revision, limit: page) { key, value, _ in
                     lastSeen = key.array
                     guard matched <= limit, selection.matches(value, type: type) else { return true }
                     if matched < limit { cut.lastKey = lastSeen }
@@ -145,7 +145,7 @@ public struct ListResult: Sendable {
     /// Copies an object of a page.
     package func object(_ bytes: RawSpan, _ revision: Revision) -> EncodedObject {
         var object = EncodedObject(type: type, bytes: bytes.array, revision: revision)
-        if case .store = storage, conversion == nil {
+        if case .store = source.storage, conversion == nil {
             object.isCanonical = readability.isCanonical(bytes, as: type, revision, readAt: self.revision)
         }
         return object
@@ -185,7 +185,7 @@ public struct ListResult: Sendable {
         var failure: APIError?
         let hasMore: Bool
         do throws(StoreError) {
-            hasMore = try storage.page(of: page, at: revision, limit: Self.pageObjects) { key, value, revision in
+            hasMore = try source.page(of: page, at: revision, limit: Self.pageObjects) { key, value, revision in
                 (visited, bytes) = (visited + 1, bytes + value.byteCount)
                 let isLast = visited == Self.pageObjects || bytes >= Self.pageBytes
                 if isLast { lastKey = key.array }

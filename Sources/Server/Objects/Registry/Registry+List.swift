@@ -33,7 +33,8 @@ extension Registry {
         let revision = at
         do throws(APIError) {
             let list = try ListResult(
-                storage, hub.readability, type: operation.type, range: range, at: revision,
+                source(of: operation, selection, at: revision), hub.readability, type: operation.type, range: range,
+                at: revision,
                 selection: selection, limit: parameters.limit, conversion: operation.conversion,
                 definition: operation.definition
             ) { lastKey in

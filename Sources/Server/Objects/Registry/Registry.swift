@@ -31,7 +31,7 @@ public final class Registry: Sendable {
     package let priorityLevels: ObservedObjects<FlowcontrolV1.PriorityLevelConfiguration>
     let tokens: TokenRequests
     package let admission: AdmissionChain
-    private let nodes: NodePodIndex
+    let nodes: NodePodIndex
     private let decodedObjects: DecodedObjects
 
     /// The clock, randomness and other inputs of operations.

@@ -13,6 +13,8 @@ public struct Selection: Sendable {
     private let type: MessageType
     /// The name if exactly one is selected.
     let onlyName: String?
+    /// The node if the objects of exactly one are selected. Empty for objects without a node.
+    let onlyNode: String?
     let isEverything: Bool
     /// Whether the object must be decoded. Name, namespace and labels can be read without that.
     let needsTree: Bool
@@ -44,6 +46,7 @@ public struct Selection: Sendable {
             fields = FieldSelector(requirements)
         } catch { throw .badRequest(error.description) }
         onlyName = fields.exactValue(of: "metadata.name")
+        onlyNode = type.isCustom ? nil : fields.exactValue(of: NodePodIndex.nodeField)
         isEverything = labels.isEverything && fields.isEverything
         needsTree = fields.requirements.contains {
             $0.field != "metadata.name" && $0.field != "metadata.namespace"
@@ -54,10 +57,18 @@ public struct Selection: Sendable {
     /// labels are checked, and the caller checks the converted object again.
     func matches(_ bytes: RawSpan, type: MessageType) -> Bool {
         if isEverything { return true }
+        let hasFields: Bool? = matchesFields(bytes)
+        if hasFields == false || labels.isEverything, let hasFields { return hasFields }
         guard let header = try? ObjectHeader(bytes), matches(header) else { return false }
+        if hasFields == true { return true }
         guard needsTree, !takesWebhook(bytes) else { return true }
         guard let tree = self.tree(of: bytes, as: type) else { return false }
         return selectable.matches(fields, conversion?.served(tree) ?? tree)
+    }
+
+    /// Whether the fields match; nil if the object has to be decoded or converted for that.
+    private func matchesFields(_ bytes: RawSpan) -> Bool? {
+        conversion == nil && kind == nil ? selectable.matches(fields, bytes: bytes) : nil
     }
 
     private func takesWebhook(_ bytes: RawSpan) -> Bool {
@@ -83,9 +94,11 @@ public struct Selection: Sendable {
     /// As ``matches(_:type:)``, but reads only data that `reading` does not contain.
     func matches(_ bytes: [UInt8], type: MessageType, _ reading: inout Reading) -> Bool {
         if isEverything { return true }
+        let hasFields: Bool? = bytes.withRawSpan(matchesFields)
+        if hasFields == false || labels.isEverything, let hasFields { return hasFields }
         if reading.header == nil { reading.header = try? ObjectHeader(bytes) }
         guard let header = reading.header, matches(header) else { return false }
-        guard needsTree else { return true }
+        guard needsTree, hasFields == nil else { return true }
         guard conversion == nil, kind?.webhook == nil else { return unsafe matches(bytes.span.bytes, type: type) }
         if reading.fields == nil, let tree = try? ObjectCodec.message(bytes, as: type) {
             reading.fields = selectable.texts(in: tree)

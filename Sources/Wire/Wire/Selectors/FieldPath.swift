@@ -8,21 +8,26 @@ public struct FieldPath: Hashable, Sendable {
     /// What the last field holds.
     public let kind: FieldKind
     private let isOptional: Bool
+    /// Whether it leads to a string, and through no list.
+    private let isPlain: Bool
 
     /// Nil if there is no such field in messages of `type`.
     public init?(_ text: String, in type: MessageType) {
         var type: MessageType? = type
         var numbers: [Int] = []
         var last: Field?
+        var hasList: Bool = false
         for name in text.split(separator: ".", omittingEmptySubsequences: false) {
             guard let steps = type?.steps(to: String(name)), let field = steps.last
             else { return nil }
             numbers += steps.map(\.number)
+            hasList = hasList || field.isList || field.isMap
             (type, last) = (field.type, field)
         }
         guard let last else { return nil }
         (self.text, self.numbers, kind) = (text, numbers, last.kind)
         isOptional = last.presence == .optional
+        isPlain = !hasList && last.kind == .string
     }
 
     /// The field's value, or nil if it or a message on the path is absent.
@@ -46,6 +51,12 @@ public struct FieldPath: Hashable, Sendable {
         case nil: zeroText
         default: ""
         }
+    }
+
+    /// The same from the bytes of a message; nil if they have to be decoded for that.
+    public func text(in bytes: RawSpan) -> String? {
+        guard isPlain else { return nil }
+        do throws(ProtobufError) { return try ObjectCodec.text(at: numbers, of: bytes) ?? "" } catch { return nil }
     }
 
     private var zeroText: String {

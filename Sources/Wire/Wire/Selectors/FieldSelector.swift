@@ -13,6 +13,8 @@ public struct FieldSelector: Hashable, Sendable {
             self.value = value
             self.isNegated = isNegated
         }
+
+        func matches(_ text: String) -> Bool { (text == value) != isNegated }
     }
 
     public let requirements: [Requirement]
@@ -30,7 +32,7 @@ public struct FieldSelector: Hashable, Sendable {
 
     /// Whether the selector matches an object. `value(field)` returns the object's fields.
     public func matches(_ value: (String) -> String) -> Bool {
-        requirements.allSatisfy { (value($0.field) == $0.value) != $0.isNegated }
+        requirements.allSatisfy { $0.matches(value($0.field)) }
     }
 }
 

@@ -52,6 +52,16 @@ public struct SelectableFields: Sendable {
         selector.matches { text(of: $0, in: object) }
     }
 
+    /// The same for the bytes of a built-in object; nil if they have to be decoded for that.
+    public func matches(_ selector: FieldSelector, bytes: RawSpan) -> Bool? {
+        for requirement in selector.requirements {
+            guard let sources = paths[requirement.field], sources.count == 1, let text = sources[0].text(in: bytes)
+            else { return nil }
+            guard requirement.matches(text) else { return false }
+        }
+        return true
+    }
+
     /// The values of all fields in `object`, to match it against many selectors.
     public func texts(in object: Message) -> [String: String] {
         Dictionary(uniqueKeysWithValues: paths.keys.map { ($0, text(of: $0, in: object)) })

@@ -5,7 +5,8 @@ public protocol NodeRelations: Sendable {
     /// The pods of a namespace that are bound to a node; those of all namespaces if it is nil.
     func pods(on node: String, in namespace: String?) -> [CoreV1.Pod]
     func isPod(_ name: String, in namespace: String, on node: String) -> Bool
-    func claim(_ name: String, in namespace: String) -> CoreV1.PersistentVolumeClaim?
+    /// The volumes whose `claimRef` names a claim.
+    func volumes(ofClaim name: String, in namespace: String) -> [CoreV1.PersistentVolume]
     func volume(_ name: String) -> CoreV1.PersistentVolume?
     /// The node of a volume attachment.
     func node(ofAttachment name: String) -> String?
@@ -18,7 +19,7 @@ public struct NoRelations: NodeRelations {
     public init() {}
     public func pods(on node: String, in namespace: String?) -> [CoreV1.Pod] { [] }
     public func isPod(_ name: String, in namespace: String, on node: String) -> Bool { false }
-    public func claim(_ name: String, in namespace: String) -> CoreV1.PersistentVolumeClaim? { nil }
+    public func volumes(ofClaim name: String, in namespace: String) -> [CoreV1.PersistentVolume] { [] }
     public func volume(_ name: String) -> CoreV1.PersistentVolume? { nil }
     public func node(ofAttachment name: String) -> String? { nil }
     public func node(ofSlice name: String) -> String? { nil }
@@ -71,16 +72,10 @@ extension NodeRelations {
         return pods(on: node, in: nil).contains { pod in
             !pod.isMirror
                 && PodReferences.claims(of: pod).contains { claim in
-                    volume(boundTo: claim, in: pod.metadata.namespace)
-                        .map { VolumeReferences($0).secrets.contains(wanted) } ?? false
+                    volumes(ofClaim: claim, in: pod.metadata.namespace).contains {
+                        VolumeReferences($0).secrets.contains(wanted)
+                    }
                 }
         }
-    }
-
-    private func volume(boundTo name: String, in namespace: String) -> CoreV1.PersistentVolume? {
-        guard let bound = claim(name, in: namespace)?.spec.volumeName, let volume = volume(bound),
-            let back = volume.spec.claimRef, back.namespace == namespace, back.name == name
-        else { return nil }
-        return volume
     }
 }

@@ -38,6 +38,9 @@ public final class ObjectEvent: Sendable {
         var versions: [ObjectEvent] = []
     }
 
+    /// The object's name, which is read from its bytes.
+    var name: String { (object ?? previous)?.withRawSpan { try? ObjectCodec.text(at: [1, 1], of: $0) } ?? "" }
+
     /// The size of the object before and after the change.
     var byteCount: Int { (object?.count ?? 0) + (previous?.count ?? 0) }
 

@@ -29,7 +29,9 @@ package final class WatchHub: Sendable {
         /// The sessions have received all changes up to this revision.
         var offered: Revision
         /// By ``Subject/id``.
-        var sessions: [ObjectIdentifier: [ObjectIdentifier: WatchSession]] = [:]
+        var sessions: [ObjectIdentifier: SessionIndex] = [:]
+        /// The sessions with a timer.
+        var timed: SessionIndex.Sessions = [:]
         var isTicking = false
         /// Why sessions and observers receive no more changes; nil if they do.
         var problem: String?
@@ -91,10 +93,14 @@ package final class WatchHub: Sendable {
         "the caches lack objects that this member cannot decrypt: give it the --encryption-provider-config of the "
         + "others, and check the KMS plugin"
 
+    /// Observers have received all changes up to `offered`, and none after `begun`.
+    var progress: (offered: Revision, begun: Revision) { state.withLock { ($0.offered, $0.position) } }
+
     /// Adds a session. It receives every change after the returned revision.
     func add(_ session: WatchSession) -> Revision {
         state.withLock { state in
-            state.sessions[session.subject, default: [:]][ObjectIdentifier(session)] = session
+            state.sessions[session.subject, default: SessionIndex()].add(session)
+            if session.isTimed { state.timed[ObjectIdentifier(session)] = session }
             if session.isTimed, !state.isTicking {
                 state.isTicking = true
                 startTicking()
@@ -105,7 +111,8 @@ package final class WatchHub: Sendable {
 
     func remove(_ session: WatchSession) {
         state.withLock { state in
-            _ = state.sessions[session.subject]?.removeValue(forKey: ObjectIdentifier(session))
+            state.sessions[session.subject]?.remove(session)
+            state.timed[ObjectIdentifier(session)] = nil
             if state.sessions[session.subject]?.isEmpty == true { state.sessions[session.subject] = nil }
         }
     }
@@ -119,7 +126,7 @@ package final class WatchHub: Sendable {
 
     /// Ends every watch when the server stops.
     package func endAll() {
-        for session in state.withLock({ $0.sessions.values.flatMap(\.values) }) { session.end() }
+        for session in state.withLock({ $0.sessions.values.flatMap(\.all) }) { session.end() }
     }
 
     /// Distributes changes to observers and sessions. Called on the store's thread.
@@ -146,16 +153,16 @@ package final class WatchHub: Sendable {
             state.position = batch.through
             let concerned = bySubject.map { subject, events in
                 let sessions = hidden.contains(subject) ? nil : state.sessions[subject]
-                return (events, state.observers[subject] ?? [], sessions ?? [:])
+                return (events, state.observers[subject] ?? [], sessions?.recipients(of: events) ?? [])
             }
             let outdated = (changedKinds.map { ObjectIdentifier($0) } + hidden).flatMap { subject in
-                state.sessions[subject].map { Array($0.values) } ?? []
+                state.sessions[subject]?.all ?? []
             }
             return (concerned, outdated)
         }
-        for (events, observers, sessions) in concerned {
+        for (events, observers, recipients) in concerned {
             for observer in observers { for event in events { observer(event) } }
-            for session in sessions.values { session.offer(events) }
+            for (sessions, wanted) in recipients { for session in sessions.values { session.offer(wanted) } }
         }
         // The clients start a new watch with the changed definition.
         for session in outdated { session.end() }
@@ -260,11 +267,10 @@ package final class WatchHub: Sendable {
     /// Returns false if there is no session with a timer.
     private func tick() -> Bool {
         let (sessions, offered) = state.withLock { state in
-            let timed = state.sessions.values.flatMap(\.values).filter(\.isTimed)
-            if timed.isEmpty { state.isTicking = false }
-            return (timed, state.offered)
+            if state.timed.isEmpty { state.isTicking = false }
+            return (state.timed, state.offered)
         }
-        for session in sessions { session.tick(offered) }
+        for session in sessions.values { session.tick(offered) }
         return !sessions.isEmpty
     }
 }
@@ -394,7 +400,7 @@ extension WatchHub {
             type: subject.type, subject: subject.id, revision: entry.modRevision,
             namespace: namespace(key, subject.type, collection: name), object: entry.value, previous: earlier.cached)
         if let kind = define(by: event, at: key) {
-            for session in state.withLock({ $0.sessions[ObjectIdentifier(kind)] ?? [:] }).values { session.end() }
+            for session in state.withLock({ $0.sessions[ObjectIdentifier(kind)]?.all ?? [] }) { session.end() }
         }
         for observer in state.withLock({ $0.observers[subject.id] ?? [] }) { observer(event) }
     }

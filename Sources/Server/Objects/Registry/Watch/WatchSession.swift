@@ -21,6 +21,7 @@ public final class WatchSession: Sendable {
     public let type: MessageType
     /// The source of its changes: ``WatchHub/Subject/id``.
     let subject: ObjectIdentifier
+    let interest: SessionIndex.Interest
     private let kind: CustomKind?
     /// Converts items with a webhook; nil if none is needed.
     private let convert: Conversions?
@@ -93,6 +94,7 @@ public final class WatchSession: Sendable {
         subject = kind.map { ObjectIdentifier($0) } ?? ObjectIdentifier(type)
         namespace = operation.namespace
         self.selection = selection
+        interest = SessionIndex.Interest(selection, namespace: namespace)
         conversion = operation.conversion
         (audit, slot) = (operation.audit, operation.slot)
         self.hub = hub
