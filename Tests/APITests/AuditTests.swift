@@ -213,13 +213,13 @@ struct AuditTests {
         try await world.configMap("m")
         let event = try #require(events.complete.last)
         #expect(event.annotation("w.example.com/why") == "late" && event["requestObject.data.w"] == nil)
-        let fields = #""configuration":"w","#
+        let fields = #""configuration":"w","webhook":"w.example.com","#
         #expect(
             event.annotation("mutation.webhook.admission.k8s.io/round_0_index_0")
-                == "{\(fields)\"mutated\":true,\"webhook\":\"w.example.com\"}")
+                == "{\(fields)\"mutated\":true}")
         #expect(
             event.annotation("patch.webhook.admission.k8s.io/round_0_index_0")
-                == "{\(fields)\"patch\":\(patch),\"patchType\":\"JSONPatch\",\"webhook\":\"w.example.com\"}")
+                == "{\(fields)\"patch\":\(patch),\"patchType\":\"JSONPatch\"}")
     }
 
     private func world(

@@ -49,10 +49,14 @@ struct ConversionTests {
     @Test("is asked for where a request names another version than the stored one")
     func requests() async throws {
         let (world, converter) = try await world()
-        try await world.must(.post(new, #"{"metadata":{"name":"n"},"spec":{"size":1}}"#))
+        try await world.must(
+            .post(new, #"{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"n"},"spec":{"size":1}}"#))
         #expect(try await world.must(.get("\(new)/n"))["spec.size"] == "1")
         #expect(converter.calls.withLock { $0 } == 0)
-        let made = try await world.must(.post(old, #"{"metadata":{"name":"o"},"spec":{"length":2}}"#))
+        let made = try await world.must(
+            .post(
+                old,
+                #"{"apiVersion":"example.com/v1beta1","kind":"Widget","metadata":{"name":"o"},"spec":{"length":2}}"#))
         #expect(made["spec.length"] == "2" && made["apiVersion"] == "example.com/v1beta1")
         #expect(try await world.must(.get("\(new)/o"))["spec.size"] == "2")
         #expect(try await world.must(.get("\(old)/n"))["spec.length"] == "1")
@@ -65,7 +69,11 @@ struct ConversionTests {
     func collections() async throws {
         let (world, converter) = try await world()
         for name in ["a", "b", "c"] {
-            try await world.must(.post(new, #"{"metadata":{"name":"\#(name)"},"spec":{"size":7}}"#))
+            try await world.must(
+                .post(
+                    new,
+                    #"{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"\#(name)"},"spec":{"size":7}}"#
+                ))
         }
         #expect(try await world.must(.get(old)).each("spec.length") == ["7", "7", "7"])
         #expect(converter.calls.withLock { $0 } == 1)
@@ -84,7 +92,7 @@ struct ConversionTests {
                 {"strategy":"Webhook","webhook":{"conversionReviewVersions":["v1"],"clientConfig":
                  {"url":"https://converter.example.com"}}}
                 """#)
-        try await world.must(.post(new, #"{"metadata":{"name":"n"}}"#))
+        try await world.must(.post(new, #"{"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"n"}}"#))
         let answer = try await world.ask(.get("\(old)/n"))
         #expect(answer.status == 500 && answer["message"]?.contains("conversion webhook for") == true)
         #expect(try await world.must(.get("\(new)/n"))["metadata.name"] == "n")

@@ -46,7 +46,7 @@ struct CustomResourceTests {
                 + "(example.com/v9) does not match the expected API version (example.com/v1)")
         let kind = #"{"apiVersion":"example.com/v1","kind":"Gadget","metadata":{"name":"w"}}"#
         #expect(
-            try await world.ask(.post(widgets, kind))["message"] == #"Widget.example.com "w" is "#
+            try await world.ask(.post(widgets, kind))["message"] == #"Gadget.example.com "w" is "#
                 + #"invalid: kind: Invalid value: "Gadget": must be Widget"#)
         try await world.must(.post(widgets, widget("w")))
         #expect(try await world.ask(.put("\(widgets)/w", widget("w"))).status == 422, "it names no version")
@@ -77,7 +77,8 @@ struct CustomResourceTests {
             .post(
                 widgets,
                 #"""
-                {"metadata":{"name":"w"},"spec":{"size":2},"status":{"size":9}}
+                {"apiVersion":"example.com/v1","kind":"Widget","metadata":{"name":"w"},
+                 "spec":{"size":2},"status":{"size":9}}
                 """#))
         #expect(made["status"] == nil)
         let status = try await world.must(
@@ -100,7 +101,11 @@ struct CustomResourceTests {
                  "old":{"type":"string"}}}}}}}
                 """#)
         let old = "/apis/example.com/v1beta1/namespaces/a/widgets"
-        let made = try await world.must(.post(old, #"{"metadata":{"name":"w"},"spec":{"size":1,"old":"x"}}"#))
+        let made = try await world.must(
+            .post(
+                old,
+                #"{"apiVersion":"example.com/v1beta1","kind":"Widget","metadata":{"name":"w"},"spec":{"size":1,"old":"x"}}"#
+            ))
         #expect(made["apiVersion"] == "example.com/v1beta1" && made["spec.old"] == nil)
         #expect(
             made.warnings.first?.contains(

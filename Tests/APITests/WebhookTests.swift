@@ -25,6 +25,29 @@ struct WebhookTests {
         #expect(made.warnings == [#"299 - "by /first""#, #"299 - "by /second""#])
     }
 
+    @Test("cannot damage the managed fields")
+    func damagedOwners() async throws {
+        let webhooks = FakeWebhooks { (review) throws(WebhookFailure) in
+            review.allowed(patch: #"[{"op":"remove","path":"/metadata/managedFields/0/apiVersion"}]"#)
+        }
+        let world = try await webhooks.world()
+        try await world.webhook("mutating", "old")
+        let made = try await world.must(.post("\(maps)?fieldManager=me", map))
+        #expect(made["metadata.managedFields.0.apiVersion"] == "v1")
+        #expect(made.warnings.count == 1 && made.warnings[0].contains("was in an invalid state after admission"))
+    }
+
+    @Test("get no name when a collection is deleted")
+    func collection() async throws {
+        let webhooks = FakeWebhooks()
+        let world = try await webhooks.world()
+        try await world.must(.post(maps, map))
+        try await world.webhook("validating", "v")
+        try await world.must(.delete(maps))
+        let review = try #require(webhooks.reviews.last)
+        #expect(review["name"] == nil && review["oldObject.metadata.name"] == "m")
+    }
+
     @Test("are told who wants what")
     func request() async throws {
         let webhooks = FakeWebhooks()

@@ -44,7 +44,6 @@ KNOWN = {
     r"managed \[.*managedFields\.unknown/Update": "oddity: a manager named unknown takes over a custom object",
     r"422 in Kubernetes, 201 in Martlet.*`selector` not auto-generated": "open: exported Jobs have their old selector",
     r"^head -> 405 in Kubernetes": "improvement: HEAD works like GET",
-    r"^custom object without a kind -> 400 in Kubernetes": "open: the path gives the kind, as for built-in kinds",
 }
 
 
@@ -158,7 +157,53 @@ SCALE = {"apiVersion": "autoscaling/v1", "kind": "Scale", "metadata": {"name": "
 TREE = {"apiVersion": "example.com/v1", "kind": "Tree", "metadata": {"name": "new"}}
 WATCH = "/api/v1/namespaces/default/secrets?watch=1&timeoutSeconds=1"
 CLUSTER_TREES = "/apis/example.com/v1/trees"
+SPEC = {"containers": [{"name": "a", "image": "a"}]}
+RULE = {"verbs": ["get", "get"], "nonResourceURLs": ["/a"]}
+
+
+def create(path, **fields):
+    return Request("POST", f"{path}?dryRun=All", {"metadata": {"name": "new"}, **fields})
+
+
+def apply(path, version, kind, **fields):
+    document = {"apiVersion": version, "kind": kind, "metadata": {"name": "new"}, **fields}
+    return Request("PATCH", f"/apis/{version}/{path}/new?dryRun=All&fieldManager=a", document, APPLY)
+
+
 FIXED = {
+    "empty ports of an ephemeral container": Request(
+        "PATCH",
+        f"{PODS}/stored/ephemeralcontainers?dryRun=All",
+        {"spec": {"ephemeralContainers": [{"name": "e", "image": "a", "ports": []}]}},
+        MERGE,
+    ),
+    "empty policies": create(
+        "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers",
+        spec={
+            "maxReplicas": 2,
+            "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": "a"},
+            "behavior": {"scaleUp": {"policies": []}},
+        },
+    ),
+    "repeated verb in an atomic list": apply(
+        "flowschemas",
+        "flowcontrol.apiserver.k8s.io/v1",
+        "FlowSchema",
+        spec={
+            "priorityLevelConfiguration": {"name": "a"},
+            "rules": [{"subjects": [{"kind": "User", "user": {"name": "a"}}], "nonResourceRules": [RULE]}],
+        },
+    ),
+    "host with leading zeros": create(
+        "/apis/networking.k8s.io/v1/namespaces/default/ingresses", spec={"rules": [{"host": "010.0.0.1"}]}
+    ),
+    "version with an empty group": create(PODS, apiVersion="/v1", kind="Pod", spec=SPEC),
+    "empty limit": Request("GET", f"{PODS}?limit="),
+    "watch in YAML": Request("GET", WATCH, accept="application/yaml"),
+    "custom object without a version": create(TREES, kind="Tree"),
+    "custom object with a malformed version": Request(
+        "PATCH", f"{TREES}/stored?dryRun=All", {"apiVersion": "a/b/c"}, MERGE
+    ),
     "binding of another pod": Request(
         "POST", f"{PODS}/stored/binding?dryRun=All", {"metadata": {"name": "b"}, "target": {"name": "a"}}
     ),
@@ -204,3 +249,20 @@ def test_single_requests(twins, what):
     assert compare(twins, what, FIXED[what])[1] == []
     theirs, ours = twins.send(FIXED[what])
     assert theirs.status == ours.status or min(theirs.status, ours.status) < 300
+
+
+def test_managed_fields_have_the_same_bytes(twins):
+    request = create(PODS, spec=OBJECTS[PODS]["spec"])._replace(accept=PROTOBUF)
+    theirs, ours = (re.search(rb'\{"f:[ -~]*\}', response.body)[0] for response in twins.send(request))
+    assert theirs == ours
+
+
+def test_a_definition_with_an_invalid_ca_bundle_is_not_established(twins):
+    document = complete(DEFINITIONS, twins)
+    document["metadata"], document["spec"]["group"] = {"name": "trees.example.net"}, "example.net"
+    client = {"url": "https://127.0.0.1:1", "caBundle": "Cg=="}
+    webhook = {"clientConfig": client, "conversionReviewVersions": ["v1"]}
+    document["spec"]["conversion"] = {"strategy": "Webhook", "webhook": webhook}
+    twins.must("POST", DEFINITIONS, document)
+    for cluster in twins.clusters:
+        cluster.until(lambda: "InvalidCABundle" in str(cluster.get(f"{DEFINITIONS}/trees.example.net")))  # noqa: B023

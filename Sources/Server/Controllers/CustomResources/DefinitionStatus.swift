@@ -24,10 +24,7 @@ enum DefinitionStatus {
             }
         } else {
             status.set("NamesAccepted", true, "NoConflicts", "no conflicts found", now)
-            if !definition.isTrue("Established") {
-                status.set(
-                    "Established", true, "InitialNamesAccepted", "the initial names have been accepted", now)
-            }
+            if !definition.isTrue("Established") { establish(definition, &status, now) }
         }
         if let approval = Approval(definition) {
             status.set(
@@ -35,6 +32,16 @@ enum DefinitionStatus {
                 approval.message, now)
         }
         return status
+    }
+
+    private static func establish(
+        _ definition: Definition, _ status: inout ApiextensionsV1.CustomResourceDefinitionStatus, _ now: Timestamp
+    ) {
+        if definition.spec.conversion?.webhook?.clientConfig?.hasUnreadableCertificates == true {
+            status.set("Established", false, "InvalidCABundle", "The conversion webhook CABundle is invalid", now)
+        } else {
+            status.set("Established", true, "InitialNamesAccepted", "the initial names have been accepted", now)
+        }
     }
 
     /// Accepts the names that are free. Returns the last conflict.

@@ -46,7 +46,8 @@ extension Registry {
         case .encoded(let bytes, let mediaType):
             return try Decoding.object(
                 bytes, mediaType: mediaType, type: operation.bodyType,
-                validation: operation.write.fieldValidation, warnings: operation.warnings)
+                validation: operation.write.fieldValidation, requiresKind: operation.write.requiresKind,
+                warnings: operation.warnings)
         case .none:
             return try Decoding.object(
                 [], mediaType: "application/json", type: operation.bodyType,

@@ -145,6 +145,7 @@ extension Operation {
     fileprivate func deletion(ofObject name: String, in namespace: String) -> Operation {
         var one = self
         one.verb = .delete
+        one.write.delete.isOfCollection = true
         one.namespace = namespace.isEmpty ? nil : namespace
         one.name = name
         return one

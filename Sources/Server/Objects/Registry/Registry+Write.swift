@@ -92,6 +92,7 @@ extension Registry {
     private func mutate(
         _ object: inout Message, replacing old: Message?, _ operation: Operation
     ) async throws(APIError) {
+        let managedFields: Value? = object.managedFields
         var request = admissionRequest(object, replacing: old, operation)
         // Now the request has the only reference, and changes the object without a copy.
         object = Message(object.type)
@@ -99,6 +100,14 @@ extension Registry {
         if request.webhookReinvocation.isNeeded || request.policyReinvocation.isNeeded {
             // Webhooks and policies may add fields that a custom kind does not have.
             try request.object.removeUnknownFields()
+        }
+        if request.object.managedFields != managedFields {
+            do throws(ManagedFieldsError) { _ = try ManagedFields(of: request.object, isStored: false) } catch {
+                request.object.managedFields = managedFields
+                operation.warnings.add(
+                    ".metadata.managedFields was in an invalid state after admission; this could be caused by an "
+                        + "outdated mutating admission controller; please fix your requests: \(error.message)")
+            }
         }
         // A webhook or a policy may have changed it.
         try setNamespace(of: &request.object, operation)

@@ -866,7 +866,7 @@ static const martlet_field kubernetes__apiextensions__v1__jsonschema_props_field
   {"properties", 0, 0, 29, 0, 0, 64, "The schemas of an object's fields."},
   {"additionalProperties", 0, 0, 30, 1, 0, 0, "The schema of a map's values."},
   {"patternProperties", 0, 0, 31, 0, 0, 64, 0},
-  {"dependencies", 0, 0, 32, 0, 0, 64, 0},
+  {"dependencies", 0, 0, 32, 1, 0, 64, 0},
   {"additionalItems", 0, 0, 33, 1, 0, 0, 0},
   {"definitions", 0, 0, 34, 0, 0, 64, 0},
   {"externalDocs", 0, 0, 35, 1, 0, 0, 0},
@@ -1428,13 +1428,13 @@ static const martlet_field kubernetes__core__v1__ephemeral_container_common_fiel
   {"command", 0, 0, 3, 0, 1, 0, "The program, in the place of the image's ENTRYPOINT."},
   {"args", 0, 0, 4, 0, 1, 0, "Its arguments, in the place of the image's CMD."},
   {"workingDir", 0, 0, 5, 0, 0, 0, "The folder in which it starts."},
-  {"ports", "containerPort", "containerPort,protocol", 6, 0, 3, 8, "Not allowed here."},
+  {"ports", "containerPort", "containerPort,protocol", 6, 1, 3, 8, "Not allowed here."},
   {"envFrom", 0, 0, 19, 0, 1, 0, "Sources of environment variables, one for each key."},
   {"env", "name", "name", 7, 0, 3, 8, "Environment variables."},
   {"resources", 0, 0, 8, 2, 0, 0, "Not allowed here."},
-  {"resizePolicy", 0, 0, 23, 0, 1, 0, "Whether the container restarts when its resources change."},
+  {"resizePolicy", 0, 0, 23, 1, 1, 0, "Whether the container restarts when its resources change."},
   {"restartPolicy", 0, 0, 24, 1, 0, 0, "Not allowed here."},
-  {"restartPolicyRules", 0, 0, 25, 0, 1, 0, "Not allowed here."},
+  {"restartPolicyRules", 0, 0, 25, 1, 1, 0, "Not allowed here."},
   {"volumeMounts", "mountPath", "mountPath", 9, 0, 3, 8, "The mount points of the pod's volumes in the container."},
   {"volumeDevices", "devicePath", "devicePath", 21, 0, 3, 8, "Block devices of the pod's volumes."},
   {"livenessProbe", 0, 0, 10, 1, 0, 0, "Not allowed here."},
@@ -3396,7 +3396,7 @@ static const martlet_field kubernetes__autoscaling__v2__hpascaling_policy_fields
 static const martlet_field kubernetes__autoscaling__v2__hpascaling_rules_fields[] = {
   {"stabilizationWindowSeconds", 0, 0, 3, 1, 0, 0, "Seconds of earlier results that count, against going up and down."},
   {"selectPolicy", 0, 0, 1, 1, 0, 0, "Max, Min or Disabled: which of the policies holds."},
-  {"policies", 0, 0, 2, 0, 1, 0, "Limits to the speed."},
+  {"policies", 0, 0, 2, 1, 1, 0, "Limits to the speed."},
   {"tolerance", 0, 0, 4, 1, 0, 0, "The difference from the target that changes nothing; 10% if absent."},
 };
 
@@ -4622,9 +4622,9 @@ static const martlet_field kubernetes__resource__v1__resource_slice_spec_fields[
   {"nodeName", 0, 0, 3, 1, 0, 0, 0},
   {"nodeSelector", 0, 0, 4, 1, 0, 0, 0},
   {"allNodes", 0, 0, 5, 1, 0, 0, 0},
-  {"devices", 0, 0, 6, 0, 1, 0, 0},
+  {"devices", 0, 0, 6, 1, 1, 0, 0},
   {"perDeviceNodeSelection", 0, 0, 7, 1, 0, 0, 0},
-  {"sharedCounters", 0, 0, 8, 0, 1, 0, 0},
+  {"sharedCounters", 0, 0, 8, 1, 1, 0, 0},
 };
 
 static const martlet_field kubernetes__scheduling__v1__priority_class_fields[] = {

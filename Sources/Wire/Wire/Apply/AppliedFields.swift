@@ -132,12 +132,16 @@ struct AppliedFields {
         return item.step(keys, element)
     }
 
-    /// Checks the type of a plain value. For atomic lists and objects, checks only the type of the whole, as they are
-    /// decoded by the schema later.
+    /// Checks a value that is replaced as a whole.
     private mutating func checkWhole(_ value: Value, _ field: Field, isItem: Bool) {
         if value == .null { return }
         if field.isList, !isItem {
             if value.asList == nil { error("expected list, got &{\(value.goText)}") }
+            for (index, item) in (value.asList ?? []).enumerated() where field.kind == .message {
+                path.append(PathElement(canonical: "i:\(index)"))
+                checkWhole(item, field, isItem: true)
+                path.removeLast()
+            }
             return
         }
         if field.isMap, !isItem {
@@ -145,6 +149,10 @@ struct AppliedFields {
             return
         }
         switch (field.kind, value) {
+        case (.message, .map(let map)):
+            if let type = field.type, type.form == .fields {
+                _ = type.isKind ? read(map, as: type) : fields(of: map, type)
+            }
         case (.string, .string), (.bytes, .string), (.time, .string), (.microTime, .string), (.duration, .string),
             (.bool, .bool), (.int32, .int), (.int64, .int), (.double, .int), (.double, .double),
             (.int32, .double), (.int64, .double), (.raw, _), (.message, _), (.items, _), (.content, _),

@@ -100,7 +100,7 @@ extension Message {
         }
     }
 
-    /// Brings `fieldsV1` into the order in which Kubernetes writes it. Those of a new object have that of its fields.
+    /// Brings `fieldsV1` into the order in which Kubernetes writes it. Custom objects and earlier versions have another one.
     public mutating func sortManagedFields() {
         guard case .list(let entries)? = managedFields else { return }
         managedFields = .list(

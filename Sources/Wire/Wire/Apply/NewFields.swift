@@ -1,7 +1,7 @@
 /// Writes `fieldsV1` for all fields of a new object without creating a ``FieldSet``, as most objects are created once
 /// and by one manager.
 ///
-/// The result equals that of ``FieldChanges`` for no old object, in the order of the fields' numbers.
+/// The result equals that of ``FieldChanges`` for no old object. For built-in kinds it has Kubernetes' order.
 struct NewFields: ~Copyable {
     private var writer = ByteWriter(capacity: 1024)
 
@@ -16,26 +16,15 @@ struct NewFields: ~Copyable {
 
     /// - Parameter isNew: Whether the message was absent before, not empty.
     private mutating func write(_ message: Message, isNew: Bool, _ excluded: FieldSet = FieldSet()) {
-        if isNew {
-            let message = message.listed
-            for number in message.fieldNumbers.union(message.type.alwaysWritten) {
-                guard let field = message.type.field(number) else { continue }
-                let value = message[number]
-                if field.isInline, let type = field.type {
-                    write(value?.asMessage ?? Message(type), isNew: true)
-                } else if let value = value ?? field.valueIfAbsent {
-                    write(value, field.mergeSchema, field.step, isNew: true)
-                }
-            }
-            return
-        }
-        for (number, value) in message.contents {
-            guard let field = message.type.field(number) else { continue }
-            if field.isInline, case .message(let inner) = value {
-                write(inner, isNew: false)
-            } else if field.kind == .content, case .map(let map) = value, let structure = message.type.structure {
+        let message = message.listed
+        let numbers = isNew ? message.fieldNumbers.union(message.type.alwaysWritten) : message.fieldNumbers
+        for member in message.type.membersByName where numbers.contains((member.via.first ?? member.field).number) {
+            let (field, value) = (member.field, message.value(member))
+            if isNew {
+                if let value = value ?? field.valueIfAbsent { write(value, field.mergeSchema, field.step, isNew: true) }
+            } else if field.kind == .content, case .map(let map)? = value, let structure = message.type.structure {
                 write(map, .fields(structure.root), excluded)
-            } else {
+            } else if let value {
                 let part = excluded.isEmpty ? nil : excluded[field.step]
                 // Only a quantity of zero is present and equals an absent one.
                 guard part?.isMember != true, value != field.valueIfAbsent else { continue }
@@ -88,17 +77,11 @@ struct NewFields: ~Copyable {
 
     private mutating func write(_ list: [Value], _ keys: [String], _ element: MergeSchema.Element) {
         let steps = list.map { $0.step(keys, element) }
-        // Items without a unique identity are one member.
-        let counts: [PathElement: Int] =
-            list.count < 2 || Set(steps).count == steps.count
-            ? [:] : Dictionary(steps.map { ($0, 1) }, uniquingKeysWith: +)
-        var written: Set<PathElement> = []
-        for (item, step) in zip(list, steps) {
-            if counts[step, default: 1] == 1 {
-                write(item, element.schema, step, isNew: true)
-            } else if written.insert(step).inserted {
-                write(item, .whole, step, isNew: true)
-            }
+        let order = steps.indices.sorted { steps[$0].isWritten(before: steps[$1]) }
+        for (place, index) in order.enumerated() where place == 0 || steps[order[place - 1]] != steps[index] {
+            // Items without a unique identity are one member.
+            let isRepeated = place + 1 < order.count && steps[order[place + 1]] == steps[index]
+            write(list[index], isRepeated ? .whole : element.schema, steps[index], isNew: true)
         }
     }
 }

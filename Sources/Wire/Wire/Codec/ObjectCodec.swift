@@ -6,6 +6,8 @@ public struct DecodedObject: Sendable {
     public var kind: String
     /// Errors of strict validation, in order and in Kubernetes' words: `unknown field "dta"`.
     public var issues: [String]
+    /// Whether a JSON or YAML body has its own kind and apiVersion.
+    public var names: (kind: Bool, apiVersion: Bool) = (true, true)
 }
 
 /// Why a body is not an object.
@@ -180,6 +182,8 @@ private struct Expected {
         -> (type: MessageType, apiVersion: String, kind: String)
     {
         var (apiVersion, kind) = (apiVersion, kind)
+        // The core group has an empty name.
+        if apiVersion == "/v1" { apiVersion = "v1" }
         if let type {
             if kind.isEmpty { kind = type.kind }
             if apiVersion.isEmpty { apiVersion = self.apiVersion ?? type.clientAPIVersion }
@@ -215,7 +219,8 @@ extension ObjectCodec {
         do {
             let read = try JSONReader.read(body, as: type, bytesMax: bytesMax)
             return DecodedObject(
-                object: read.message, apiVersion: apiVersion, kind: kind, issues: read.issues)
+                object: read.message, apiVersion: apiVersion, kind: kind, issues: read.issues,
+                names: (!header.kind.isEmpty, !header.apiVersion.isEmpty))
         } catch {
             throw .malformed(error.description, apiVersion: apiVersion, kind: kind)
         }
@@ -230,7 +235,7 @@ extension ObjectCodec {
             guard found.type === type else { return nil }
             return DecodedObject(
                 object: read.message, apiVersion: found.apiVersion, kind: found.kind,
-                issues: read.issues)
+                issues: read.issues, names: (!read.kind.isEmpty, !read.apiVersion.isEmpty))
         } catch {
             return nil  // the caller decodes it again and reports errors in Kubernetes' order
         }

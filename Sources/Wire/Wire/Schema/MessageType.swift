@@ -161,6 +161,8 @@ public final class MessageType: @unchecked Sendable {
     public private(set) var fields: [Field] = []
     /// In the order of numbers, which is the order on the wire.
     public private(set) var fieldsByNumber: [Field] = []
+    /// The members of its JSON object by name, each with the inlined messages around it, outermost first.
+    private(set) var membersByName: [(via: [Field], field: Field)] = []
     /// The fields that JSON has even if they are absent, and inlined messages, which may have such fields.
     private(set) var alwaysWritten = FieldNumbers()
     private let numbered: FixedReferences<Field>
@@ -201,6 +203,7 @@ public final class MessageType: @unchecked Sendable {
         (numbered, names) = (layout.numbered, layout.names)
         (fields, fieldsByNumber) = (layout.fields, layout.fields)
         byName = ["metadata": layout.fields[0]]
+        membersByName = layout.fields.map { ([], $0) }
         if layout.fields[0].isAlwaysWritten { alwaysWritten.insert(layout.fields[0].number) }
     }
 
@@ -226,7 +229,17 @@ public final class MessageType: @unchecked Sendable {
     }
 
     /// Second step of linking, after all types have their fields.
-    func linkNames() { names.set(JSONNames(of: self), at: 0) }
+    func linkNames() {
+        names.set(JSONNames(of: self), at: 0)
+        membersByName = members.sorted { $0.field.name < $1.field.name }
+    }
+
+    private var members: [(via: [Field], field: Field)] {
+        fields.flatMap { field in
+            guard field.isInline, let type = field.type else { return [(via: [Field](), field: field)] }
+            return type.members.map { ([field] + $0.via, $0.field) }
+        }
+    }
 
     /// All names that its JSON object may contain.
     var jsonNames: JSONNames {

@@ -160,7 +160,7 @@ extension APIServer {
             (operation.audit, operation.batch, operation.slot) = (record, batch, slot)
             warnings = operation.warnings
             counted.add(operation.write)
-            operation.write.requestID = request.requestID
+            (operation.write.requestID, operation.write.requiresKind) = (request.requestID, false)
             try operation.decodePlainProtobuf()
             operation.adjustReading(request.parameters)
             let handler = route.handler

@@ -47,6 +47,7 @@ extension Operation {
                 .contains(mediaType)
         else { throw .unsupportedMediaType() }
         write = try WriteParameters(query, kind: verb == .create ? "CreateOptions" : "UpdateOptions")
+        write.requiresKind = true
         nameFieldManager(request)
         body = .encoded(
             try await request.body(), mediaType: mediaType.isEmpty ? "application/json" : mediaType)
@@ -112,6 +113,11 @@ extension ResponseFormat {
     ///   it only for their metadata.
     init(_ request: APIRequest, for route: Router.Route) throws(APIError) {
         self = try ResponseFormat(request, shapes: route.shapes)
+        if route.verb == .watch, encoding == .yaml {
+            guard let next = ResponseFormat(accept: request.header("accept"), shapes: route.shapes, hasYAML: false)
+            else { throw .notAcceptable() }
+            self = next
+        }
         if shape == .metadata { try checkMetadata(for: route.verb) }
         guard route.type.isCustom, route.subresource?.name != "scale", shape == .object,
             encoding == .protobuf, route.verb != .delete

@@ -28,17 +28,26 @@ package enum Decoding {
     ///
     /// - Parameters:
     ///   - mediaType: A Content-Type without parameters.
+    ///   - requiresKind: Whether a custom object must have its kind and apiVersion.
     ///   - warnings: Receives problems that are accepted.
     /// - Throws: 400 with Kubernetes' message, 413, 415.
     static func object(
         _ bytes: [UInt8], mediaType: String, type: MessageType,
-        validation: WriteParameters.FieldValidation, warnings: Warnings? = nil
+        validation: WriteParameters.FieldValidation, requiresKind: Bool = false, warnings: Warnings? = nil
     ) throws(APIError) -> Message {
         guard let encoding = MediaType(header: mediaType) else { throw .unsupportedMediaType() }
         if type.isCustom, encoding == .protobuf {
             throw .unsupportedMediaType(accepted: ["application/json", "application/yaml"])
         }
         var decoded = try decode(bytes, encoding, type)
+        if type.isCustom, requiresKind {
+            guard decoded.names.kind else {
+                throw .badRequest(
+                    "the object provided is unrecognized (must be of type \(type.kind)): Object 'Kind' is missing "
+                        + "(\(summary(bytes)))")
+            }
+            if !decoded.names.apiVersion { decoded.apiVersion = "" }
+        }
         if type.isCustom { try fit(&decoded, type, reportsUnknown: validation != .ignore) }
         guard decoded.object.type === type else {
             throw cannotHandle(
@@ -72,7 +81,7 @@ package enum Decoding {
         guard decoded.kind == type.kind else {
             let name = decoded.object.metadata.name
             throw .invalid(
-                GroupKind(type), name,
+                GroupKind(group: type.group, kind: decoded.kind), name,
                 causes: [
                     APIError.Cause(
                         reason: "FieldValueInvalid",

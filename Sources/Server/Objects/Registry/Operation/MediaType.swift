@@ -35,9 +35,11 @@ public struct ResponseFormat: Sendable, Hashable {
     /// - Parameters:
     ///   - shapes: The available representations of the resource.
     ///   - hasProtobuf: Whether whole objects are available in protobuf.
-    public init?(accept: String, shapes: [Shape] = [.object], hasProtobuf: Bool = true) {
+    ///   - hasYAML: Whether YAML is available. It is not for a watch.
+    public init?(accept: String, shapes: [Shape] = [.object], hasProtobuf: Bool = true, hasYAML: Bool = true) {
         let form = AcceptHeader.read(accept).forms.first { form in
-            form.shape == .object ? hasProtobuf || form.encoding != .protobuf : shapes.contains(form.shape)
+            guard hasYAML || form.encoding != .yaml else { return false }
+            return form.shape == .object ? hasProtobuf || form.encoding != .protobuf : shapes.contains(form.shape)
         }
         guard let form else { return nil }
         self = form

@@ -111,6 +111,8 @@ public struct WriteParameters: Sendable {
     /// Whether server-side apply takes fields from other managers.
     public var isForced = false
     public var fieldValidation = FieldValidation.warn
+    /// Whether a custom object must name its kind and apiVersion. The bulk service takes them from the target.
+    package var requiresKind: Bool = false
     /// Whether the writer reads the warnings about its object. Components of this process do not.
     public var readsWarnings = true
     public var patch: PatchKind?
@@ -141,6 +143,8 @@ public struct DeletionParameters: Sendable {
     public var preconditionResourceVersion: String?
     /// Whether to remove an object that cannot be decoded.
     public var ignoresStoreReadError = false
+    /// Whether the request names a collection, of which the object is a part.
+    var isOfCollection: Bool = false
 
     public init() {}
 }

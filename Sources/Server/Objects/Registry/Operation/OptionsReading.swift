@@ -199,7 +199,7 @@ extension APIError {
 
 /// Returns a numeric parameter; nil if it is missing.
 private func integer(_ query: QueryParameters, _ name: String) throws(APIError) -> Int? {
-    guard let text = query[name], !text.isEmpty else { return nil }
+    guard let text = query[name] else { return nil }
     guard let number = Int(text) else {
         throw .badRequest("strconv.ParseInt: parsing \"\(text)\": invalid syntax")
     }

@@ -211,8 +211,7 @@ struct DefinitionOptions {
     var allowsUnreadableCertificates: Bool {
         guard let old, old.status.conditions.contains(where: { $0.type == "Established" && $0.status == "True" })
         else { return true }
-        let certificates = old.spec.conversion?.webhook?.clientConfig?.caBundle ?? []
-        return !certificates.isEmpty && !DefinitionConversion.isReadable(certificates)
+        return old.spec.conversion?.webhook?.clientConfig?.hasUnreadableCertificates == true
     }
 
     var requiresKnownReviewVersion: Bool {

@@ -59,16 +59,11 @@ enum DefinitionConversion {
         case (nil, let service?): errors.at("webhookClientConfig.service") { check(service, &$0) }
         default: errors.required("webhookClientConfig", "exactly one of url or service is required")
         }
-        if !client.caBundle.isEmpty, !options.allowsUnreadableCertificates, !isReadable(client.caBundle) {
+        if !options.allowsUnreadableCertificates, client.hasUnreadableCertificates {
             errors.invalid(
                 "webhookClientConfig.caBundle", JSONValue(.bytes(client.caBundle)),
                 "unable to load root certificates: unable to parse bytes as PEM block")
         }
-    }
-
-    static func isReadable(_ certificates: [UInt8]) -> Bool {
-        let text = String(decoding: certificates, as: UTF8.self)
-        return text.contains("-----BEGIN CERTIFICATE-----") && text.contains("-----END CERTIFICATE-----")
     }
 
     private static func check(url: String, _ errors: inout ErrorCollector) {

@@ -11,6 +11,9 @@ extension String {
             }.joined(separator: ".")
         }.joined(separator: "/")
     }
+
+    /// Whether some programs would parse the text as an IP address.
+    var resemblesIPAddress: Bool { IPAddress(withoutLeadingZeros, allowsMapped: true) != nil }
 }
 
 extension ErrorCollector {

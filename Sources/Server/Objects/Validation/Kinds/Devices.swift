@@ -51,6 +51,15 @@ enum DeviceRules {
         KindRules(ResourceV1.ResourceSlice.self) { slice in
             slice.traits = .deletionReturnsObject
             slice.generation = .changes()
+            slice.defaults = [
+                defaults(ResourceV1.ResourceSliceSpec.self) { spec in
+                    // An empty list matters only next to the other one, where it is an error.
+                    if spec.tree["sharedCounters"] == nil, spec.tree["devices"] == .list([]) {
+                        spec.tree["devices"] = nil
+                    }
+                    if spec.tree["devices"] == nil, spec.sharedCounters.isEmpty { spec.tree["sharedCounters"] = nil }
+                }
+            ]
             slice.prepareForCreate = { slice, context in dateTaints(&slice, context.now) }
             slice.prepareForUpdate = { slice, _, _, context in dateTaints(&slice, context.now) }
             slice.checks = ResourceSliceChecks.tables

@@ -124,7 +124,7 @@ enum AutoscalerRules {
             rules.stabilizationWindowSeconds = stabilization
         }
         if rules.selectPolicy == nil { rules.selectPolicy = "Max" }
-        if rules.policies.isEmpty { rules.policies = policies }
+        if rules.tree["policies"] == nil { rules.policies = policies }
         return rules
     }
 

@@ -67,7 +67,7 @@ enum IngressRules {
 
     @Sendable private static func host(_ rule: NetworkingV1.IngressRule, _ errors: inout ErrorCollector) {
         if rule.host.isEmpty { return }
-        if IPAddress(rule.host, allowsMapped: true) != nil {
+        if rule.host.resemblesIPAddress {
             errors.invalid("host", rule.host, "must be a DNS name, not an IP address")
         }
         errors.invalid("host", rule.host, hostProblems(rule.host))

@@ -43,7 +43,7 @@ enum ResourceSliceChecks {
         if places.count > 1 {
             errors.invalid(nil, "{\(places.joined(separator: ", "))}", "\(rule), but multiple fields are set")
         }
-        if !spec.sharedCounters.isEmpty, !spec.devices.isEmpty {
+        if spec.tree["sharedCounters"] != nil, spec.tree["devices"] != nil {
             errors.invalid(nil, "", "only one of `sharedCounters` or `devices` is allowed")
         }
         let hasMore = spec.devices.contains { !$0.taints.isEmpty || !$0.consumesCounters.isEmpty }

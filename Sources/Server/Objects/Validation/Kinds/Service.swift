@@ -127,7 +127,7 @@ extension ErrorCollector {
         if !address.isEmpty, !known.contains(address) { self.address("ip", address) }
         if hostname.isEmpty { return }
         invalid("hostname", hostname, Syntax.dnsSubdomain(hostname))
-        if IPAddress(hostname, allowsMapped: true) != nil {
+        if hostname.resemblesIPAddress {
             invalid("hostname", hostname, "must be a DNS name, not an IP address")
         }
     }

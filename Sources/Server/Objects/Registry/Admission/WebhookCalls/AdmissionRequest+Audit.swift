@@ -11,16 +11,15 @@ extension AdmissionRequest {
     ) {
         guard let audit = operation.audit else { return }
         let (webhook, place) = (match.webhook, place(of: match))
-        var fields = ValueMap()
-        fields["configuration"] = .string(webhook.configuration)
-        fields["webhook"] = .string(webhook.name)
-        var mutation = fields
-        mutation["mutated"] = .bool(hasChangedObject())
-        audit.annotate("mutation.webhook.admission.k8s.io/\(place)", Value.map(mutation).jsonText)
+        // The members have Kubernetes' order.
+        let start: String =
+            #"{"configuration":\#(Value.string(webhook.configuration).jsonText),"#
+            + #""webhook":\#(Value.string(webhook.name).jsonText),"#
+        audit.annotate("mutation.webhook.admission.k8s.io/\(place)", start + #""mutated":\#(hasChangedObject())}"#)
         guard audit.hasRequestObject, let patch else { return }
-        fields["patch"] = Value(loggedJSON: patch)
-        fields["patchType"] = .string("JSONPatch")
-        audit.annotate("patch.webhook.admission.k8s.io/\(place)", Value.map(fields).jsonText)
+        audit.annotate(
+            "patch.webhook.admission.k8s.io/\(place)",
+            start + #""patch":\#(Value(loggedJSON: patch).jsonText),"patchType":"JSONPatch"}"#)
     }
 
     /// Records a mutating webhook that failed, which its failurePolicy ignores.

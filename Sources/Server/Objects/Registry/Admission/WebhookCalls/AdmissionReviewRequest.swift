@@ -55,8 +55,9 @@ extension AdmissionRequest {
                 operation.write.isOfScale ? AutoscalingV1.Scale.messageType : operation.bodyType)
             $0.requestResource = .init(operation.servedType)
             $0.requestSubResource = shownSubresource
-            $0.name = operation.name ?? object.metadata.name
-            $0.namespace = isOfNamespace ? $0.name : namespace
+            let name: String = operation.name ?? object.metadata.name
+            $0.name = operation.write.delete.isOfCollection ? "" : name
+            $0.namespace = isOfNamespace ? name : namespace
             $0.operation = operationName
             $0.userInfo = AuthenticationV1.UserInfo {
                 $0.username = operation.caller.name
