@@ -78,6 +78,21 @@ def test_a_drain_that_a_budget_forbids_says_so_and_ends_in_time(kubectl, namespa
         kubectl("uncordon", node)
 
 
+def test_a_budget_ignores_a_terminating_pod_whose_controller_is_gone(kubectl, namespace):
+    def budget():
+        return kubectl.json("-n", namespace, "get", "pdb", "web")["status"]
+
+    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "pruned", "uid": "1", "controller": True}
+    pod = {"apiVersion": "v1", "kind": "Pod", "spec": {"containers": [{"name": "c", "image": "example.com/web"}]},
+           "metadata": {"name": "old", "labels": {"app": "web"}, "ownerReferences": [owner], "finalizers": ["example.com/hold"]}}
+    kubectl("-n", namespace, "apply", "-f", "-", stdin=WEB % "50%")
+    kubectl("-n", namespace, "create", "-f", "-", stdin=json.dumps(pod))
+    eventually(lambda: "deletionTimestamp" in kubectl.json("-n", namespace, "get", "pod", "old")["metadata"])
+    kubectl("-n", namespace, "scale", "deployment/web", "--replicas=4")
+    eventually(lambda: (budget()["expectedPods"], budget()["disruptionsAllowed"]) == (4, 2))
+    kubectl("-n", namespace, "patch", "pod", "old", "--type=merge", "-p", '{"metadata":{"finalizers":null}}')
+
+
 def test_claims_volumes_and_their_namespace_go(kubectl):
     kubectl("create", "namespace", "storage")
     kubectl("-n", "storage", "create", "-f", "-", stdin=STORAGE)

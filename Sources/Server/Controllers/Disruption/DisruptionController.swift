@@ -91,6 +91,11 @@ public struct DisruptionController: Controller {
             }
             if scale == nil { scale = try await self.scale(of: owner, namespace) }
             guard let scale else {
+                // A Deployment prunes an old ReplicaSet while its pods are still terminating.
+                if pod.metadata.isBeingDeleted {
+                    seen.remove(owner.uid)
+                    continue
+                }
                 throw .failure("found no controllers for pod \"\(pod.metadata.name)\"")
             }
             replicas[scale.metadata.uid] = scale.spec.replicas
