@@ -45,20 +45,24 @@ extension CoreV1.ObjectReference {
     }
 }
 
-/// Writes events sequentially in the background. Counts repeated ones, and combines many similar ones; see ``EventLog``.
+/// Writes events in the background, in order for each object. Counts repeated ones, and combines many similar ones; see ``EventLog``.
 ///
 /// Events are best effort: when the queue is full, the newest are dropped.
 public final class EventRecorder: Sendable {
     /// Maximum number of events in the queue.
     public static let pendingMax = 1024
+    /// The number of objects whose events are written at the same time, so that the store syncs them together.
+    private static let concurrencyMax: Int = 16
 
     private let client: any APIClient
     private let component: String
     private let time: any TimeSource
     private let logger: Logger
     private let failures: FailureLog
-    private let notes: AsyncStream<EventNote>
-    private let feed: AsyncStream<EventNote>.Continuation
+    private let pending = Mutex<[EventNote]>([])
+    /// Has an element when ``pending`` may have some.
+    private let arrivals: AsyncStream<Void>
+    private let arrival: AsyncStream<Void>.Continuation
     private let log: Mutex<EventLog>
 
     /// - Parameters:
@@ -72,17 +76,41 @@ public final class EventRecorder: Sendable {
         self.time = time
         self.logger = logger
         self.failures = failures ?? FailureLog(time: time)
-        (notes, feed) = AsyncStream.makeStream(
-            bufferingPolicy: .bufferingOldest(EventRecorder.pendingMax))
+        (arrivals, arrival) = AsyncStream.makeStream(bufferingPolicy: .bufferingNewest(1))
         log = Mutex(EventLog())
     }
 
     /// Enqueues `note`. Never waits.
-    public func record(_ note: EventNote) { feed.yield(note) }
+    public func record(_ note: EventNote) {
+        let isFirst: Bool = pending.withLock { pending in
+            if pending.count < Self.pendingMax { pending.append(note) }
+            return pending.count == 1
+        }
+        if isFirst { arrival.yield() }
+    }
 
     /// Writes recorded events until the task is cancelled.
     public func run() async {
-        for await note in notes { await write(note) }
+        for await _ in arrivals {
+            let notes: [EventNote] = pending.withLock { pending in
+                defer { pending = [] }
+                return pending
+            }
+            let lanes: [Int: [EventNote]] = Dictionary(grouping: notes) {
+                $0.regarding.name.hashValue & (Self.concurrencyMax - 1)
+            }
+            guard lanes.count > 1 else {
+                await write(notes)
+                continue
+            }
+            await withDiscardingTaskGroup { group in
+                for lane in lanes.values { group.addTask { await self.write(lane) } }
+            }
+        }
+    }
+
+    private func write(_ notes: [EventNote]) async {
+        for note in notes where !Task.isCancelled { await write(note) }
     }
 
     private func write(_ note: EventNote) async {
