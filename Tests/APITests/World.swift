@@ -28,7 +28,8 @@ final class World: Sendable {
         forwarder: (any RequestForwarder)? = nil, audit: AuditLog? = nil,
         longRequests: (any TaskExecutor & Pausable)? = nil,
         limits: RequestLimits = RequestLimits(), tokenLifetime: TokenLifetime = TokenLifetime(),
-        optionalAPIs: OptionalAPIs = OptionalAPIs(), flags: [String: String] = [:], keysURL: String? = nil
+        optionalAPIs: OptionalAPIs = OptionalAPIs(), flags: [String: String] = [:], keysURL: String? = nil,
+        recipeUse: RecipeUse = .repeated
     ) async throws {
         directory = FileManager.default.temporaryDirectory
             .appendingPathComponent("martlet-api-\(UUID().uuidString)")
@@ -40,7 +41,7 @@ final class World: Sendable {
         self.time = time
         server = try Self.server(
             over: store, services, counter, time, collectionDeletionMax, admission, forwarder, audit, longRequests,
-            limits, tokenLifetime, optionalAPIs, flags, keysURL)
+            limits, tokenLifetime, optionalAPIs, flags, keysURL, recipeUse)
         for name in namespaces {
             try await must(.post("/api/v1/namespaces", #"{"metadata":{"name":"\#(name)"}}"#))
             try await must(
@@ -61,13 +62,14 @@ final class World: Sendable {
         _ longRequests: (any TaskExecutor & Pausable)? = nil,
         _ limits: RequestLimits = RequestLimits(), _ tokenLifetime: TokenLifetime = TokenLifetime(),
         _ optionalAPIs: OptionalAPIs = OptionalAPIs(), _ flags: [String: String] = [:], _ keysURL: String? = nil,
-        hasBuiltInObjects: Bool = true
+        _ recipeUse: RecipeUse = .repeated, hasBuiltInObjects: Bool = true
     ) throws -> APIServer {
         guard let range = ServiceRange(services) else { throw WorldError(what: services) }
         var environment = Registry.Environment(
             now: { time.now }, makeUID: { counter.uid() }, random: { counter.next() },
             isTimeZone: { $0 == "UTC" }, sleep: { try await time.pause(for: $0) })
         environment.collectionDeletionMax = collectionDeletionMax
+        environment.recipeUse = recipeUse
         let registry = try Registry(
             store: store, environment: environment,
             serviceRange: range, authorizer: Authorizer(),

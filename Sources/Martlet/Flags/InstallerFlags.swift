@@ -3,6 +3,7 @@ import AuthorizationWebhooks
 import ControlPlane
 import KubeClient
 import Posix
+import Registry
 import Transport
 import Wire
 
@@ -12,6 +13,8 @@ struct InstallerFlags: ParsableArguments {
     var requestTimeout: String = "1m"
     @Option(help: "Time after SIGTERM for which /readyz fails while requests are still served, for load balancers.")
     var shutdownDelayDuration: String = "0s"
+    @Option(help: "When a write reuses the checks of a similar one: repeated, never, or always (slower, for tests).")
+    var writeRecipes: String = RecipeUse.repeated.rawValue
     @Option(
         help: ArgumentHelp(
             "CERT,KEY or CERT,KEY:NAME,*.DOMAIN: a serving certificate for clients that ask for these names, by default"
@@ -36,6 +39,10 @@ struct InstallerFlags: ParsableArguments {
         guard settings.requestTimeout > .zero else {
             throw SettingError("--request-timeout", "takes a positive duration")
         }
+        guard let recipeUse = RecipeUse(rawValue: writeRecipes) else {
+            throw SettingError("--write-recipes", "takes repeated, never or always")
+        }
+        settings.recipeUse = recipeUse
         settings.shutdownDelay =
             try Settings.duration(shutdownDelayDuration, flag: "--shutdown-delay-duration") ?? .zero
         guard ["lease", "master-count", "none"].contains(endpointReconcilerType) else {

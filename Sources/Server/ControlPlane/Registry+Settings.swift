@@ -21,8 +21,10 @@ extension Registry {
         var admission = settings.admission
         admission.webhookClient = HTTPWebhookClient(egress: settings.clusterEgress)
         let key = tokenKeys.signing
+        var environment: Environment = .system(time)
+        environment.recipeUse = settings.recipeUse
         try self.init(
-            store: store, environment: .system(time), serviceRange: settings.services ?? .standard,
+            store: store, environment: environment, serviceRange: settings.services ?? .standard,
             nodePorts: settings.nodePorts,
             authorizer: Authorizer(settings.authorization.chain),
             tokens: TokenRequests(

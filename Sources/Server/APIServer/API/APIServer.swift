@@ -61,9 +61,10 @@ public final class APIServer: Sendable {
     public func stop() { registry.hub.endAll() }
 }
 
-// Requests come in through three functions: ``respond(to:)-(APIRequest)`` over HTTP, ``respond(to:)-(ObjectRequest)``
-// over gRPC, and ``execute(_:)`` from components of this process. They differ in how they read requests and write
-// responses. ``execute(_:by:_:)`` stands behind all of them.
+// Requests come in through three functions: ``respond(to:)-(APIRequest)`` over HTTP, with a short form for a
+// ``PreparedRequest``, ``respond(to:)-(ObjectRequest)`` over gRPC, and ``execute(_:)`` from components of this
+// process. They differ in how they read requests and write responses.
+// ``execute(_:by:_:)`` stands behind all of them.
 
 extension APIServer {
     /// Returns the response to a client's request, in a format that the client accepts.
@@ -79,7 +80,10 @@ extension APIServer {
         if let warning = request.credentials.warning { response.warn(warning) }
         if let admission = context.admission { response.add(admission) }
         let audit = context.request.audit
-        response.addCommonHeaders(to: request, makeID: { audit?.id ?? registry.environment.makeUID() })
+        response.addCommonHeaders {
+            let asked = request.headers.values("audit-id").first ?? ""
+            return asked.isEmpty ? audit?.id ?? registry.environment.makeUID() : asked
+        }
         if request.wantsIndentation(context.query) { response.indent() }
         response.isForUnauthenticated = ["", UserInfo.Name.anonymous].contains(context.caller.name)
         response.hold(metrics.observe(requestClass(of: context), code: response.status, since: arrival))
@@ -92,12 +96,12 @@ extension APIServer {
     /// Authenticates, limits and authorizes a request before it is answered.
     private func responseOrRefusal(to context: inout RequestContext) async throws(APIError) -> APIResponse {
         context.caller = try await identity(of: context.request)  // 401
-        if let end = context.request.credentials.certificate?.notAfterSeconds {
-            metrics.observeCertificate(secondsLeft: end - registry.environment.now().seconds)
-        }
-        if let refusal = await admit(&context) {  // 429
+        observeCertificate(of: context.request.credentials)
+        let place = await admit(context.target, by: context.caller, context.query)
+        (context.slot, context.admission) = (place.slot, place.admission)
+        if let seconds = place.retryAfterSeconds {  // 429
             metrics.recordTermination(requestClass(of: context), code: 429)
-            return refusal
+            return .refusal(retryAfterSeconds: seconds)
         }
         try await authorize(context.target, context.caller, context.request.audit?.ifLogged, context.slot)  // 403
         var response = try await response(to: &context)
@@ -106,6 +110,11 @@ extension APIServer {
         }
         if let slot = context.slot { response.hold(slot) }
         return response
+    }
+
+    func observeCertificate(of credentials: Credentials) {
+        guard let end = credentials.certificate?.notAfterSeconds else { return }
+        metrics.observeCertificate(secondsLeft: end - registry.environment.now().seconds)
     }
 
     /// Returns the response to an authorized request.
@@ -138,25 +147,34 @@ extension APIServer {
         let form = try ResponseFormat(context.request, for: route)  // 406
         var operation = try await Operation(  // 400, 413, 415, 422
             route, context.target, by: context.caller, request: context.request, query: context.query)
-        operation.slot = context.slot
+        (operation.slot, operation.write.wantsJSON) = (context.slot, form == .json)
         context.counted?.add(operation.write)
+        return try await response(
+            to: operation, by: handler, form, accept: context.request.header("accept"), context.request.audit?.ifLogged)
+    }
+
+    /// Returns the response to an authorized operation.
+    func response(
+        to operation: Operation, by handler: OperationHandler, _ form: ResponseFormat, accept: String,
+        _ record: AuditRecord?
+    ) async throws(APIError) -> APIResponse {
         guard registry.mayTakeLong(operation) else {
-            return try await response(to: operation, by: handler, form, context.request)
+            return try await responseHere(to: operation, by: handler, form, accept: accept, record)
         }
-        return try await longRequests.run(holding: context.slot) {
-            [self, operation, request = context.request] () throws(APIError) in
-            try await response(to: operation, by: handler, form, request)
+        return try await longRequests.run(holding: operation.slot) { [self] () throws(APIError) in
+            try await responseHere(to: operation, by: handler, form, accept: accept, record)
         }
     }
 
-    private func response(
-        to operation: Operation, by handler: OperationHandler, _ form: ResponseFormat, _ request: APIRequest
+    private func responseHere(
+        to operation: Operation, by handler: OperationHandler, _ form: ResponseFormat, accept: String,
+        _ record: AuditRecord?
     ) async throws(APIError) -> APIResponse {
         let outcome: Outcome
         do throws(APIError) {
-            outcome = try await execute(operation, by: handler, request.audit?.ifLogged)  // 4xx, 5xx
+            outcome = try await execute(operation, by: handler, record)  // 4xx, 5xx
         } catch {
-            var response = ResponseEncoder.encode(error, accept: request.header("accept"))
+            var response = ResponseEncoder.encode(error, accept: accept)
             for text in operation.warnings.shortened { response.warn(text) }
             return response
         }

@@ -20,26 +20,43 @@ struct HTTPAdapter: RequestHandler {
     var requestTimeout: Duration = .seconds(60)
 
     func respond(to request: HTTPRequest) async -> HTTPResponse {
+        let known = PreparedHeads.of(request.connection)
+        for head in known.heads {
+            guard let (name, path) = head.match(request), server.isCurrent(head.prepared) else { continue }
+            return HTTPResponse(
+                await server.respond(to: head.prepared, name: name, path: path) { () async throws(APIError) in
+                    try await Self.collect(request.body)
+                })
+        }
+        return await respond(toUnprepared: request, known)
+    }
+
+    private func respond(toUnprepared request: HTTPRequest, _ known: PreparedHeads) async -> HTTPResponse {
         if case .invalid(let error) = TimeoutParameter(of: request), !isWatch(request) {
             return .badRequest("invalid timeout specified in the request URL - \(error)")
         }
-        let body = request.body
         var asked = APIRequest(
             method: request.method.name, target: request.target, headers: request.headers,
             credentials: Credentials(request.headers, request.connection, frontProxies),
-            body: { () async throws(APIError) in
-                do throws(RequestBodyError) {
-                    return try await body.collect(upTo: Self.bodyBytesMax)
-                } catch {
-                    switch error {
-                    case .tooLarge(let bytesMax): throw .requestEntityTooLarge(bytesMax: bytesMax)
-                    case .disconnected: throw .badRequest("the request's body ended early")
-                    }
-                }
-            })
+            body: { [body = request.body] () async throws(APIError) in try await Self.collect(body) })
         asked.stream = { ClientStream(request) }
         asked.remoteAddress = request.connection.remoteAddress
+        // The settings decide which user a front proxy names, and they can change.
+        if known.recordMiss(), request.connection.proxyName == nil, let prepared = await server.prepare(asked),
+            let head = PreparedHeads.Head(request, prepared)
+        {
+            known.add(head) { server.isCurrent($0.prepared) }
+        }
         return HTTPResponse(await server.respond(to: asked))
+    }
+
+    private static func collect(_ body: RequestBody) async throws(APIError) -> [UInt8] {
+        do throws(RequestBodyError) { return try await body.collect(upTo: bodyBytesMax) } catch {
+            switch error {
+            case .tooLarge(let bytesMax): throw .requestEntityTooLarge(bytesMax: bytesMax)
+            case .disconnected: throw .badRequest("the request's body ended early")
+            }
+        }
     }
 
     private func isWatch(_ request: HTTPRequest) -> Bool { request.parsed.verb == "watch" }

@@ -104,6 +104,7 @@ package struct Settings: Sendable {
     package var requestTimeout: Duration = .seconds(60)
     /// For how long the server is not ready, but serves, before it stops.
     package var shutdownDelay: Duration = .zero
+    package var recipeUse: RecipeUse = .repeated
     /// Whether the server writes the endpoints of the Service `kubernetes`.
     package var maintainsEndpoints: Bool = true
     /// Reviews the tokens that no other authenticator knows.

@@ -13,6 +13,8 @@ public struct EncodedObject: Sendable {
     public package(set) var revision: Revision
     /// Whether the bytes are known to be exactly what this program writes, so that nobody has to check them again.
     public internal(set) var isCanonical = false
+    /// The response with the object in JSON, if the write that made it has it at hand.
+    package internal(set) var json: [UInt8]?
 
     public init(type: MessageType, bytes: [UInt8], revision: Revision) {
         self.type = type

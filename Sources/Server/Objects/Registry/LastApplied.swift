@@ -5,7 +5,7 @@ import Wire
 ///
 /// Server-side apply by kubectl updates it, so that users can return to client-side apply.
 enum LastApplied {
-    private static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
+    static let annotation = "kubectl.kubernetes.io/last-applied-configuration"
     /// The manager name of kubectl's server-side apply.
     private static let kubectl = "kubectl"
     /// The limit for names and values of all annotations of an object.

@@ -11,7 +11,7 @@ package struct ObservedObjects<Kind: MessageView>: Sendable {
     private var batch: AtomicBatch?
 
     /// Returns the same objects, as the operations of an atomic batch see them.
-    func over(_ batch: AtomicBatch) -> Self {
+    func over(_ batch: AtomicBatch?) -> Self {
         var objects = self
         objects.batch = batch
         return objects

@@ -14,6 +14,7 @@ extension Registry {
 
     /// Returns a list of a kind without a conversion webhook. One of another kind has only ``ListResult/candidates``.
     func list(_ operation: Operation) throws(APIError) -> ListResult {
+        rehearsal?.refuse()
         let parameters = operation.list
         let selection = try Selection(operation)
         let prefix = layout.collection(

@@ -48,6 +48,8 @@ extension Registry {
     ) {
         let known = old?.managedFields
         let (brought, isGiven) = Self.managedFields(of: object, replacing: old, operation)
+        // A client may write the keys of its fields in ways in which their variables are not found.
+        if isGiven { rehearsal?.refuse() }
         var managed = brought
         let ignored = operation.ignoredFields
         if managed.isEmpty {

@@ -21,6 +21,7 @@ extension Registry {
         if current == nil, !operation.write.isDryRun, !object.metadata.namesNoVersion {
             throw .failure("resourceVersion should not be set on objects to be created")
         }
+        rehearsal?.check(object, replacing: current?.tree, operation, self)
         var object = object
         if object.type.isCustom {
             if let current, object.isSame(as: current.tree), try !isOutdated(name, operation) { return current.stored }
@@ -109,17 +110,24 @@ extension Registry {
         }
         // Text that JSON escapes can be longer in the store than in the body. Reads have the same limit.
         guard object.bytes.count <= InputLimits.objectBytesMax else { throw .tooLarge }
-        try checkQuota(key, object.bytes)
-        let companions = companions(of: new, replacing: current?.tree, reservation, operation)
-        let result = try await hub.writing(object, at: key) { () async throws(StoreError) in
-            try await storage.put(key, object.bytes, expecting: revision, with: companions)
-        }
-        switch result {
+        switch try await put(
+            object, at: key, with: companions(of: new, replacing: current?.tree, reservation, operation))
+        {
         case .written(let revision): object.revision = revision
         case .isTaken: return .isTaken
         case .exceedsQuota(let why): return .exceedsQuota(why)
         }
         return .stored(object)
+    }
+
+    /// Writes an object over the version with its revision.
+    func put(
+        _ object: EncodedObject, at key: [UInt8], with companions: ObjectStorage.Companions = .init()
+    ) async throws(StoreError) -> ObjectStorage.WriteResult {
+        try checkQuota(key, object.bytes)
+        return try await hub.writing(object, at: key) { () async throws(StoreError) in
+            try await storage.put(key, object.bytes, expecting: object.revision, with: companions)
+        }
     }
 }
 

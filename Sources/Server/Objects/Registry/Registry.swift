@@ -33,6 +33,9 @@ public final class Registry: Sendable {
     package let admission: AdmissionChain
     let nodes: NodePodIndex
     private let decodedObjects: DecodedObjects
+    let recipes: RecipeBook
+    /// Nil if writes are real.
+    let rehearsal: Rehearsal?
 
     /// The clock, randomness and other inputs of operations.
     public struct Environment: Sendable {
@@ -50,6 +53,7 @@ public final class Registry: Sendable {
         ///
         /// - Source: kube-apiserver's `--request-timeout`. The shorter limit of other changes does not apply.
         public var collectionDeletionMax = Duration.seconds(60)
+        public var recipeUse: RecipeUse = .repeated
 
         public init(
             now: @escaping @Sendable () -> Timestamp, makeUID: @escaping @Sendable () -> String,
@@ -80,6 +84,7 @@ public final class Registry: Sendable {
         resources = ServedResources(optionalAPIs, showsMetrics: showsMetrics)
         (remoteChange, converter, tokenUses) = (Bell(), CurrentConverter(), TokenUses())
         (policy, decodedObjects) = (RBACPolicyCache(), DecodedObjects())
+        (recipes, rehearsal) = (RecipeBook(), nil)
         (priorityClasses, limitRanges, quotas) = (ObservedObjects(), ObservedObjects(), ObservedObjects())
         (flowSchemas, priorityLevels) = (ObservedObjects(), ObservedObjects())
         layout = KeyLayout(cluster: cluster)
@@ -105,15 +110,20 @@ public final class Registry: Sendable {
     }
 
     /// Returns a registry for the operations of an atomic batch, which see what the batch has written before.
-    package func over(_ batch: AtomicBatch) -> Registry { Registry(self, over: batch) }
+    package func over(_ batch: AtomicBatch) -> Registry { Registry(self, over: batch, nil, environment) }
 
-    private init(_ other: Registry, over batch: AtomicBatch) {
-        storage = .batch(batch)
+    func rehearsing(_ rehearsal: Rehearsal, _ environment: Environment) -> Registry {
+        Registry(self, over: nil, rehearsal, environment)
+    }
+
+    private init(_ other: Registry, over batch: AtomicBatch?, _ rehearsal: Rehearsal?, _ environment: Environment) {
+        storage = batch.map(ObjectStorage.batch) ?? other.storage
         priorityClasses = other.priorityClasses.over(batch)
         limitRanges = other.limitRanges.over(batch)
         quotas = other.quotas.over(batch)
+        (recipes, self.rehearsal, self.environment) = (other.recipes, rehearsal, environment)
         (flowSchemas, priorityLevels) = (other.flowSchemas, other.priorityLevels)
-        (layout, hub, environment) = (other.layout, other.hub, other.environment)
+        (layout, hub) = (other.layout, other.hub)
         (resources, remoteChange, converter) = (other.resources, other.remoteChange, other.converter)
         (addresses, tokenUses, tokens) = (other.addresses, other.tokenUses, other.tokens)
         (authorizer, policy, admission) = (other.authorizer, other.policy, other.admission)
@@ -147,6 +157,11 @@ public final class Registry: Sendable {
         case .eviction: return try await evict(operation)
         case .token: return try await requestToken(operation)
         }
+        if operation.verb == .create || operation.verb == .update || operation.verb == .patch,
+            let outcome = try await followRecipe(operation)
+        {
+            return outcome
+        }
         switch operation.verb {
         case .get: return .object(try get(operation), status: 200)
         case .list: return .list(try await listConverted(operation))
@@ -172,6 +187,7 @@ public final class Registry: Sendable {
 
     /// Returns the current object of an operation, or nil.
     package func find(_ operation: Operation, name: String) throws(APIError) -> EncodedObject? {
+        if let rehearsal { return rehearsal.current }
         let found = try find(
             operation.type, operation.resource, namespace: operation.namespace, name: name)
         guard let found, let kind = operation.definition?.custom, problem(of: found) == nil else { return found }
@@ -181,6 +197,7 @@ public final class Registry: Sendable {
     func find(
         _ type: MessageType, _ resource: Resource, namespace: String?, name: String
     ) throws(APIError) -> EncodedObject? {
+        rehearsal?.read(type)
         let key = layout.key(type, resource, namespace: namespace, name: name)
         let known = hub.readability
         do throws(StoreError) {
@@ -201,6 +218,7 @@ public final class Registry: Sendable {
     /// Returns an object of a kind, or nil.
     package func find<Kind: MessageView>(namespace: String?, name: String) throws(APIError) -> Kind? {
         guard let resource = Kind.messageType.resource else { return nil }
+        rehearsal?.read(Kind.messageType)
         let key = layout.key(Kind.messageType, resource, namespace: namespace, name: name)
         let entry: ObjectStorage.Entry?
         do throws(StoreError) { entry = try storage.get(key) } catch { throw APIError(store: error) }
@@ -229,7 +247,9 @@ public final class Registry: Sendable {
     }
 
     /// Whether an operation writes. A dry run only looks as if it did.
-    func writes(_ operation: Operation) -> Bool { !operation.write.isDryRun || storage.takesDryRuns }
+    func writes(_ operation: Operation) -> Bool {
+        rehearsal == nil && (!operation.write.isDryRun || storage.takesDryRuns)
+    }
 
     package func key(_ operation: Operation, name: String) -> [UInt8] {
         layout.key(

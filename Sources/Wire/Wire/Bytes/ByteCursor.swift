@@ -164,6 +164,29 @@
         return index
     }
 
+    /// The first offset from `start` on with a byte, or the end.
+    @inline(__always)
+    func offset(of byte: UInt8, from start: Int) -> Int {
+        precondition(start >= 0, "part is outside of bytes")
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var index: Int = start
+        while index + 8 <= end {
+            let word: UInt64 =
+                unsafe UnsafeRawPointer(base + index).loadUnaligned(as: UInt64.self) ^ ones &* UInt64(byte)
+            if (word &- ones) & ~word & ones << 7 != 0 { break }
+            index += 8
+        }
+        while index < end, unsafe base[index] != byte { index += 1 }
+        return min(index, end)
+    }
+
+    /// Whether the remaining bytes are below 127.
+    var isASCII: Bool {
+        var highest: UInt8 = 0
+        for index in position..<end { highest = max(highest, unsafe base[index]) }
+        return highest < 0x7f
+    }
+
     /// Whether the bytes of a range are ordered before those of another one.
     func precedes(_ a: Range<Int>, _ b: Range<Int>) -> Bool {
         let common = min(a.count, b.count)

@@ -2,7 +2,7 @@
 ///
 /// It must not outlive the `withBytes` that created it.
 struct TextBytes: RandomAccessCollection {
-    fileprivate let cursor: ByteCursor
+    let cursor: ByteCursor
 
     @inline(__always) var startIndex: Int { cursor.position }
     @inline(__always) var endIndex: Int { cursor.end }

@@ -13,6 +13,12 @@ extension ByteWriter {
     mutating func appendJSON(_ cursor: ByteCursor, _ range: Range<Int>) {
         reserve(range.count + 2)
         append(UInt8(ascii: "\""))
+        appendUnquotedJSON(cursor, range)
+        append(UInt8(ascii: "\""))
+    }
+
+    @inline(__always)
+    mutating func appendUnquotedJSON(_ cursor: ByteCursor, _ range: Range<Int>) {
         var index = range.lowerBound
         while true {
             let end = cursor.endOfClean(from: index, to: range.upperBound)
@@ -20,7 +26,6 @@ extension ByteWriter {
             guard end < range.upperBound else { break }
             index = appendEscaped(cursor, end, end: range.upperBound)
         }
-        append(UInt8(ascii: "\""))
     }
 
     /// Writes the character at `index`, which may need escaping, and returns the next one's index.

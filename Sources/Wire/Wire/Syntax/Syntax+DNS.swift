@@ -69,7 +69,7 @@ extension Syntax {
 
     static func isSubdomain(_ bytes: TextBytes) -> Bool { isDotted(bytes, isLabel) }
 
-    private static func isLabel(_ bytes: TextBytes) -> Bool {
+    static func isLabel(_ bytes: TextBytes) -> Bool {
         follows(
             bytes, first: isLowerCaseOrDigit, inner: { isLowerCaseOrDigit($0) || $0 == dash },
             last: isLowerCaseOrDigit)

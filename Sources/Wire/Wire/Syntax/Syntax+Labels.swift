@@ -46,7 +46,7 @@ extension Syntax {
         return problems(text, bytesMax: 63, unit: "bytes", rule: rule) { $0.isEmpty || isName($0) }
     }
 
-    private static func isName(_ bytes: TextBytes) -> Bool {
+    static func isName(_ bytes: TextBytes) -> Bool {
         follows(
             bytes, first: isAlphanumeric,
             inner: { isAlphanumeric($0) || isDashDotOrUnderscore($0) }, last: isAlphanumeric)

@@ -11,6 +11,12 @@ extension Timestamp {
     public init(parsingMicro text: String) throws(TimestampError) {
         self = try TimestampParser.parse(text, layout: "2006-01-02T15:04:05.000000Z07:00", fractionDigits: 6)
     }
+
+    /// The same without a string, for a caller that does not report the error.
+    init(parsing bytes: TextBytes, hasMicroseconds: Bool) throws(TimestampError) {
+        var parser: TimestampParser = TimestampParser(text: "", layout: "", rest: bytes)
+        self = try parser.parse(fractionDigits: hasMicroseconds ? 6 : nil)
+    }
 }
 
 /// Why a text is not a valid time, in the words of Go's package time.

@@ -20,24 +20,31 @@ private final class WatchSlot: RequestSlot {
     func release() { seats.release() }
 }
 
+/// The place of an HTTP request among those in flight.
+struct RequestPlace {
+    /// Nil for a request that does not count, or is refused.
+    var slot: (any RequestSlot)?
+    /// What priority and fairness decided; nil for a request that does not count.
+    var admission: Admission?
+    /// Nil unless the request is refused.
+    var retryAfterSeconds: Int?
+}
+
 extension APIServer {
-    /// Returns when a request may be executed; otherwise with the response that refuses it.
-    func admit(_ context: inout RequestContext) async -> APIResponse? {
-        let (target, query) = (context.target, context.query)
+    /// Returns when a request may be executed, or is refused.
+    func admit(_ target: RequestTarget, by caller: UserInfo, _ query: QueryParameters) async -> RequestPlace {
         guard let flow = limits.flow else {
-            context.slot = limits.slot(for: target, of: context.caller)
-            return context.slot == nil ? .refusal(retryAfterSeconds: 1) : nil
+            let slot = limits.slot(for: target, of: caller)
+            return RequestPlace(slot: slot, retryAfterSeconds: slot == nil ? 1 : nil)
         }
         // Connections to pods last as long as their clients like.
-        guard !target.isLongRunning || target.verb == "watch" else { return nil }
-        let digest = RequestDigest(target, by: context.caller, listLimit: target.listLimit(query))
+        guard !target.isLongRunning || target.verb == "watch" else { return RequestPlace() }
+        let digest = RequestDigest(target, by: caller, listLimit: target.listLimit(query))
         let admission = await flow.admit(digest, waitNanosecondsMax: query.waitNanosecondsMax)
-        context.admission = admission
         switch admission.result {
-        case .refused(let seconds): return .refusal(retryAfterSeconds: seconds)
-        case .admitted(let seats): context.slot = slot(seats, flow, target, digest)
+        case .refused(let seconds): return RequestPlace(admission: admission, retryAfterSeconds: seconds)
+        case .admitted(let seats): return RequestPlace(slot: slot(seats, flow, target, digest), admission: admission)
         }
-        return nil
     }
 
     private func slot(

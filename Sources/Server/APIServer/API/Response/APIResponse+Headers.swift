@@ -1,16 +1,14 @@
 import Wire
 
 extension APIResponse {
-    /// Adds the headers of every response: Cache-Control, unless it is set, and Audit-ID, which is
-    /// the one of the request or a new one.
-    mutating func addCommonHeaders(to request: APIRequest, makeID: () -> String) {
+    /// Adds the headers of every response: Cache-Control, unless it is set, and Audit-ID.
+    mutating func addCommonHeaders(auditID: () -> String) {
         if !headers.contains(where: { $0.name == "cache-control" }) {
             headers.append(("cache-control", "no-cache, private"))
         }
         // An aggregated API server has set it.
         if headers.contains(where: { $0.name == "audit-id" }) { return }
-        let asked = request.headers.values("audit-id").first ?? ""
-        headers.append(("audit-id", asked.isEmpty ? makeID() : asked))
+        headers.append(("audit-id", auditID()))
     }
 
     /// Adds a Warning header.

@@ -121,7 +121,8 @@ private struct ListParts: Sendable {
 
     /// Returns the next part: ``ResponseEncoder/chunkBytes`` and up to a page more, or the rest.
     mutating func next() throws(APIError) -> [UInt8] {
-        var writer = ByteWriter(capacity: 16 * 1024)
+        // Most lists are short. A writer that grows copies what it has.
+        var writer = ByteWriter(capacity: hasBegun ? 4 * ResponseEncoder.chunkBytes : 16 * 1024)
         var transcoder = Transcoder()
         if !hasBegun { begin(&writer) }
         hasBegun = true

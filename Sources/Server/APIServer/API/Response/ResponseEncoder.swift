@@ -45,6 +45,9 @@ struct ResponseEncoder: Sendable {
                 try appendTable([object], of: nil, to: &writer)
             }
         }
+        if let json = object.json, form == .json {
+            return APIResponse(status: status, contentType: contentType, body: .bytes(json))
+        }
         var writer = ByteWriter(capacity: object.bytes.count * 2 + 256)
         try append(object, to: &writer)
         if form.encoding == .json { writer.append(UInt8(ascii: "\n")) }

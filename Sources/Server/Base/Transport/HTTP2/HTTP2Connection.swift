@@ -323,6 +323,6 @@ struct ResetBudget {
     }
 }
 
-func text(_ bytes: Span<UInt8>) -> String {
+package func text(_ bytes: Span<UInt8>) -> String {
     unsafe bytes.withUnsafeBufferPointer { unsafe String(decoding: $0, as: UTF8.self) }
 }

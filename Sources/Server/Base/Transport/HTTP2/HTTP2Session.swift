@@ -183,6 +183,8 @@ internal import CNghttp2
 
 /// The pseudo field and fields of a response in HTTP/2's form: lower-case names, all bytes in one block.
 struct HTTP2HeadBlock {
+    private static let auditID: [UInt8] = Array("audit-id".utf8)
+
     private(set) var bytes: [UInt8] = []
     private(set) var spans: [(start: Int, nameCount: Int, valueCount: Int)] = []
 
@@ -199,9 +201,10 @@ struct HTTP2HeadBlock {
     init(trailers: HTTPHeaders) { add(trailers) }
 
     private mutating func add(_ headers: HTTPHeaders) {
-        for field in headers.fields {
-            let name = headers.nameBytes(field)
-            if !isConnectionSpecific(name) { add(name, headers.valueBytes(field)) }
+        let offset: Int = bytes.count
+        bytes += headers.bytes
+        for field in headers.fields where !isConnectionSpecific(headers.nameBytes(field)) {
+            spans.append((offset + Int(field.start), Int(field.nameCount), Int(field.valueCount)))
         }
     }
 
@@ -219,12 +222,15 @@ struct HTTP2HeadBlock {
             let count = spans.count
             unsafe withUnsafeTemporaryAllocation(of: nghttp2_nv.self, capacity: count) { fields in
                 for (index, span) in spans.enumerated() {
+                    // A value that never repeats would only push others out of the table of both sides.
+                    let isUnique: Bool = haveSameBytes(
+                        unsafe all.span.extracting(span.start..<span.start + span.nameCount), Self.auditID.span)
                     unsafe fields.initializeElement(
                         at: index,
                         to: nghttp2_nv(
                             name: start + span.start, value: start + span.start + span.nameCount,
                             namelen: span.nameCount, valuelen: span.valueCount,
-                            flags: UInt8(NGHTTP2_NV_FLAG_NONE.rawValue)))
+                            flags: UInt8((isUnique ? NGHTTP2_NV_FLAG_NO_INDEX : NGHTTP2_NV_FLAG_NONE).rawValue)))
                 }
                 unsafe body(UnsafeBufferPointer(rebasing: fields[0..<spans.count]))
             }

@@ -1,3 +1,5 @@
+import Glibc
+
 /// Header fields in order, with names in lower case, in one block of bytes.
 ///
 /// Two allocations hold any number of fields. Control characters become spaces when a field is added, so a
@@ -9,6 +11,7 @@ public struct HTTPHeaders: Sendable {
         var nameCount: UInt32
         var valueCount: UInt32
 
+        var range: Range<Int> { Int(start)..<Int(start) + Int(nameCount) + Int(valueCount) }
         fileprivate var size: Int { Int(nameCount) + Int(valueCount) + HTTPHeaders.fieldOverhead }
     }
 
@@ -102,6 +105,18 @@ public struct HTTPHeaders: Sendable {
         }
     }
 
+    /// Whether both have the same fields in the same order. The values of the fields called `name` may differ.
+    public func hasSameFields(as other: HTTPHeaders, except name: String) -> Bool {
+        guard fields.count == other.fields.count else { return false }
+        let (mine, others) = (bytes.span, other.bytes.span)
+        for (field, counterpart) in zip(fields, other.fields) {
+            guard field.nameCount == counterpart.nameCount else { return false }
+            if haveSameBytes(mine.extracting(field.range), others.extracting(counterpart.range)) { continue }
+            guard matches(field, name), other.matches(counterpart, name) else { return false }
+        }
+        return true
+    }
+
     /// Removes fields until names and values have at most `bytesMax` bytes, with ``fieldOverhead`` added for
     /// each. Removes warnings first, starting with the last one, then the largest fields.
     mutating func shorten(to bytesMax: Int) {
@@ -124,11 +139,13 @@ public struct HTTPHeaders: Sendable {
         let start = bytes.count
         unsafe name.withUnsafeBufferPointer { unsafe bytes.append(contentsOf: $0) }
         unsafe value.withUnsafeBufferPointer { unsafe bytes.append(contentsOf: $0) }
-        for index in name.indices where lowercased(name[index]) != name[index] {
-            bytes[start + index] = lowercased(name[index])
+        if mayHave(name, between: UInt8(ascii: "A"), and: UInt8(ascii: "Z")) {
+            for index in name.indices { bytes[start + index] = lowercased(name[index]) }
         }
-        for index in value.indices where !isFieldByte(value[index]) {
-            bytes[start + name.count + index] = UInt8(ascii: " ")
+        if mayHave(value, between: 0, and: 0x1f) || mayHave(value, between: 0x7f, and: 0x7f) {
+            for index in value.indices where !isFieldByte(value[index]) {
+                bytes[start + name.count + index] = UInt8(ascii: " ")
+            }
         }
         fields.append(
             Field(
@@ -176,6 +193,32 @@ extension HTTPHeaders: Sequence {
             defer { index += 1 }
             let field = fields[index]
             return (String(decoding: nameBytes(field), as: UTF8.self), value(of: field))
+        }
+    }
+}
+
+/// Whether a byte may be within bounds below 128. Looks at eight at a time, and says yes for fewer.
+@inline(__always)
+private func mayHave(_ bytes: Span<UInt8>, between low: UInt8, and high: UInt8) -> Bool {
+    guard bytes.count >= 8 else { return true }
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    let raw: RawSpan = unsafe bytes.bytes
+    var found: UInt64 = 0
+    for offset in stride(from: 0, to: bytes.count, by: 8) {
+        let word: UInt64 = unsafe raw.unsafeLoadUnaligned(fromByteOffset: min(offset, bytes.count - 8), as: UInt64.self)
+        let small: UInt64 = word & (ones &* 0x7f)
+        // The highest bit of each byte says whether it is at least `low`, and whether it is above `high`.
+        found |= (small &+ ones &* UInt64(0x80 - low)) & ~(small &+ ones &* UInt64(0x7f - high)) & ~word
+    }
+    return found & ones << 7 != 0
+}
+
+package func haveSameBytes(_ one: Span<UInt8>, _ other: Span<UInt8>) -> Bool {
+    guard one.count == other.count else { return false }
+    return unsafe one.withUnsafeBytes { one in
+        unsafe other.withUnsafeBytes { other in
+            guard let first = one.baseAddress, let second = other.baseAddress else { return true }
+            return unsafe memcmp(first, second, one.count) == 0
         }
     }
 }

@@ -47,6 +47,7 @@ public final class ConnectionInfo: Sendable {
     /// The common name of the client's certificate, if that chains up to a CA of front proxies; nil for other clients.
     public let proxyName: String?
     private let kept = Mutex<(key: String?, value: any Sendable)?>(nil)
+    private let attached = Mutex<(any AnyObject & Sendable)?>(nil)
 
     public init(
         remoteAddress: String, version: Version, isTLS: Bool,
@@ -66,6 +67,18 @@ public final class ConnectionInfo: Sendable {
             let value = make()
             kept = (key, value)
             return value
+        }
+    }
+
+    /// Returns an object that the handler keeps for as long as this one exists. `make` creates it the first time.
+    public func attachment<Attachment: AnyObject & Sendable>(_ make: () -> Attachment) -> Attachment {
+        attached.withLock { attached in
+            if let known = attached, type(of: known) == Attachment.self {
+                return unsafe unsafeDowncast(known, to: Attachment.self)
+            }
+            let made: Attachment = make()
+            attached = made
+            return made
         }
     }
 

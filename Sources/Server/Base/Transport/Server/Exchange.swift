@@ -150,18 +150,19 @@ final class Exchange: @unchecked Sendable {
         }
         isLongRunning = response.isLongRunning
         if isLongRunning { removeTimeLimit() }
-        let gzip = response.isCompressible && acceptsGzip(request.headers)
+        let isLarge: Bool = response.body.countKnown.map { $0 > limits.gzipBytesMin } ?? true
+        let gzip = response.isCompressible && isLarge && acceptsGzip(request.headers)
         switch response.body {
         case .none:
             finish(head, pieces: [], count: 0)
         case .bytes(let bytes):
-            guard gzip, bytes.count > limits.gzipBytesMin else {
+            guard gzip else {
                 return finish(head, pieces: [bytes], count: bytes.count)
             }
             await stream(&head, gzip: true) { try await $0.write(bytes) }
         case .chunks(let chunks):
             let count = chunks.reduce(0) { $0 + $1.count }
-            guard gzip, count > limits.gzipBytesMin else {
+            guard gzip else {
                 return finish(head, pieces: chunks, count: count)
             }
             await stream(&head, gzip: true) { for chunk in chunks { try await $0.write(chunk) } }

@@ -6,6 +6,9 @@ import Wire
 /// The admission plugins, which change or refuse writes before they are stored.
 enum Admission {
     /// All plugins in Kubernetes' order. A new plugin needs its own file and an entry here.
+    ///
+    /// Writes that follow a ``Recipe`` skip them. A plugin that has effects, or distinguishes callers or the values of a
+    /// ``RecipeKind``'s variables, must refuse the ``Registry/rehearsal``.
     static let plugins: [any AdmissionPlugin] = [
         NamespaceLifecycle(),
         LimitRanger(),
@@ -84,8 +87,9 @@ enum Admission {
 
 extension AdmissionRequest {
     fileprivate func recordPhase(isMutating: Bool, isRejected: Bool, since start: ContinuousClock.Instant) {
-        registry.admission.metrics.phases.observe(
-            start.duration(to: .now), .init(isMutating: isMutating, operation: operationName, isRejected: isRejected))
+        let duration: Duration = registry.rehearsal == nil ? start.duration(to: .now) : .zero
+        let phase = AdmissionMetrics.Phase(isMutating: isMutating, operation: operationName, isRejected: isRejected)
+        measure { $0.phases.observe(duration, phase) }
     }
 }
 

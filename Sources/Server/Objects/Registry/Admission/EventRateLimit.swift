@@ -15,6 +15,7 @@ struct EventRateLimit: AdmissionPlugin {
         guard settings.enabledPlugins.contains(name), request.verb != .delete, !request.operation.write.isDryRun else {
             return
         }
+        if let rehearsal = request.registry.rehearsal { return rehearsal.refuse() }
         let now: Timestamp = request.registry.environment.now()
         // Each limit counts the event, also if another one rejects it.
         let problems: [String] = settings.eventLimits.compactMap { $0.take(for: request, now: now) }

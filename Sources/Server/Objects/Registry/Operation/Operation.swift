@@ -32,7 +32,7 @@ public struct Operation: Sendable {
     /// The atomic batch that the operation belongs to; nil if it is executed alone.
     package var batch: AtomicBatch?
     /// Receives problems that are accepted.
-    public let warnings = Warnings()
+    public package(set) var warnings = Warnings()
 
     public enum Body: Sendable {
         case none
@@ -113,6 +113,8 @@ public struct WriteParameters: Sendable {
     public var fieldValidation = FieldValidation.warn
     /// Whether a custom object must name its kind and apiVersion. The bulk service takes them from the target.
     package var requiresKind: Bool = false
+    /// Whether the response is the whole object in JSON.
+    package var wantsJSON: Bool = false
     /// Whether the writer reads the warnings about its object. Components of this process do not.
     public var readsWarnings = true
     public var patch: PatchKind?

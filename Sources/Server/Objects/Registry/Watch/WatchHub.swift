@@ -19,6 +19,7 @@ package final class WatchHub: Sendable {
     /// Held while observers are called, so that they get the versions of an object in order.
     private let delivery = Mutex(())
     private let reporter = Mutex<Reporter?>(nil)
+    private let configurationChanges = Atomic<UInt64>(0)
 
     /// Each access to a bare closure in a `Mutex` wraps it in another one, which is never freed.
     private struct Reporter { let report: @Sendable (String) -> Void }
@@ -93,6 +94,9 @@ package final class WatchHub: Sendable {
         "the caches lack objects that this member cannot decrypt: give it the --encryption-provider-config of the "
         + "others, and check the KMS plugin"
 
+    /// Grows with each change of a ``ConfigurationGeneration``, after the caches have it and before it is acknowledged.
+    package var generation: UInt64 { configurationChanges.load(ordering: .acquiring) }
+
     /// Observers have received all changes up to `offered`, and none after `begun`.
     var progress: (offered: Revision, begun: Revision) { state.withLock { ($0.offered, $0.position) } }
 
@@ -163,6 +167,9 @@ package final class WatchHub: Sendable {
         for (events, observers, recipients) in concerned {
             for observer in observers { for event in events { observer(event) } }
             for (sessions, wanted) in recipients { for session in sessions.values { session.offer(wanted) } }
+        }
+        if !hidden.isEmpty || bySubject.values.contains(where: ConfigurationGeneration.isEnded) {
+            configurationChanges.add(1, ordering: .releasing)
         }
         // The clients start a new watch with the changed definition.
         for session in outdated { session.end() }
@@ -403,6 +410,7 @@ extension WatchHub {
             for session in state.withLock({ $0.sessions[ObjectIdentifier(kind)]?.all ?? [] }) { session.end() }
         }
         for observer in state.withLock({ $0.observers[subject.id] ?? [] }) { observer(event) }
+        configurationChanges.add(1, ordering: .releasing)
     }
 
     /// Checks the objects from before the first change that the hub receives.

@@ -116,7 +116,12 @@ final class AdmissionMetrics: Sendable {
 
 extension Registry {
     /// Metrics of admission.
-    public var families: [MetricFamily] { admission.metrics.families + resources.current.remote.families }
+    public var families: [MetricFamily] {
+        let followed: MetricFamily = MetricFamily(
+            "martlet_recipe_writes_total", .counter, "Writes that have reused the checks of a similar one.",
+            [.init([], .integer(Int64(recipes.followedCount)))])
+        return admission.metrics.families + resources.current.remote.families + [followed]
+    }
 }
 
 extension AdmissionMetrics.Phase {

@@ -124,13 +124,14 @@ struct PodSecurityPlugin: AdmissionPlugin {
 
 extension AdmissionRequest {
     fileprivate func recordExemption(_ what: String) {
-        registry.admission.metrics.podSecurity.exemptions.increment(.init(self))
+        let labels = PodSecurityMetrics.Subject(self)
+        measure { $0.podSecurity.exemptions.increment(labels) }
         annotate("exempt", what)
     }
 
     fileprivate func record(_ standard: SecurityStandard, isAllowed: Bool, mode: String) {
-        registry.admission.metrics.podSecurity.evaluations.increment(
-            .init(standard, isAllowed: isAllowed, mode: mode, .init(self)))
+        let labels = PodSecurityMetrics.Subject(self)
+        measure { $0.podSecurity.evaluations.increment(.init(standard, isAllowed: isAllowed, mode: mode, labels)) }
     }
 
     fileprivate func annotate(_ key: String, _ value: @autoclosure () -> String) {

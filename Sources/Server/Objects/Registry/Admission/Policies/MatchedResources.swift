@@ -37,6 +37,16 @@ struct MatchedResources: Sendable {
     ///
     /// - Parameter equivalents: The other kinds in which the resource's objects are served.
     func kind(of request: AdmissionRequest, _ equivalents: [MessageType]) throws(APIError) -> MessageType? {
+        if let rehearsal = request.registry.rehearsal {
+            // Names and labels may select another write of the recipe.
+            let mayMatch: Bool = ([request.operation.servedType] + equivalents).contains { type in
+                rules.contains {
+                    $0.rule.matches(type, subresource: request.shownSubresource, operation: request.operationName)
+                }
+            }
+            if mayMatch || rules.isEmpty { rehearsal.refuse() }
+            return nil
+        }
         guard match(excluded, request, equivalents) == nil,
             let kind = rules.isEmpty ? request.operation.servedType : match(rules, request, equivalents)
         else { return nil }

@@ -15,11 +15,13 @@ extension AdmissionRequest {
     func webhooks(
         _ table: WebhookTable
     ) throws(APIError) -> [WebhookTable.Match] {
-        // Writes by the server itself call no webhooks. Otherwise a failing webhook could prevent its start.
-        guard !table.isEmpty, operation.caller != .system, !operation.write.isAdmitted else { return [] }
-        return table.matches(
+        guard !table.isEmpty, !operation.write.isAdmitted else { return [] }
+        let matches: [WebhookTable.Match] = table.matches(
             operation.servedType, subresource: shownSubresource, operation: operationName,
             equivalents: equivalentKinds)
+        if !matches.isEmpty { registry.rehearsal?.refuse() }
+        // Writes by the server itself call no webhooks. Otherwise a failing webhook could prevent its start.
+        return registry.rehearsal != nil || operation.caller == .system ? [] : matches
     }
 
     /// The labels of the request's namespace, which may be the object of the request.

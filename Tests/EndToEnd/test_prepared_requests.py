@@ -1,0 +1,94 @@
+"""A connection that repeats the heads of its requests gets the same responses as new connections."""
+
+import http.client
+import json
+import random
+import ssl
+
+from plane import ControlPlane
+
+CORE, RBAC = "/api/v1/namespaces/default", "/apis/rbac.authorization.k8s.io/v1/namespaces/default"
+DEFINITIONS = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+SCHEMAS = "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas"
+TREES = "/apis/example.com/v1/namespaces/default/trees"
+ACCOUNT = {"kind": "ServiceAccount", "name": "user", "namespace": "default"}
+NAMES = ["a", "b", "status", "missing", "%61", "a/status", "a/b", "..", "a?pretty=1", ""]
+
+
+class Client:
+    def __init__(self, plane, token):
+        context = ssl._create_unverified_context()
+        self.connection = http.client.HTTPSConnection(plane.url.removeprefix("https://"), context=context, timeout=120)
+        self.token = token
+
+    def send(self, method, path, body=None):
+        media_type = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        headers = {"Authorization": f"Bearer {self.token}", "Content-Type": media_type}
+        self.connection.request(method, path, body and json.dumps(body), headers)
+        response = self.connection.getresponse()
+        return response.status, response.read(), sorted(one for one in response.getheaders() if one[0] not in ("date", "audit-id"))
+
+
+def definition(plural):
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}
+    names = {"plural": plural, "kind": "Tree"}
+    spec = {"group": "example.com", "scope": "Namespaced", "names": names, "versions": [version]}
+    return {"metadata": {"name": f"{plural}.example.com"}, "spec": spec}
+
+
+def test_changes_of_roles_tokens_definitions_and_flow_schemas_apply_at_once(tmp_path):
+    plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler").start()
+    admin, chance = Client(plane, "admin-token"), random.Random(1)
+
+    def must(*request):
+        status, body, _ = admin.send(*request)
+        assert status < 300, body
+        return json.loads(body)
+
+    def new_user():
+        admin.send("DELETE", f"{CORE}/serviceaccounts/user")
+        must("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "user"}})
+        return must("POST", f"{CORE}/serviceaccounts/user/token", {"spec": {}})["status"]["token"]
+
+    def change_role():
+        rule = {"apiGroups": ["*"], "resources": ["*"], "verbs": chance.choice([["*"], ["*"], ["get"]])}
+        must("PATCH", f"{RBAC}/roles/user", {"rules": [{**rule, "resourceNames": chance.choice([[], [], ["a"]])}]})
+
+    def change_definition():
+        version = {**definition("trees")["spec"]["versions"][0], **chance.choice([{}, {"served": False}, {"deprecated": True}])}
+        must("PATCH", f"{DEFINITIONS}/trees.example.com", {"spec": {"versions": [version]}})
+
+    def change_schema():
+        subject = {"kind": "Group", "group": {"name": "system:serviceaccounts"}}
+        rule = {"verbs": ["*"], "apiGroups": ["*"], "resources": ["*"], "namespaces": ["*"]}
+        spec = {
+            "matchingPrecedence": 2,
+            "priorityLevelConfiguration": {"name": chance.choice(["system", "workload-high"])},
+            "rules": [{"subjects": [subject], "resourceRules": [rule]}],
+        }
+        admin.send("DELETE", f"{SCHEMAS}/user")
+        must("POST", SCHEMAS, {"metadata": {"name": "user"}, "spec": spec})
+
+    must("POST", DEFINITIONS, definition("trees"))
+    must("POST", f"{RBAC}/roles", {"metadata": {"name": "user"}})
+    binding = {"metadata": {"name": "user"}, "subjects": [ACCOUNT], "roleRef": {"kind": "Role", "name": "user"}}
+    must("POST", f"{RBAC}/rolebindings", binding)
+    for name in NAMES[:3]:
+        must("POST", f"{CORE}/configmaps", {"metadata": {"name": name}})
+    regular, statuses = Client(plane, new_user()), set()
+    for step in range(40):
+        # A new account makes the token invalid, until the client takes a new one.
+        token = chance.choice([change_role, change_role, change_definition, change_schema, new_user])()
+        method, collection = chance.choice(["GET", "PATCH"]), chance.choice([f"{CORE}/configmaps", TREES])
+        for name in chance.choices(NAMES, [9, 9, *[1] * 8], k=12):
+            request = (method, f"{collection}/{name}", {"metadata": {}} if method == "PATCH" else None)
+            if not name and method == "GET":
+                continue  # The revision of a list may change meanwhile.
+            fresh = Client(plane, regular.token)
+            expected = fresh.send(*request)
+            fresh.connection.close()
+            assert regular.send(*request) == expected, (step, request)
+            statuses.add(expected[0])
+        regular.token = token or regular.token
+    assert statuses >= {200, 401, 403, 404}
+    assert plane.stop() == 0
