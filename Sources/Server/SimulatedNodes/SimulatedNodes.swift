@@ -18,12 +18,6 @@ public final class SimulatedNodes: Sendable {
         case likeKubelets
     }
 
-    /// A pod on the node with an index.
-    private struct PodKey: WorkKey {
-        let node: Int
-        let subject: ObjectKey
-    }
-
     /// The identity that lists and watches pods for all nodes.
     public static let watcher = Identity(
         user: "system:simulated-nodes", groups: ["system:nodes", "system:authenticated"])
@@ -42,7 +36,8 @@ public final class SimulatedNodes: Sendable {
     private let failures: FailureLog
     private let events: EventRecorder
     private let devices: SimulatedDevices
-    private let podWork: Workers<PodKey>
+    /// Pods with the indices of their nodes.
+    private let podWork: Workers<IndexedKey>
     private let heartbeats: Workers<Int>
     private let state: Mutex<State>
 
@@ -106,7 +101,7 @@ public final class SimulatedNodes: Sendable {
             group.addTask { [self] in await heartbeats.run(count: Self.workers) { await self.beat($0) } }
             // New pods must not get the addresses of pods that are not listed yet.
             for informer in informers { await informer.waitUntilSynced() }
-            await podWork.run(count: Self.workers, object: { [self] in pods(of: $0.node).object($0.subject) }) {
+            await podWork.run(count: Self.workers, object: { [self] in pods(of: $0.index).object($0.subject) }) {
                 await self.work(on: $0)
             }
             group.cancelAll()
@@ -141,11 +136,11 @@ public final class SimulatedNodes: Sendable {
         } else if let number = places[index].network.number(of: pod.status.podIP) {
             state.withLock { $0.pools[index].record(number, of: pod.metadata.uid) }
         }
-        if change.new != nil { podWork.add(PodKey(node: index, subject: change.key)) }
+        if change.new != nil { podWork.add(IndexedKey(index: index, subject: change.key)) }
     }
 
-    private func work(on podKey: PodKey) async -> Workers<PodKey>.Outcome {
-        let (index, key) = (podKey.node, podKey.subject)
+    private func work(on podKey: IndexedKey) async -> Workers<IndexedKey>.Outcome {
+        let (index, key) = (podKey.index, podKey.subject)
         guard let pod = pods(of: index).view(CoreV1.Pod.self, key), pod.spec.nodeName == places[index].name
         else { return .done }
         guard let address = address(of: pod, index) else {
@@ -197,7 +192,7 @@ public final class SimulatedNodes: Sendable {
 
     private func perform(
         _ step: SimulatedPod.Step, _ pod: CoreV1.Pod, _ index: Int
-    ) async throws(APIError) -> Workers<PodKey>.Outcome {
+    ) async throws(APIError) -> Workers<IndexedKey>.Outcome {
         switch step {
         case .rest(let pause):
             return pause.map { .requeue(after: $0) } ?? .done

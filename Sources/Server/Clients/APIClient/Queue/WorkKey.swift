@@ -15,3 +15,11 @@ extension String: WorkKey {
 extension Int: WorkKey {
     public var subject: ObjectKey { ObjectKey(name: description) }
 }
+
+/// An object with a number, such as the index of its source.
+public struct IndexedKey: WorkKey {
+    public let index: Int
+    public let subject: ObjectKey
+
+    public init(index: Int, subject: ObjectKey) { (self.index, self.subject) = (index, subject) }
+}

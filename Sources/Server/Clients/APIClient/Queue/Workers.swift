@@ -37,8 +37,11 @@ public final class Workers<Key: WorkKey>: Sendable {
     public var keyCount: Int { state.withLock { $0.queue.keyCount } }
     public var statistics: WorkQueueStatistics { state.withLock { $0.queue.statistics } }
 
+    // Without specializations, looking up the metadata of generic types is most of the cost of a key.
+    @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey) @specialized(where Key == String)
     public func add(_ key: Key) { change { queue, _ in queue.add(key) } }
 
+    @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey) @specialized(where Key == String)
     public func add(_ key: Key, after delay: Duration) {
         change { queue, now in queue.add(key, due: now + delay, now: now) }
     }
@@ -89,11 +92,13 @@ public final class Workers<Key: WorkKey>: Sendable {
     }
 
     private func next() async -> Key? {
-        await withCheckedContinuation { continuation in
-            exchange { _, _ in continuation }
-        }
+        await withCheckedContinuation { wait($0) }
     }
 
+    @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey) @specialized(where Key == String)
+    private func wait(_ worker: CheckedContinuation<Key?, Never>) { exchange { _, _ in worker } }
+
+    @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey) @specialized(where Key == String)
     private func finish(_ key: Key, _ outcome: Outcome) {
         change { queue, now in
             queue.finish(key)
