@@ -58,6 +58,11 @@ struct RecipeTests {
             return followed(world) - before
         }
         #expect(try await count { pod("p\($0)") } == 4)
+        #expect(
+            try await count {
+                .post("\(pods)/p\($0)/binding", #"{"metadata":{"name":"p\#($0)"},"target":{"name":"n\#($0)"}}"#)
+            } == 4)
+        #expect(try await world.must(.get("\(pods)/p6"))["spec.nodeName"] == "n6")
         let status = { (index: Int, phase: String) in
             Call.merge(
                 "\(pods)/p\(index)/status",
@@ -181,7 +186,7 @@ private struct SimilarWrites {
         let apply = { (path: String, body: String) in
             Call.merge(path, body).with("content-type", "application/apply-patch+yaml")
         }
-        switch random.next() % 12 {
+        switch random.next() % 16 {
         case 0:
             let owner = #""ownerReferences":[{"apiVersion":"v1","kind":"Node","name":\#(text()),"uid":\#(text())}]"#
             return .post("\(core)/pods", "{\(metadata(#""generateName":"made-","# + owner)),\(spec())}")
@@ -219,6 +224,11 @@ private struct SimilarWrites {
                 #"{"metadata":{"generateName":"made-"},"eventTime":\#(time(".000001")),"regarding":{"namespace":"a","#
                     + #""name":\#(text())},"note":\#(text()),"reportingInstance":\#(text()),"reportingController":"c","#
                     + #""action":"a","reason":"r","type":"Normal"}"#)
+        case 12, 13: return .post("\(core)/pods", "{\(metadata(#""name":"u\#(name)""#)),\(spec())}")
+        case 14:
+            let target = #""target":{"kind":"Node","name":\#(text(["n1", "n2", "a"]))}"#
+            return .post("\(core)/pods/u\(name)/binding", "{\(metadata(#""name":"u\#(name)""#)),\(target)}")
+        case 15: return .delete("\(core)/pods/u\(name)?gracePeriodSeconds=0")
         case 10:
             let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
             return Call.post(leases, #"{"metadata":{"name":\#(text(["n1", "n2"]))}}"#).by(pick(["n1", "n2"]))

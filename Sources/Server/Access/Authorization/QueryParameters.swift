@@ -1,8 +1,10 @@
 import Encodings
 
 /// The parameters of a request's query, percent-decoded and in their original order.
-public struct QueryParameters: Sendable {
+public struct QueryParameters: Sendable, Equatable {
     private var pairs: [(name: String, value: String)] = []
+
+    public static func == (a: Self, b: Self) -> Bool { a.pairs.elementsEqual(b.pairs, by: ==) }
 
     /// Parses `a=1&b=2`. `+` is a space; an invalid percent sequence is unchanged.
     public init(_ query: Substring) {

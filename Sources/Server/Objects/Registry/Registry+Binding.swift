@@ -19,13 +19,19 @@ extension Registry {
         var pods = operation
         pods.verb = .update
         pods.write.fieldManager = ""  // As in Kubernetes, no manager owns the pod's node.
+        (pods.name, pods.body, pods.write.wantsJSON) = (name, .tree(sent), false)
+        _ = try await executeHere(.objects, pods)
+        return .tree(Self.created.tree, status: 201)
+    }
+
+    /// Updates a pod with a binding that is admitted and valid.
+    func assign(_ binding: CoreV1.Binding, _ operation: Operation) async throws(APIError) -> EncodedObject {
         let now = Timestamp(seconds: environment.now().seconds)
-        _ = try await change(pods, name: name, retries: true) {
+        return try await change(operation, name: binding.metadata.name, retries: true) {
             (current: Message) throws(APIError) in
             guard let pod = CoreV1.Pod(current) else { return current }
             return try Self.bound(pod, by: binding, at: now).tree
         }
-        return .tree(Self.created.tree, status: 201)
     }
 
     static let created = MetaV1.Status {

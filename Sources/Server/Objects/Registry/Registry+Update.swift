@@ -7,6 +7,11 @@ import Wire
 
 extension Registry {
     func update(_ operation: Operation) async throws(APIError) -> Outcome {
+        if operation.subresource?.name == "binding", case .tree(let body) = operation.body,
+            let binding = CoreV1.Binding(body)
+        {
+            return .object(try await assign(binding, operation), status: 200)
+        }
         let name = operation.name ?? ""
         var tree = try decode(operation)
         if tree.metadata.name.isEmpty, operation.subresource != nil { tree.metadata.name = name }

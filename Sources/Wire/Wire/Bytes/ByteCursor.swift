@@ -29,6 +29,13 @@
     @inline(__always)
     var next: UInt8? { position < end ? unsafe base[position] : nil }
 
+    /// The next eight bytes, in little-endian order.
+    @inline(__always)
+    var nextWord: UInt64 {
+        precondition(position >= 0 && remaining >= 8, "read past the end of bytes")
+        return UInt64(littleEndian: unsafe UnsafeRawPointer(base + position).loadUnaligned(as: UInt64.self))
+    }
+
     @inline(__always)
     subscript(offset: Int) -> UInt8 {
         precondition(offset >= 0 && offset < end, "read past the end of bytes")

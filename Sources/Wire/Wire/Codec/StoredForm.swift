@@ -78,9 +78,7 @@ extension [UInt8] {
             var hash: UInt64 = 0xcbf2_9ce4_8422_2325 ^ UInt64(range.count)
             var rest = cursor.subrange(range)
             while rest.remaining >= 8 {
-                var word: UInt64 = 0
-                for index in 0..<8 { word |= UInt64(rest[rest.position + index]) << UInt64(8 * index) }
-                hash = Self.mixed(hash ^ word)
+                hash = Self.mixed(hash ^ rest.nextWord)
                 rest.position += 8
             }
             while let byte = rest.next {

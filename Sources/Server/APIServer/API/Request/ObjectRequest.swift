@@ -19,6 +19,8 @@ public struct ObjectRequest: Sendable {
     public var body: [UInt8] = []
     /// Identifies a create that the client may repeat; empty if it will not.
     public var requestID = ""
+    /// Shared by the requests of a stream.
+    public var prepared: PreparedOperation?
     /// Its place among the requests in flight, or why it has none; nil until ``APIServer/admitted(_:)`` decides.
     var place: Result<(any RequestSlot)?, APIError>?
 
@@ -152,18 +154,14 @@ extension APIServer {
             record = try await beginAudit(of: target, by: request.caller, userAgent: request.userAgent)
             slot = try request.place?.get()  // 429
             try await permit(target, request.caller, slot)  // 403
-            let router = Router(try await registry.catalog(for: target, registry.resources.current))
-            let route = try router.route(target)  // 404, 405
-            counted = RequestClass(route, target)
-            var operation = try await Operation(  // 400, 413, 415, 422
-                route, target, by: request.caller, request: request.http, query: request.parameters)
+            let routed = try await routed(request, &counted)
+            var operation = routed.operation
             (operation.audit, operation.batch, operation.slot) = (record, batch, slot)
             warnings = operation.warnings
-            counted.add(operation.write)
             (operation.write.requestID, operation.write.requiresKind) = (request.requestID, false)
             try operation.decodePlainProtobuf()
             operation.adjustReading(request.parameters)
-            let handler = route.handler
+            let handler = routed.handler
             result = .success(
                 registry.mayTakeLong(operation)
                     ? try await longRequests.run(holding: slot) { [self, operation, record] () throws(APIError) in
@@ -177,6 +175,26 @@ extension APIServer {
         return ExecutedRequest(
             result: result, warnings: warnings?.shortened ?? [], counted: counted, arrival: arrival, record: record,
             slot: slot)
+    }
+
+    /// - Parameter counted: Becomes the request's class as soon as its route is known.
+    private func routed(
+        _ request: ObjectRequest, _ counted: inout RequestClass
+    ) async throws(APIError) -> PreparedOperation.Routed {
+        let (target, generation) = (request.target, registry.hub.generation)
+        if let routed = request.prepared?.routed(request, generation: generation) {
+            counted = routed.counted
+            return routed
+        }
+        let router = Router(try await registry.catalog(for: target, registry.resources.current))
+        let route = try router.route(target)  // 404, 405
+        counted = RequestClass(route, target)
+        let operation = try await Operation(  // 400, 413, 415, 422
+            route, target, by: request.caller, request: request.http, query: request.parameters)
+        counted.add(operation.write)
+        let routed = PreparedOperation.Routed(handler: route.handler, counted: counted, operation: operation)
+        request.prepared?.keep(routed, of: request, generation: generation)
+        return routed
     }
 
     /// Returns a served resource by its plural name or its kind; nil if there is none.

@@ -4,6 +4,7 @@ import Authentication
 import GRPC
 import Registry
 import StoreCore
+import Synchronization
 import Wire
 
 /// Executes the batches of one stream, and sends their results.
@@ -14,7 +15,8 @@ struct BatchRunner: Sendable {
         case received(Batch, bytes: Int, UserInfo)
         /// There are no more batches.
         case ended
-        case finished(OperationSchedule.Position, BulkOutcome)
+        /// There are outcomes in ``BatchRunner/finished``.
+        case finished
         /// All operations of an atomic batch.
         case finishedAtomic(batch: Int, [BulkOutcome])
     }
@@ -27,6 +29,14 @@ struct BatchRunner: Sendable {
     /// Asks for another batch. Called once for each ``Event/received(_:bytes:_:)`` or ``Event/ended``.
     let read: @Sendable () -> Void
     let send: @Sendable (BatchResult) async throws(GRPCStatus) -> Void
+
+    private let prepared = PreparedOperation()
+    private let finished = FinishedOperations()
+
+    /// Operations finish in groups, after a sync. One event announces all that the runner has not taken yet.
+    private final class FinishedOperations: Sendable {
+        let outcomes: Mutex<[(OperationSchedule.Position, BulkOutcome)]> = Mutex([])
+    }
 
     /// A batch without a response.
     private struct OpenBatch {
@@ -87,9 +97,11 @@ struct BatchRunner: Sendable {
                     waitsForAllBefore: batch.waitsForAllBefore, isAtomic: batch.isAtomic)
                 count += 1
             case .ended: isEnded = true
-            case .finished(let position, let outcome):
-                batches[position.batch]?.outcomes[position.index] = outcome
-                actions += schedule.finish(position)
+            case .finished:
+                for (position, outcome) in finished.outcomes.withLock({ exchange(&$0, with: []) }) {
+                    batches[position.batch]?.outcomes[position.index] = outcome
+                    actions += schedule.finish(position)
+                }
             case .finishedAtomic(let batch, let outcomes):
                 batches[batch]?.outcomes = outcomes
                 actions += schedule.finish(OperationSchedule.Position(batch: batch, index: 0))
@@ -125,11 +137,17 @@ struct BatchRunner: Sendable {
         Task {
             // Other streams do not wait for the turn of this client.
             var request = await server.admitted(operation.request)
+            request.prepared = prepared
             let response = await running.run(bytes: request.body.count) { share in
                 request.hold(share)
                 return await server.respond(to: request)
             }
-            inbox.yield(.finished(position, BulkOutcome(id: id, response, view, encoding)))
+            let outcome = BulkOutcome(id: id, response, view, encoding)
+            let isFirst = finished.outcomes.withLock { outcomes in
+                outcomes.append((position, outcome))
+                return outcomes.count == 1
+            }
+            if isFirst { inbox.yield(.finished) }
         }
     }
 }

@@ -22,8 +22,12 @@ final class RecipeKind: Sendable {
     /// Returns nil if writes of a type always take the general path.
     static func of(_ type: MessageType, subresource: String?) -> RecipeKind? {
         guard let subresource else { return kinds[type] }
-        return subresource == "status" && type === CoreV1.Pod.messageType ? podStatus : nil
+        return type === CoreV1.Pod.messageType && (subresource == "status" || subresource == "binding")
+            ? podStatus : nil
     }
+
+    /// The body of a write to a pod's subresource `binding`.
+    static let binding: RecipeKind = RecipeKind(CoreV1.Binding.self, values(.subdomain, "target.name"))
 
     private static let kinds: [MessageType: RecipeKind] = {
         var kinds: [MessageType: RecipeKind] = [
@@ -50,7 +54,7 @@ final class RecipeKind: Sendable {
         return kinds
     }()
 
-    /// A write of the status does not check the spec, so more of it can vary.
+    /// A binding or a write of the status does not check the spec, so more of it can vary.
     private static let podStatus: RecipeKind = {
         var fields: Fields = containers(in: "spec") + values(.subdomain, "spec.nodeName")
         fields += values(

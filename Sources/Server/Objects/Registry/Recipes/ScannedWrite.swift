@@ -44,7 +44,8 @@ struct ScannedWrite: Sendable {
                 node: try NodeRestriction(of: operation.caller).flatMap { try skeleton.add($0.node, as: .subdomain) }
             )
             stored = try current.map { try skeleton.add(protobuf: $0.bytes, kind.paths) }
-            guard let body = try Self.add(operation.body, served.paths, to: &skeleton) else { return nil }
+            let paths: VariablePaths = subresource == "binding" ? RecipeKind.binding.paths : served.paths
+            guard let body = try Self.add(operation.body, paths, to: &skeleton) else { return nil }
             self.body = body
         } catch { return nil }
         (key, variables) = (skeleton.key(), skeleton.variables)
@@ -56,13 +57,14 @@ struct ScannedWrite: Sendable {
         let exempt: Bool = registry.admission.settings.podSecurity.usernames.contains(operation.caller.name)
         skeleton.add(UInt64(UInt(bitPattern: ObjectIdentifier(operation.servedType))))
         skeleton.add(
-            bit(operation.verb == .create, 0) | bit(operation.verb == .patch, 1) | bit(operation.subresource != nil, 2)
+            bit(operation.verb == .create, 0) | bit(operation.verb == .patch, 1)
                 | bit(operation.write.isDryRun, 3) | bit(operation.write.isForced, 4)
                 | bit(operation.write.readsWarnings, 5) | bit(operation.write.wantsJSON, 6)
                 | bit(operation.write.fieldValidation == .ignore, 7)
                 | bit(operation.write.fieldValidation == .strict, 8)
                 | bit(NodeRestriction(of: operation.caller) != nil, 9) | bit(exempt, 10)
                 | bit(operation.caller == .system, 11))
+        skeleton.add(operation.subresource?.name ?? "")
         skeleton.add(operation.namespace ?? "")
         skeleton.add(operation.write.fieldManager)
     }

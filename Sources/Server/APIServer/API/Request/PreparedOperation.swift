@@ -1,0 +1,66 @@
+import Authorization
+import Registry
+import Synchronization
+
+/// The route and the parsed parameters of a stream's latest write, for the following ones that differ only in the name
+/// and the body.
+///
+/// Like a ``PreparedRequest``, it has no decision about the client.
+public final class PreparedOperation: Sendable {
+    /// The result of routing a request and parsing its parameters.
+    struct Routed: Sendable {
+        let handler: OperationHandler
+        let counted: RequestClass
+        var operation: Operation
+    }
+
+    private final class Write: Sendable {
+        let generation: UInt64
+        let target: RequestTarget
+        let parameters: QueryParameters
+        let userAgent: String
+        let mediaType: String
+        let routed: Routed
+
+        init(_ request: ObjectRequest, _ routed: Routed, generation: UInt64) {
+            (self.generation, self.routed) = (generation, routed)
+            (target, parameters) = (request.target, request.parameters)
+            (userAgent, mediaType) = (request.userAgent, request.mediaType)
+        }
+
+        func matches(_ request: ObjectRequest) -> Bool {
+            let other: RequestTarget = request.target
+            return other.verb == target.verb && other.resource == target.resource && other.group == target.group
+                && other.version == target.version && other.namespace == target.namespace
+                && other.subresource == target.subresource && (other.name == nil) == (target.name == nil)
+                && request.mediaType == mediaType && request.userAgent == userAgent && request.parameters == parameters
+        }
+    }
+
+    private let latest: Mutex<Write?> = Mutex(nil)
+
+    public init() {}
+
+    /// Returns nil unless the request is like the latest one.
+    func routed(_ request: ObjectRequest, generation: UInt64) -> Routed? {
+        guard let write = latest.withLock({ $0 }), write.generation == generation, write.matches(request),
+            case .encoded(_, let mediaType) = write.routed.operation.body
+        else { return nil }
+        var routed: Routed = write.routed
+        (routed.operation.caller, routed.operation.name) = (request.caller, request.target.name)
+        (routed.operation.body, routed.operation.warnings) = (.encoded(request.body, mediaType: mediaType), Warnings())
+        return routed
+    }
+
+    /// - Parameter generation: From before the request was routed.
+    func keep(_ routed: Routed, of request: ObjectRequest, generation: UInt64) {
+        var kept: Routed = routed
+        // The name of a Namespace is also its namespace.
+        guard [.create, .update, .patch].contains(kept.operation.verb), kept.operation.type !== Registry.namespaceType,
+            kept.operation.warnings.all.isEmpty, case .encoded(_, let mediaType) = kept.operation.body
+        else { return }
+        kept.operation.body = .encoded([], mediaType: mediaType)
+        let write: Write = Write(request, kept, generation: generation)
+        latest.withLock { $0 = write }
+    }
+}
