@@ -39,3 +39,5 @@ def test_a_release_is_installed_upgraded_rolled_back_tested_and_removed(plane):
         release.uninstall("shop", timeout=60)
         eventually(lambda: names("deployments,statefulsets,pods,configmaps,menus") == [])
     assert kubectl("get", "crd", "menus.shop.example.com", "-o", "name"), "Helm leaves definitions alone"
+    # The StatefulSet's claims are left, and the demo uses this namespace too.
+    kubectl("delete", "namespace", "shop", "--timeout=120s")
