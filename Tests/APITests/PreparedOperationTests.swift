@@ -1,7 +1,7 @@
 @testable import API
 import Authentication
 import Authorization
-import KubernetesViews
+import Kubernetes
 import Registry
 import SeededRandomness
 import Testing

@@ -9,7 +9,8 @@ from plane import BIN, ControlPlane, ordinary_user
 
 
 def watches(plane):
-    found = re.findall(r'^apiserver_longrunning_requests\{.*\bresource="(\w+)".*\} (\d+)$', plane.curl("/metrics")[1], re.M)
+    metrics = plane.curl("/metrics")[1]
+    found = re.findall(r'^apiserver_longrunning_requests\{.*\bresource="(\w+)".*\} (\d+)$', metrics, re.M)
     counts = collections.Counter()
     for resource, count in found:
         counts[resource] += int(count)

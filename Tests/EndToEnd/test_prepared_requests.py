@@ -26,7 +26,8 @@ class Client:
         headers = {"Authorization": f"Bearer {self.token}", "Content-Type": media_type}
         self.connection.request(method, path, body and json.dumps(body), headers)
         response = self.connection.getresponse()
-        return response.status, response.read(), sorted(one for one in response.getheaders() if one[0] not in ("date", "audit-id"))
+        fields = sorted(one for one in response.getheaders() if one[0] not in ("date", "audit-id"))
+        return response.status, response.read(), fields
 
 
 def definition(plural):
@@ -55,7 +56,8 @@ def test_changes_of_roles_tokens_definitions_and_flow_schemas_apply_at_once(tmp_
         must("PATCH", f"{RBAC}/roles/user", {"rules": [{**rule, "resourceNames": chance.choice([[], [], ["a"]])}]})
 
     def change_definition():
-        version = {**definition("trees")["spec"]["versions"][0], **chance.choice([{}, {"served": False}, {"deprecated": True}])}
+        change = chance.choice([{}, {"served": False}, {"deprecated": True}])
+        version = {**definition("trees")["spec"]["versions"][0], **change}
         must("PATCH", f"{DEFINITIONS}/trees.example.com", {"spec": {"versions": [version]}})
 
     def change_schema():
