@@ -41,13 +41,14 @@ struct HTTPAdapter: RequestHandler {
             body: { [body = request.body] () async throws(APIError) in try await Self.collect(body) })
         asked.stream = { ClientStream(request) }
         asked.remoteAddress = request.connection.remoteAddress
-        // The settings decide which user a front proxy names, and they can change.
-        if known.recordMiss(), request.connection.proxyName == nil, let prepared = await server.prepare(asked),
-            let head = PreparedHeads.Head(request, prepared)
+        let response = await server.respond(to: asked)
+        // Unauthenticated clients get no memory. The settings decide which user a front proxy names, and they can change.
+        if !response.isForUnauthenticated, request.connection.proxyName == nil, known.recordMiss(),
+            let prepared = await server.prepare(asked), let head = PreparedHeads.Head(request, prepared)
         {
             known.add(head) { server.isCurrent($0.prepared) }
         }
-        return HTTPResponse(await server.respond(to: asked))
+        return HTTPResponse(response)
     }
 
     private static func collect(_ body: RequestBody) async throws(APIError) -> [UInt8] {

@@ -14,8 +14,11 @@ final class PreparedHeads: Sendable {
         private let end: [UInt8]
         private let queryCount: Int
 
-        /// Returns nil if the name is not the last or the last but one segment of the path, as it is written there.
+        /// Returns nil for a large head, or if the name is not written as it is in the last two segments of the path.
         init?(_ request: HTTPRequest, _ prepared: PreparedRequest) {
+            guard request.target.utf8.count + request.headers.bytesTotal <= PreparedHeads.headBytesMax else {
+                return nil
+            }
             let target: [UInt8] = Array(request.target.utf8)
             let path: ArraySlice<UInt8> = target.prefix { $0 != UInt8(ascii: "?") }
             (self.prepared, method, headers) = (prepared, request.method, request.headers)
@@ -77,6 +80,8 @@ final class PreparedHeads: Sendable {
     }
 
     private static let headsMax: Int = 8
+    /// Enough for a large token. The transport accepts heads of a megabyte.
+    private static let headBytesMax: Int = 16 * 1024
     /// One of this many requests without a prepared head is prepared, so that clients with few or ever different
     /// requests cost little.
     private static let missesPerHead: Int = 8
