@@ -43,23 +43,19 @@ public final class PreparedOperation: Sendable {
 
     /// Returns nil unless the request is like the latest one.
     func routed(_ request: ObjectRequest, generation: UInt64) -> Routed? {
-        guard let write = latest.withLock({ $0 }), write.generation == generation, write.matches(request),
-            case .encoded(_, let mediaType) = write.routed.operation.body
-        else { return nil }
+        guard let write = latest.withLock({ $0 }), write.generation == generation, write.matches(request) else {
+            return nil
+        }
         var routed: Routed = write.routed
-        (routed.operation.caller, routed.operation.name) = (request.caller, request.target.name)
-        (routed.operation.body, routed.operation.warnings) = (.encoded(request.body, mediaType: mediaType), Warnings())
+        routed.operation.reuse(by: request.caller, name: request.target.name, body: request.body)
         return routed
     }
 
     /// - Parameter generation: From before the request was routed.
     func keep(_ routed: Routed, of request: ObjectRequest, generation: UInt64) {
+        guard routed.operation.isReusable else { return }
         var kept: Routed = routed
-        // The name of a Namespace is also its namespace.
-        guard [.create, .update, .patch].contains(kept.operation.verb), kept.operation.type !== Registry.namespaceType,
-            kept.operation.warnings.all.isEmpty, case .encoded(_, let mediaType) = kept.operation.body
-        else { return }
-        kept.operation.body = .encoded([], mediaType: mediaType)
+        kept.operation.reuse(by: request.caller, name: nil, body: [])
         let write: Write = Write(request, kept, generation: generation)
         latest.withLock { $0 = write }
     }

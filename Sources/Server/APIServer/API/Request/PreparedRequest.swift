@@ -34,12 +34,10 @@ public final class PreparedRequest: Sendable {
         guard case .resource = Endpoint(context.target, context.catalog), request.impersonation.isEmpty,
             request.header("audit-id").isEmpty, request.credentials.warning == nil,
             !request.wantsIndentation(context.query), let route = try? Router(context.catalog).route(context.target),
-            case .registry = route.handler, [.get, .create, .update, .patch].contains(route.verb),
-            // The name of a Namespace is also its namespace.
-            route.type !== Registry.namespaceType, let form = try? ResponseFormat(request, for: route),
+            case .registry = route.handler, let form = try? ResponseFormat(request, for: route),
             var operation = try? await Operation(
                 route, context.target, by: context.caller, request: request, query: context.query),
-            operation.warnings.all.isEmpty
+            operation.isReusable
         else { return nil }
         operation.write.wantsJSON = form == .json
         var counted: RequestClass = RequestClass(route, context.target)
@@ -82,11 +80,8 @@ extension APIServer {
             } else {
                 try await permit(target, caller, place?.slot)
                 var operation: Operation = prepared.operation
-                (operation.caller, operation.name, operation.slot) = (caller, name, place?.slot)
-                operation.warnings = Warnings()
-                if case .encoded(_, let mediaType) = operation.body {
-                    operation.body = .encoded(try await body(), mediaType: mediaType)
-                }
+                operation.reuse(by: caller, name: name, body: operation.verb == .get ? [] : try await body())
+                operation.slot = place?.slot
                 response = try await self.response(
                     to: operation, by: prepared.handler, prepared.form, accept: prepared.accept, nil)
             }
