@@ -32,7 +32,7 @@ internal import CNghttp2
         unsafe nghttp2_session_set_local_window_size(raw, noFlags, 0, Int32(Self.windowBytes))
     }
 
-    /// Begins a POST request, and returns its stream; nil if the server accepts no more of them.
+    /// Begins a request, and returns its stream; nil if the server accepts no more of them.
     func begin(_ method: HTTPMethod, target: String, scheme: String, authority: String, headers: HTTPHeaders) -> Int32?
     {
         guard unsafe nghttp2_session_check_request_allowed(raw) != 0 else { return nil }
