@@ -56,7 +56,8 @@ struct KubeletWatches: Sendable {
 
     private static func references(of pod: CoreV1.Pod) -> Set<Reference> {
         guard !pod.status.hasEnded else { return [] }
-        let (names, namespace) = (PodReferences(pod), pod.metadata.namespace)
+        let names = PodReferences(pod)
+        let namespace = pod.metadata.namespace
         func references(_ type: MessageType, _ names: Set<String>) -> [Reference] {
             names.map { Reference(type: type, key: ObjectKey(namespace: namespace, name: $0)) }
         }

@@ -59,7 +59,8 @@ public final class SimulatedNodes: Sendable {
         self.places = places
         indexByName = Dictionary(uniqueKeysWithValues: places.map { ($0.name, $0.index) })
         let nodeClients: [any APIClient] = places.map { clients(.node($0.name)) }
-        (self.clients, self.watching) = (nodeClients, watching)
+        self.clients = nodeClients
+        self.watching = watching
         let watcher = clients(Self.watcher)
         func pods(_ fields: String, _ client: any APIClient) -> Informer {
             Informer(
@@ -140,7 +141,8 @@ public final class SimulatedNodes: Sendable {
     }
 
     private func work(on podKey: IndexedKey) async -> Workers<IndexedKey>.Outcome {
-        let (index, key) = (podKey.index, podKey.subject)
+        let index = podKey.index
+        let key = podKey.subject
         guard let pod = pods(of: index).view(CoreV1.Pod.self, key), pod.spec.nodeName == places[index].name
         else { return .done }
         guard let address = address(of: pod, index) else {

@@ -98,7 +98,8 @@ extension APIServer {
         context.caller = try await identity(of: context.request)  // 401
         observeCertificate(of: context.request.credentials)
         let place = await admit(context.target, by: context.caller, context.query)
-        (context.slot, context.admission) = (place.slot, place.admission)
+        context.slot = place.slot
+        context.admission = place.admission
         if let seconds = place.retryAfterSeconds {  // 429
             metrics.recordTermination(requestClass(of: context), code: 429)
             return .refusal(retryAfterSeconds: seconds)
@@ -147,7 +148,8 @@ extension APIServer {
         let form = try ResponseFormat(context.request, for: route)  // 406
         var operation = try await Operation(  // 400, 413, 415, 422
             route, context.target, by: context.caller, request: context.request, query: context.query)
-        (operation.slot, operation.write.wantsJSON) = (context.slot, form == .json)
+        operation.slot = context.slot
+        operation.write.wantsJSON = form == .json
         context.counted?.add(operation.write)
         return try await response(
             to: operation, by: handler, form, accept: context.request.header("accept"), context.request.audit?.ifLogged)

@@ -21,11 +21,14 @@ final class PreparedHeads: Sendable {
             }
             let target: [UInt8] = Array(request.target.utf8)
             let path: ArraySlice<UInt8> = target.prefix { $0 != UInt8(ascii: "?") }
-            (self.prepared, method, headers) = (prepared, request.method, request.headers)
+            self.prepared = prepared
+            method = request.method
+            headers = request.headers
             queryCount = target.count - path.count
             guard !path.contains(UInt8(ascii: "%")) else { return nil }
             guard let name = prepared.name else {
-                (start, end) = (target, [])
+                start = target
+                end = []
                 return
             }
             let segments: [ArraySlice<UInt8>] = path.split(separator: UInt8(ascii: "/"))
@@ -33,7 +36,8 @@ final class PreparedHeads: Sendable {
             else {
                 return nil
             }
-            (start, end) = (Array(target[..<place.startIndex]), Array(target[place.endIndex...]))
+            start = Array(target[..<place.startIndex])
+            end = Array(target[place.endIndex...])
         }
 
         /// Returns the name and the path of a request with this head; nil for another head.

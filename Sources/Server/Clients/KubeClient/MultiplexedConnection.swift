@@ -13,7 +13,9 @@ public actor MultiplexedConnection: RESTTransport {
 
     /// - Parameter loops: Their shutdown closes the connection.
     public init(_ config: Kubeconfig, userAgent: String, loops: HTTPClientLoops) {
-        (self.config, self.userAgent, self.loops) = (config, userAgent, loops)
+        self.config = config
+        self.userAgent = userAgent
+        self.loops = loops
     }
 
     /// Sends the request again if the response is 401 and there is a new credential.

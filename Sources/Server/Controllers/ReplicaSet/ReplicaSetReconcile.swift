@@ -35,7 +35,8 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
             let count = min(lacking, Self.burstMax)
             decision.writes.append(.together(Array(repeating: creation, count: count)))
         } else if lacking < 0 {
-            let (pods, count) = (active.map(\.pod), PodRanking.burst(surplus: -lacking))
+            let pods = active.map(\.pod)
+            let count = PodRanking.burst(surplus: -lacking)
             let surplus = wanted == 0 ? pods : PodRanking(active: pods, relatives: relatives, now: now).first(count)
             let deletions = surplus.prefix(count).map { pod in
                 Write.delete(pod.tree, DeleteOptions(), .podDeletion(by: owner.tree))

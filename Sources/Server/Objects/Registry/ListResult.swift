@@ -42,7 +42,8 @@ public struct ListResult: Sendable {
         at revision: Revision, selection: Selection, limit: Int, conversion: Conversion?,
         definition: ResourceDefinition?, token: (_ lastKey: [UInt8]) -> String
     ) throws(APIError) {
-        (self.source, self.readability) = (source, readability)
+        self.source = source
+        self.readability = readability
         self.type = conversion?.served ?? type
         storedType = type
         self.conversion = conversion

@@ -19,7 +19,9 @@ extension Registry {
         var pods = operation
         pods.verb = .update
         pods.write.fieldManager = ""  // As in Kubernetes, no manager owns the pod's node.
-        (pods.name, pods.body, pods.write.wantsJSON) = (name, .tree(sent), false)
+        pods.name = name
+        pods.body = .tree(sent)
+        pods.write.wantsJSON = false
         _ = try await executeHere(.objects, pods)
         return .tree(Self.created.tree, status: 201)
     }

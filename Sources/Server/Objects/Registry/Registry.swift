@@ -84,7 +84,8 @@ public final class Registry: Sendable {
         resources = ServedResources(optionalAPIs, showsMetrics: showsMetrics)
         (remoteChange, converter, tokenUses) = (Bell(), CurrentConverter(), TokenUses())
         (policy, decodedObjects) = (RBACPolicyCache(), DecodedObjects())
-        (recipes, rehearsal) = (RecipeBook(), nil)
+        recipes = RecipeBook()
+        rehearsal = nil
         (priorityClasses, limitRanges, quotas) = (ObservedObjects(), ObservedObjects(), ObservedObjects())
         (flowSchemas, priorityLevels) = (ObservedObjects(), ObservedObjects())
         layout = KeyLayout(cluster: cluster)
@@ -121,9 +122,12 @@ public final class Registry: Sendable {
         priorityClasses = other.priorityClasses.over(batch)
         limitRanges = other.limitRanges.over(batch)
         quotas = other.quotas.over(batch)
-        (recipes, self.rehearsal, self.environment) = (other.recipes, rehearsal, environment)
+        recipes = other.recipes
+        self.rehearsal = rehearsal
+        self.environment = environment
         (flowSchemas, priorityLevels) = (other.flowSchemas, other.priorityLevels)
-        (layout, hub) = (other.layout, other.hub)
+        layout = other.layout
+        hub = other.hub
         (resources, remoteChange, converter) = (other.resources, other.remoteChange, other.converter)
         (addresses, tokenUses, tokens) = (other.addresses, other.tokenUses, other.tokens)
         (authorizer, policy, admission) = (other.authorizer, other.policy, other.admission)

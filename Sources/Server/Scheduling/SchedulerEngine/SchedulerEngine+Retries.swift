@@ -43,7 +43,8 @@ extension SchedulerEngine {
         for podClass in blockedClasses where podClass.mayHaveVictims {
             // The search for victims looks at all nodes, so it seldom delays other pods.
             guard queue.activeCount == 0 || now >= podClass.nextVictimSearch else { continue }
-            (podClass.mayHaveVictims, podClass.nextVictimSearch) = (false, now + SchedulingQueue.backoffFirst)
+            podClass.mayHaveVictims = false
+            podClass.nextVictimSearch = now + SchedulingQueue.backoffFirst
             var reasons = ReasonCounts()
             if let entry = podClass.waiting.first,
                 preemptionCandidate(for: entry, evaluate(podClass), reasons: &reasons) != nil

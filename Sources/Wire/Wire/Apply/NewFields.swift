@@ -19,7 +19,8 @@ struct NewFields: ~Copyable {
         let message = message.listed
         let numbers = isNew ? message.fieldNumbers.union(message.type.alwaysWritten) : message.fieldNumbers
         for member in message.type.membersByName where numbers.contains((member.via.first ?? member.field).number) {
-            let (field, value) = (member.field, message.value(member))
+            let field = member.field
+            let value = message.value(member)
             if isNew {
                 if let value = value ?? field.valueIfAbsent { write(value, field.mergeSchema, field.step, isNew: true) }
             } else if field.kind == .content, case .map(let map)? = value, let structure = message.type.structure {

@@ -70,7 +70,8 @@ public enum VariableKind: UInt8, Sendable, BitwiseCopyable, CaseIterable {
     }
 
     private static func isPinnedImage(_ text: TextBytes) -> Bool {
-        var (tag, end): (Int?, Int) = (nil, text.endIndex)
+        var tag: Int?
+        var end: Int = text.endIndex
         for index in text.indices {
             switch text[index] {
             case UInt8(ascii: "@"): end = min(end, index)
@@ -83,10 +84,12 @@ public enum VariableKind: UInt8, Sendable, BitwiseCopyable, CaseIterable {
     }
 
     private static func isIPv4(_ text: TextBytes) -> Bool {
-        var (dots, number): (Int, Int?) = (0, nil)
+        var dots: Int = 0
+        var number: Int?
         for byte in text {
             if byte == UInt8(ascii: "."), number != nil {
-                (dots, number) = (dots + 1, nil)
+                dots += 1
+                number = nil
                 continue
             }
             guard Syntax.isDigit(byte), number != 0 else { return false }

@@ -54,7 +54,8 @@ public struct Variables: Sendable {
 
     /// Returns variables of the same kinds with values that are easy to find in a result.
     public func markers(seed: UInt64) -> Variables {
-        var (markers, ranks): (Variables, ArraySlice<UInt8>) = (Variables(), entryTimeRanks[...])
+        var markers: Variables = Variables()
+        var ranks: ArraySlice<UInt8> = entryTimeRanks[...]
         for (index, entry) in entries.enumerated() {
             guard entry.kind.isTime else {
                 markers.append(entry.kind.marker(index, seed: seed), entry.kind)

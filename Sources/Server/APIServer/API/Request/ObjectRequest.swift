@@ -158,7 +158,8 @@ extension APIServer {
             var operation = routed.operation
             (operation.audit, operation.batch, operation.slot) = (record, batch, slot)
             warnings = operation.warnings
-            (operation.write.requestID, operation.write.requiresKind) = (request.requestID, false)
+            operation.write.requestID = request.requestID
+            operation.write.requiresKind = false
             try operation.decodePlainProtobuf()
             operation.adjustReading(request.parameters)
             let handler = routed.handler
@@ -181,7 +182,8 @@ extension APIServer {
     private func routed(
         _ request: ObjectRequest, _ counted: inout RequestClass
     ) async throws(APIError) -> PreparedOperation.Routed {
-        let (target, generation) = (request.target, registry.hub.generation)
+        let target = request.target
+        let generation = registry.hub.generation
         if let routed = request.prepared?.routed(request, generation: generation) {
             counted = routed.counted
             return routed

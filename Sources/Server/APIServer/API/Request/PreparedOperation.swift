@@ -23,9 +23,12 @@ public final class PreparedOperation: Sendable {
         let routed: Routed
 
         init(_ request: ObjectRequest, _ routed: Routed, generation: UInt64) {
-            (self.generation, self.routed) = (generation, routed)
-            (target, parameters) = (request.target, request.parameters)
-            (userAgent, mediaType) = (request.userAgent, request.mediaType)
+            self.generation = generation
+            self.routed = routed
+            target = request.target
+            parameters = request.parameters
+            userAgent = request.userAgent
+            mediaType = request.mediaType
         }
 
         func matches(_ request: ObjectRequest) -> Bool {

@@ -42,9 +42,15 @@ public final class PreparedRequest: Sendable {
         operation.write.wantsJSON = form == .json
         var counted: RequestClass = RequestClass(route, context.target)
         counted.add(operation.write)
-        (method, credentials, accept) = (request.method, request.credentials, request.header("accept"))
-        (query, target, handler) = (context.query, context.target, route.handler)
-        (self.form, self.counted, self.operation) = (form, counted, operation)
+        method = request.method
+        credentials = request.credentials
+        accept = request.header("accept")
+        query = context.query
+        target = context.target
+        handler = route.handler
+        self.form = form
+        self.counted = counted
+        self.operation = operation
     }
 }
 
@@ -65,8 +71,10 @@ extension APIServer {
     ) async -> APIResponse {
         let arrival: Metrics.RequestStart = metrics.begin(method: prepared.method)
         var target: RequestTarget = prepared.target
-        (target.name, target.path) = (name, path)
-        var (place, isAuthenticated): (RequestPlace?, Bool) = (nil, false)
+        target.name = name
+        target.path = path
+        var place: RequestPlace?
+        var isAuthenticated: Bool = false
         var response: APIResponse
         do throws(APIError) {
             let caller: UserInfo = try await authenticator.identity(

@@ -108,7 +108,8 @@ public struct HTTPHeaders: Sendable {
     /// Whether both have the same fields in the same order. The values of the fields called `name` may differ.
     public func hasSameFields(as other: HTTPHeaders, except name: String) -> Bool {
         guard fields.count == other.fields.count else { return false }
-        let (mine, others) = (bytes.span, other.bytes.span)
+        let mine = bytes.span
+        let others = other.bytes.span
         for (field, counterpart) in zip(fields, other.fields) {
             guard field.nameCount == counterpart.nameCount else { return false }
             if haveSameBytes(mine.extracting(field.range), others.extracting(counterpart.range)) { continue }

@@ -24,14 +24,16 @@ final class Recipe: Sendable {
     /// Returns nil if the write has no recipe.
     init?(for write: ScannedWrite, _ operation: Operation, _ registry: Registry) async {
         let seed: UInt64 = .random(in: 0 ... .max)
-        var (values, markers): (Variables, Variables) = (write.variables, write.variables.markers(seed: seed))
+        var values: Variables = write.variables
+        var markers: Variables = write.variables.markers(seed: seed)
         func choose(seed: UInt64) -> ServerChoices {
             guard write.current == nil else { return ServerChoices() }
             return ServerChoices(
                 uid: values.nextMarker(.uid, seed: seed),
                 randoms: (0..<Self.randomsMax).map { _ in .random(in: 0 ... .max) })
         }
-        var (choices, marked): (ServerChoices, ServerChoices) = (choose(seed: seed &+ 1), choose(seed: seed))
+        var choices: ServerChoices = choose(seed: seed &+ 1)
+        var marked: ServerChoices = choose(seed: seed)
         guard
             let real = await Rehearsal.run(
                 operation, over: write.current, at: write.now(values), choices, in: registry),
@@ -42,10 +44,14 @@ final class Recipe: Sendable {
         marked.randoms.removeLast(marked.randoms.count - real.randomCount)
         choices.add(to: &values)
         marked.add(to: &markers)
-        (key, status, randomCount, measurements) = (write.key, real.status, real.randomCount, real.measurements)
+        key = write.key
+        status = real.status
+        randomCount = real.randomCount
+        measurements = real.measurements
         if real.object.bytes == write.current?.bytes {
             guard result.object.bytes == current?.bytes else { return nil }
-            (stored, json) = (nil, nil)
+            stored = nil
+            json = nil
             return
         }
         stored = Template(result.object.bytes, of: result.object.type, markers: markers)
@@ -57,7 +63,8 @@ final class Recipe: Sendable {
         _ marked: EncodedObject, _ markers: Variables, giving real: EncodedObject, _ values: Variables, _ seed: UInt64
     ) -> Template? {
         let revision: String = markers.nextMarker(.version, seed: seed)
-        var (markers, values): (Variables, Variables) = (markers, values)
+        var markers: Variables = markers
+        var values: Variables = values
         markers.append(revision, .version)
         values.append("1", .version)
         guard let json = Int64(revision).flatMap(marked.responseJSON) else { return nil }

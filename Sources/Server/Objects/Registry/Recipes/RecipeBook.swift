@@ -61,7 +61,9 @@ final class RecipeBook: Sendable {
         state.withLock { state in
             guard generation >= state.generation else { return }
             if generation > state.generation {
-                (state.generation, state.recipes, state.byteCount) = (generation, [:], 0)
+                state.generation = generation
+                state.recipes = [:]
+                state.byteCount = 0
             }
             while state.byteCount > Self.bytesMax, let dropped = state.recipes.randomElement()?.key {
                 state.byteCount -= state.recipes.removeValue(forKey: dropped)?.byteCount ?? 0

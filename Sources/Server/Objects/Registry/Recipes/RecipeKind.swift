@@ -15,7 +15,8 @@ final class RecipeKind: Sendable {
     let isChanged: Bool
 
     private init(_ view: any MessageView.Type, names: VariableKind = .name, isChanged: Bool = true, _ fields: Fields) {
-        (self.names, self.isChanged) = (names, isChanged)
+        self.names = names
+        self.isChanged = isChanged
         paths = VariablePaths(of: view.messageType, Self.metadata(names) + fields)
     }
 

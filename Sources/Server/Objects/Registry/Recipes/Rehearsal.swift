@@ -56,7 +56,8 @@ final class Rehearsal: Sendable {
     ) async -> Result? {
         let rehearsal: Rehearsal = Rehearsal(current: current)
         var operation: Operation = original
-        (operation.slot, operation.warnings) = (nil, Warnings())
+        operation.slot = nil
+        operation.warnings = Warnings()
         let environment: Registry.Environment = Registry.Environment(
             now: { now }, makeUID: { choices.uid }, random: { rehearsal.next(of: choices.randoms) },
             isTimeZone: registry.environment.isTimeZone, sleep: { _ in throw CancellationError() })

@@ -25,7 +25,8 @@ struct ScannedWrite: Sendable {
 
     /// Returns nil for a write that has to take the general path, which also reports all errors.
     init?(_ operation: Operation, _ registry: Registry) {
-        let (subresource, isCreate) = (operation.subresource?.name, operation.verb == .create)
+        let subresource = operation.subresource?.name
+        let isCreate = operation.verb == .create
         guard operation.audit == nil, operation.write.requestID.isEmpty, operation.write.patch != .json,
             let kind = RecipeKind.of(operation.type, subresource: subresource), isCreate || kind.isChanged,
             let served = operation.conversion == nil ? kind : RecipeKind.of(operation.servedType, subresource: nil)
@@ -48,7 +49,8 @@ struct ScannedWrite: Sendable {
             guard let body = try Self.add(operation.body, paths, to: &skeleton) else { return nil }
             self.body = body
         } catch { return nil }
-        (key, variables) = (skeleton.key(), skeleton.variables)
+        key = skeleton.key()
+        variables = skeleton.variables
         guard key.count <= Self.keyBytesMax else { return nil }
     }
 

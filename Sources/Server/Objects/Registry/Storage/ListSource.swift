@@ -13,11 +13,13 @@ struct ListSource: Sendable {
         of range: KeyRange, at revision: Revision, limit: Int, _ visit: ObjectStorage.Visitor
     ) throws(StoreError) -> Bool {
         guard let keys else { return try storage.page(of: range, at: revision, limit: limit, visit) }
-        var (left, goesOn): (Int, Bool) = (limit, true)
+        var left: Int = limit
+        var goesOn: Bool = true
         for key in keys where range.contains(key) {
             guard left > 0, goesOn else { return true }
             try storage.page(of: .key(key), at: revision) { (key, value, revision) throws(StoreError) in
-                (left, goesOn) = (left - 1, try visit(key, value, revision))
+                left -= 1
+                goesOn = try visit(key, value, revision)
                 return true
             }
         }
