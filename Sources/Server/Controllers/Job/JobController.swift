@@ -32,7 +32,7 @@ public struct JobController: Controller {
         pods = ControlledObjects(context.informers)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
         // The deletion of a namespace's pods enqueues their Jobs.
-        loop.reconciles(pods.owners).ownsMany(pods).watches(namespaces) { _ in [] }.retriesAfterQuotaChanges(context)
+        loop.reconciles(pods.owners).ownsMany(pods).retriesAfterQuotaChanges(context)
         untracking = JobPodUntracking(context, pods)
         let features = context.settings.optionalAPIs.features
         workloads = features.has(.workloadWithJob) && features.has(.genericWorkload) ? JobWorkloads(context, loop) : nil

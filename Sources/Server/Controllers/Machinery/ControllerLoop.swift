@@ -17,6 +17,7 @@ final class ControllerLoop: Sendable {
 
     private let workers: Workers<ObjectKey>
     private let workerCount: Int
+    private let informers: InformerSet
     private let logger: Logger
     private let failures: FailureLog
     private let time: any TimeSource
@@ -31,6 +32,7 @@ final class ControllerLoop: Sendable {
         workerCount = count ?? max(context.settings.workers, workersMin)
         (logger, failures) = (context.logger, context.failures)
         time = context.time
+        informers = context.informers
         context.settings.workQueues.show(queue ?? context.name) { [weak workers = workers] in workers?.statistics }
     }
 
@@ -105,6 +107,8 @@ final class ControllerLoop: Sendable {
             return (feed.informer, id)
         }
         for feed in feeds { await feed.informer.waitUntilSynced() }
+        // `work` may also read informers that enqueue nothing.
+        await informers.waitUntilSynced()
         // The first informer of a loop has its objects.
         let object: @Sendable (ObjectKey) -> Message? = { feeds.first?.informer.object($0) }
         await workers.run(count: workerCount, object: object) { [self] key in

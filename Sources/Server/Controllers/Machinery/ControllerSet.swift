@@ -89,7 +89,8 @@ public final class ControllerSet: Sendable {
         let events = EventRecorder(
             client: client, component: controller, time: time, logger: logger, failures: failures)
         let context = ControllerContext(
-            client: client, name: controller, informers: informers, kinds: kinds, events: events, failures: failures,
+            client: client, name: controller, informers: informers.scoped(), kinds: kinds, events: events,
+            failures: failures,
             time: time,
             logger: logger, settings: settings)
         names.withLock { _ = $0.insert(controller) }
