@@ -56,7 +56,7 @@ struct JobWorld {
             let before = lines.count
             let first = try observed()
             let decision = first.plan()
-            let ending = first.outcome
+            let ending = first.decideEnding()
             decision.writes.forEach { perform($0) }
             requeueAfter = decision.requeueAfter
             while true {
@@ -79,7 +79,7 @@ struct JobWorld {
         left.flatMap { JobPodUntracking.writes($0, job: job) }.forEach { perform($0) }
     }
 
-    private func observed(_ ending: JobOutcome? = nil) throws -> ObservedJob {
+    private func observed(_ ending: JobEnding? = nil) throws -> ObservedJob {
         let all = pods.keys.sorted().compactMap { pods[$0] }
         return ObservedJob(
             job: job, selector: try LabelSelector(checked: job.spec.selector),

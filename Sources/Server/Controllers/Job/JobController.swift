@@ -65,7 +65,7 @@ public struct JobController: Controller {
         } catch {
             failure = error
         }
-        let ending = observed.outcome
+        let ending = observed.decideEnding()
         var current = decision.writes.isEmpty ? observed : try observe(key, ending)
         for _ in 0..<Self.reportsMax {
             guard let report = current?.report() else { break }
@@ -82,7 +82,7 @@ public struct JobController: Controller {
 
     /// Returns nil if the Job needs no work.
     private func observe(
-        _ key: ObjectKey, _ ending: JobOutcome? = nil
+        _ key: ObjectKey, _ ending: JobEnding? = nil
     ) throws(APIError) -> ObservedJob? {
         guard let job = pods.owners.view(BatchV1.Job.self, key), !job.isFinished,
             !job.isManagedElsewhere

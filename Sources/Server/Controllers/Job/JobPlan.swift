@@ -12,8 +12,8 @@ struct ObservedJob: Sendable {
     var orphans: [CoreV1.Pod] = []
     /// Nil if it is unknown.
     var backoff: PodBackoff?
-    /// Why the Job ends, if that was decided before its pods were deleted.
-    var ending: JobOutcome?
+    /// The decision to end the Job, if it was made before its pods were deleted.
+    var ending: JobEnding?
     /// Whether there are so many Jobs that the controller saves writes.
     var isBusy = false
     /// The name of the PodGroup of its pods; nil if they are scheduled one by one.
@@ -37,8 +37,11 @@ struct ObservedJob: Sendable {
         JobProgress(job, pods: pods, backoff: backoff, ending: ending)
     }
 
-    /// Why the Job ends, even if pods still run; nil if it continues.
-    var outcome: JobOutcome? { ending ?? progress.outcome(now: now) }
+    /// Decides whether the Job ends, even if pods still run. Returns nil if it continues.
+    func decideEnding() -> JobEnding? {
+        let progress = self.progress
+        return progress.outcome(now: now).map { JobEnding(outcome: $0, failedIndexes: progress.failedIndexes) }
+    }
 
     /// Adopts and releases pods, then creates missing pods or deletes surplus ones.
     func plan() -> Decision {

@@ -24,9 +24,9 @@ struct JobProgress: Sendable {
     /// - Parameters:
     ///   - backoff: The backoff after the pods that the status has counted; nil if it is unknown, for example after a
     ///     change of the leader.
-    ///   - ending: Why the Job ends, if its pods are being deleted for that. Such deletions are not failures of an
-    ///     index, and no failures at all if the Job succeeds.
-    init(_ job: BatchV1.Job, pods: [CoreV1.Pod], backoff: PodBackoff?, ending: JobOutcome?) {
+    ///   - ending: The decision to end the Job, if its pods are being deleted for that. Such deletions are not failures
+    ///     of an index, and no failures at all if the Job succeeds.
+    init(_ job: BatchV1.Job, pods: [CoreV1.Pod], backoff: PodBackoff?, ending: JobEnding?) {
         self.job = job
         self.pods = pods.sorted { a, b in
             (a.completionIndex ?? -1, a.metadata.name) < (b.completionIndex ?? -1, b.metadata.name)
@@ -40,7 +40,7 @@ struct JobProgress: Sendable {
             $0.isTracked && !known.contains($0.metadata.uid) && job.hasValidIndex($0)
         }
         let newSucceeded = new.filter { $0.status.phase == "Succeeded" }
-        let isSucceeding = ending?.isSuccess == true
+        let isSucceeding = ending?.outcome.isSuccess == true
         let newFailed = new.filter { job.isFailed($0) && !(isSucceeding && $0.isBeingDeleted) }
         succeeded = status.succeeded + newSucceeded.count + uncounted.succeeded.count
         failed = status.failed + newFailed.count { job.judge($0).isCounted } + uncounted.failed.count
@@ -51,10 +51,10 @@ struct JobProgress: Sendable {
                 succeeded: counted.filter { $0.status.phase == "Succeeded" },
                 failed: counted.filter(job.isFailed))
         self.backoff = before.after(succeeded: newSucceeded, failed: newFailed)
-        if job.isIndexed { findIndexes(ending != nil) }
+        if job.isIndexed { findIndexes(ending) }
     }
 
-    private mutating func findIndexes(_ isEnding: Bool) {
+    private mutating func findIndexes(_ ending: JobEnding?) {
         let completions = job.spec.completions ?? 0
         let tracked = pods.filter { $0.isTracked && job.hasValidIndex($0) }
         countedIndexes = CompletionIndexes(job.status.completedIndexes, below: completions)
@@ -64,12 +64,13 @@ struct JobProgress: Sendable {
         guard let limit = job.spec.backoffLimitPerIndex else { return }
         let failedPods = tracked.filter(job.isFailed)
         let given = failedPods.filter { pod in
-            if isEnding, pod.status.phase != "Failed" { return false }
+            if ending != nil, pod.status.phase != "Failed" { return false }
             let verdict = job.judge(pod)
             return verdict.failsIndex || verdict.isCounted && pod.indexFailures >= limit
         }
         let failedIndexes = CompletionIndexes(job.status.failedIndexes ?? "", below: completions)
             .union(CompletionIndexes(given.compactMap(\.completionIndex)))
+            .union(ending?.failedIndexes ?? CompletionIndexes())
         self.failedIndexes = failedIndexes
         let settled = succeededIndexes.union(failedIndexes).union(active.indexes)
         for pod in failedPods {
@@ -88,6 +89,13 @@ enum JobOutcome: Hashable, Sendable {
     case failure(reason: String, message: String)
 
     var isSuccess: Bool { if case .success = self { true } else { false } }
+}
+
+/// The decision to end a Job, made before its pods are deleted.
+struct JobEnding: Sendable {
+    var outcome: JobOutcome
+    /// The indexes that had failed by then; nil unless failures are counted for each index.
+    var failedIndexes: CompletionIndexes?
 }
 
 extension JobProgress {

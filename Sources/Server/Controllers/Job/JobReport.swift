@@ -33,7 +33,7 @@ extension ObservedJob {
         var report = JobReport(backoff: progress.backoff)
         var notes: [EventNote] = []
         var updated = job
-        var outcome = ending ?? progress.outcome(now: now)
+        var outcome = ending?.outcome ?? progress.outcome(now: now)
         if outcome != nil, !progress.active.isEmpty {
             outcome = nil
         } else if outcome == nil, progress.isComplete {
