@@ -329,6 +329,20 @@ struct AccessReviewTests {
             } == "no namespace on request")
     }
 
+    @Test("a review has no metadata, except what the server clears")
+    func metadata() {
+        var review = AuthorizationV1.SelfSubjectAccessReview { review in
+            review.metadata.uid = "1"
+            review.metadata.namespace = "ns"
+            review.spec.resourceAttributes = AuthorizationV1.ResourceAttributes { $0.verb = "list" }
+        }
+        #expect(throws: Never.self) { try reviews.evaluate(review, caller: alice) }
+        review.metadata = MetaV1.ObjectMeta { $0.name = "a" }
+        #expect(
+            failure { _ = try reviews.evaluate(review, caller: alice) }
+                == #".authorization.k8s.io "" is invalid: metadata: Invalid value: {"name":"a"}: must be empty"#)
+    }
+
     /// A review of what `node` may do, of all pods that a selector (JSON) chooses.
     private func selecting(
         _ selectors: String, as user: String = "system:node:n1"

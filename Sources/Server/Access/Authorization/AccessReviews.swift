@@ -41,7 +41,8 @@ public struct AccessReviews: Sendable {
         _ review: AuthorizationV1.SelfSubjectAccessReview, caller: UserInfo
     ) throws(APIError) -> AuthorizationV1.SelfSubjectAccessReview {
         let question = Question(review.spec.resourceAttributes, review.spec.nonResourceAttributes)
-        try Self.check(question.faults + ReviewedSelectors.faults(question.resource))
+        try Self.check(
+            question.faults + ReviewedSelectors.faults(question.resource) + Self.faults(of: review.metadata))
         var answer = review
         answer.status = status(of: question, asking: caller)
         return answer
@@ -54,7 +55,7 @@ public struct AccessReviews: Sendable {
         let question = Question(review.spec.resourceAttributes, review.spec.nonResourceAttributes)
         try Self.check(
             question.faults + review.spec.subjectFaults
-                + ReviewedSelectors.faults(question.resource))
+                + ReviewedSelectors.faults(question.resource) + Self.faults(of: review.metadata))
         var answer = review
         answer.status = status(of: question, asking: review.spec.subject)
         return answer
@@ -68,12 +69,7 @@ public struct AccessReviews: Sendable {
         var faults =
             question.faults + review.spec.subjectFaults
             + ReviewedSelectors.faults(question.resource)
-        var others = review.metadata
-        (others.namespace, others.managedFields) = ("", [])
-        if !others.tree.isEmpty {
-            let shown = String(decoding: Value.message(review.metadata.tree).json, as: UTF8.self)
-            faults.append(.invalid("metadata", shown, "must be empty except for namespace"))
-        }
+        faults += Self.faults(of: review.metadata, hasNamespace: true)
         if let asked = question.resource, asked.namespace != review.metadata.namespace {
             faults.append(
                 .invalid(
@@ -133,6 +129,20 @@ public struct AccessReviews: Sendable {
                 .joined(separator: "; ")
         }
     }
+
+    /// Rejects all metadata except the fields that the server clears in every create request.
+    private static func faults(of metadata: MetaV1.ObjectMeta, hasNamespace: Bool = false) -> [APIError.Cause] {
+        var others = metadata
+        for field in ignoredMetadata { others.tree[field] = nil }
+        guard !others.tree.isEmpty else { return [] }
+        let shown = String(decoding: Value.message(metadata.tree).json, as: UTF8.self)
+        return [.invalid("metadata", shown, hasNamespace ? "must be empty except for namespace" : "must be empty")]
+    }
+
+    private static let ignoredMetadata = [
+        "namespace", "managedFields", "uid", "selfLink", "creationTimestamp", "deletionTimestamp",
+        "deletionGracePeriodSeconds",
+    ]
 
     private static func check(_ faults: [APIError.Cause]) throws(APIError) {
         guard !faults.isEmpty else { return }

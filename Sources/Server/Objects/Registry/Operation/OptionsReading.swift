@@ -87,7 +87,7 @@ extension WriteParameters {
         if patch == .apply, fieldManager.isEmpty {
             errors.append(FieldError(.required, field: "fieldManager", detail: "is required for apply patch"))
         }
-        if let patch, patch != .apply, !(query["force"] ?? "").isEmpty {
+        if let patch, patch != .apply, query["force"] != nil {
             errors.append(
                 FieldError(
                     .forbidden, field: "force", detail: "may not be specified for non-apply patch"))
