@@ -43,13 +43,7 @@ enum StructuralRules {
 
     /// Whether this is `anyOf: [{type: integer}, {type: string}]`, which `x-kubernetes-int-or-string` allows.
     private static func isIntOrString(_ schemas: [SchemaProps]) -> Bool {
-        let structural = schemas.map { schema in
-            var schema = schema
-            schema.externalDocs = nil
-            schema.example = nil
-            return schema
-        }
-        return structural == [SchemaProps { $0.type = "integer" }, SchemaProps { $0.type = "string" }]
+        schemas == [SchemaProps { $0.type = "integer" }, SchemaProps { $0.type = "string" }]
     }
 
     private static func checkExtensions(_ schema: SchemaProps, _ errors: inout ErrorCollector) {
