@@ -212,6 +212,10 @@ FIXED = {
     ),
     "scale without a version": Request("PUT", f"{TREES}/stored/scale?dryRun=All", SCALE),
     "scale with another name": Request("PATCH", f"{TREES}/stored/scale?dryRun=All", {"metadata": {"name": "b"}}, MERGE),
+    "empty force in a merge patch": Request("PATCH", f"{PODS}/stored?dryRun=All&force=", {}, MERGE),
+    "empty force in a JSON patch": Request(
+        "PATCH", f"{PODS}/stored?dryRun=All&force", [], "application/json-patch+json"
+    ),
     "changed pod": Request("PATCH", f"{PODS}/stored?dryRun=All", {"spec": {"hostname": "b"}}, MERGE),
     "export": Request("GET", f"{PODS}/stored?export=true"),
     "includeObject without a table": Request("GET", f"{PODS}/stored?includeObject=a"),
@@ -249,6 +253,16 @@ def test_single_requests(twins, what):
     assert compare(twins, what, FIXED[what])[1] == []
     theirs, ours = twins.send(FIXED[what])
     assert theirs.status == ours.status or min(theirs.status, ours.status) < 300
+
+
+@pytest.mark.parametrize("metadata, status", [({"name": "a"}, 422), ({"labels": {"a": "b"}}, 422), ({"uid": "1"}, 201)])
+@pytest.mark.parametrize(
+    "path", ["subjectaccessreviews", "selfsubjectaccessreviews", "namespaces/default/localsubjectaccessreviews"]
+)
+def test_metadata_of_access_reviews(twins, path, metadata, status):
+    spec = {"user": "a", "resourceAttributes": {"namespace": "default", "verb": "get", "resource": "pods"}}
+    request = Request("POST", f"/apis/authorization.k8s.io/v1/{path}", {"metadata": metadata, "spec": spec})
+    assert [response.status for response in twins.send(request)] == [status, status]
 
 
 def test_managed_fields_have_the_same_bytes(twins):
