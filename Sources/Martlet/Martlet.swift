@@ -14,13 +14,13 @@ struct Martlet: AsyncParsableCommand {
     static let version = "0.1.0"
 
     static let configuration = CommandConfiguration(
-        commandName: "martlet", abstract: "A Kubernetes control plane in one program.",
+        commandName: "martlet", abstract: "A Kubernetes control plane in one binary.",
         discussion: """
             Start a cluster with three simulated nodes:
 
                 martlet serve --simulated-nodes 3
 
-            Use kubectl in another terminal in the same folder:
+            Use kubectl in another terminal in the same directory:
 
                 export KUBECONFIG=$PWD/martlet-data/admin.kubeconfig
                 kubectl create deployment web --image=web --replicas=4
@@ -30,12 +30,12 @@ struct Martlet: AsyncParsableCommand {
 
                 martlet dev -- kubectl get nodes
 
-            martlet-wire converts and moves objects, and martlet-nodes simulates nodes in a process of its own.
+            martlet-wire works with manifests, and martlet-nodes simulates nodes in a separate process.
             """,
         version: version,
         subcommands: [
             Serve.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self, SchedulerCommand.self,
-            MigrateCommand.self,
+            MigrateCommand.self, VersionCommand.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
         ])
 
@@ -50,8 +50,9 @@ struct Martlet: AsyncParsableCommand {
     }
 
     private static func run() async {
+        let help = Help(words)
         do {
-            var command = try parsed(words)
+            var command = try parsed(help.words)
             if let command = command as? any ServingCommand { flags.withLock { $0 = FlagValues.all(of: command) } }
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
@@ -80,7 +81,8 @@ struct Martlet: AsyncParsableCommand {
         } catch {
             // Requests for help or the version are errors too. The text is empty if a command has already
             // printed its error.
-            let (status, text) = (exitCode(for: error).rawValue, fullMessage(for: error))
+            let status = exitCode(for: error).rawValue
+            let text = status == 0 ? help.text { fullMessage(for: error, columns: $0) } : fullMessage(for: error)
             if !text.isEmpty {
                 LogOutput.writeLine(text, to: status == 0 ? STDOUT_FILENO : STDERR_FILENO)
             }

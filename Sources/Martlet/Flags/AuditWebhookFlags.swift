@@ -6,9 +6,9 @@ import Wire
 
 /// The flags `--audit-webhook-...`.
 struct AuditWebhookFlags: ParsableArguments {
-    @Option(help: "Kubeconfig file that defines the server to which audit events are sent.")
+    @Option(help: "Kubeconfig file that defines the audit webhook.")
     var auditWebhookConfigFile: String?
-    @Option(help: "Time before the first retry of a failed request with audit events. It grows with each retry.")
+    @Option(help: "How long to wait before the first retry of a failed request. The wait grows with each retry.")
     var auditWebhookInitialBackoff = "10s"
     @Option(help: "API version of the sent events. Only audit.k8s.io/v1 is supported.")
     var auditWebhookVersion = "audit.k8s.io/v1"
@@ -18,7 +18,7 @@ struct AuditWebhookFlags: ParsableArguments {
     var auditWebhookBatchBufferSize = 10_000
     @Option(help: "Maximum number of events in a batch.")
     var auditWebhookBatchMaxSize = 400
-    @Option(help: "Maximum time to wait before a batch is sent that is not full.")
+    @Option(help: "How long to wait before sending a batch that is not full.")
     var auditWebhookBatchMaxWait = "30s"
     @Option(help: "Whether to remove the objects from events larger than --audit-webhook-truncate-max-event-size.")
     var auditWebhookTruncateEnabled = false

@@ -13,18 +13,18 @@ struct AuthorizationFlags: ParsableArguments {
     var authorizationMode: String?
     @Option(
         help: ArgumentHelp(
-            "File with an AuthorizationConfiguration: the authorizers in their order, and settings of webhooks. It"
-                + " replaces the other flags."))
+            "File with an AuthorizationConfiguration: the authorizer chain and its webhooks. It replaces the"
+                + " other authorization flags."))
     var authorizationConfig: String?
-    @Option(help: "Kubeconfig file that defines the server of the authorizer Webhook.")
+    @Option(help: "Kubeconfig file that defines the authorization webhook.")
     var authorizationWebhookConfigFile: String?
     @Option(help: "API version of the SubjectAccessReviews for the webhook: v1beta1 or v1. Default: v1beta1.")
     var authorizationWebhookVersion: String?
-    @Option(help: "Time for which the webhook's permissions are used again. Default: 5m.")
+    @Option(help: "How long to cache the webhook's allowed responses. Default: 5m.")
     var authorizationWebhookCacheAuthorizedTtl: String?
-    @Option(help: "Time for which the webhook's refusals are used again. Default: 30s.")
+    @Option(help: "How long to cache the webhook's denied responses. Default: 30s.")
     var authorizationWebhookCacheUnauthorizedTtl: String?
-    @Option(help: "File with the policies of the authorizer ABAC, one as JSON in each line.")
+    @Option(help: "File with ABAC policies, one JSON object per line.")
     var authorizationPolicyFile: String?
 
     /// Whether there are flags that a file replaces.

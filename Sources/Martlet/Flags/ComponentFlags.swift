@@ -4,17 +4,17 @@ import ControlPlane
 
 /// The flags that kube-controller-manager and kube-scheduler have in common.
 struct ComponentFlags: ParsableArguments {
-    @Option(help: "Kubeconfig with the API server and this program's credentials. Default: the pod's service account.")
+    @Option(help: "Kubeconfig with the API server's address and credentials. Default: the pod's service account.")
     var kubeconfig: String?
-    @Option(help: "URL of the API server, in place of the one in --kubeconfig.")
+    @Option(help: "URL of the API server. Overrides the URL in --kubeconfig.")
     var master: String?
-    @Option(help: "Kubeconfig for the TokenReviews of clients of /metrics. Default: --kubeconfig.")
+    @Option(help: "Kubeconfig for delegated authentication of /metrics clients. Default: --kubeconfig.")
     var authenticationKubeconfig: String?
-    @Option(help: "Kubeconfig for the SubjectAccessReviews of clients of /metrics. Default: --kubeconfig.")
+    @Option(help: "Kubeconfig for delegated authorization of /metrics clients. Default: --kubeconfig.")
     var authorizationKubeconfig: String?
     @Option(help: "Comma-separated paths that need no authorization.")
     var authorizationAlwaysAllowPaths: String = "/healthz,/readyz,/livez"
-    @Option(help: "PEM file of CAs for the certificates of clients of /metrics.")
+    @Option(help: "PEM file of CAs that verify the certificates of /metrics clients.")
     var clientCaFile: String?
     @Option(help: "IP address of the health checks and metrics.")
     var bindAddress: String = "0.0.0.0"
@@ -23,17 +23,17 @@ struct ComponentFlags: ParsableArguments {
     @Option(help: "PEM file with the private key of --tls-cert-file.")
     var tlsPrivateKeyFile: String?
     @OptionGroup var tls: TLSFlags
-    @Option(help: "Whether to act only while no other program holds this one's Lease. Default: true.")
+    @Option(help: "Whether to use leader election. Default: true.")
     var leaderElect: Bool?
-    @Option(help: "Name of the Lease. Default: the name of the program.")
+    @Option(help: "Name of the Lease. Default: the component's name.")
     var leaderElectResourceName: String?
     @Option(help: "Namespace of the Lease. Default: kube-system.")
     var leaderElectResourceNamespace: String?
-    @Option(help: "Time after which another program takes over a Lease that is not renewed. Default: 15s.")
+    @Option(help: "How long other candidates wait before they take over a Lease that is not renewed. Default: 15s.")
     var leaderElectLeaseDuration: String?
-    @Option(help: "Time after which this program stops acting if it cannot renew its Lease. Default: 10s.")
+    @Option(help: "How long the leader tries to renew its Lease before it stops leading. Default: 10s.")
     var leaderElectRenewDeadline: String?
-    @Option(help: "Interval between attempts to get or renew the Lease. Default: 2s.")
+    @Option(help: "Interval between attempts to acquire or renew the Lease. Default: 2s.")
     var leaderElectRetryPeriod: String?
     @Option(help: "Feature gates to set, such as A=true,B=false.")
     var featureGates: String = ""

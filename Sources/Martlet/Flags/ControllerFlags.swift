@@ -8,8 +8,8 @@ struct ControllerFlags: ParsableArguments {
     @Option(
         name: .customLong("controllers"),
         help: ArgumentHelp(
-            "Controllers to run: * for those that Kubernetes has on by default, foo for one named foo, -foo for all but"
-                + " that."))
+            "Controllers to enable: * enables those that are on by default in Kubernetes, foo enables the"
+                + " controller named foo, and -foo disables it."))
     var controllerNames = "*,bootstrap-signer-controller,token-cleaner-controller"
     @Option(help: "Maximum validity of issued certificates, and the default if a request has no expirationSeconds.")
     var clusterSigningDuration = "8760h"
@@ -19,40 +19,39 @@ struct ControllerFlags: ParsableArguments {
     var nodeMonitorGracePeriod = "50s"
     @Option(help: "Time after which a new node that has not reported its status is marked as unreachable.")
     var nodeStartupGracePeriod = "1m"
-    @Option(help: "Nodes per second in each zone whose pods are evicted because the node is not ready.")
+    @Option(help: "Number of failed nodes per second, in each zone, whose pods are evicted.")
     var nodeEvictionRate = NodeEvictionRates().normal
     @Option(
         help: ArgumentHelp(
             "Eviction rate in unhealthy zones (see --unhealthy-zone-threshold). It is 0 in zones of at most"
                 + " --large-cluster-size-threshold nodes."))
     var secondaryNodeEvictionRate = NodeEvictionRates().reduced
-    @Option(help: "Number of nodes above which an unhealthy zone has evictions at --secondary-node-eviction-rate.")
+    @Option(help: "Number of nodes above which an unhealthy zone uses --secondary-node-eviction-rate.")
     var largeClusterSizeThreshold = NodeEvictionRates().largeZoneThreshold
-    @Option(help: "Fraction of a zone's nodes, at least three, that are not ready in an unhealthy zone.")
+    @Option(help: "Fraction of a zone's nodes (at least three) that must be NotReady for the zone to be unhealthy.")
     var unhealthyZoneThreshold = NodeEvictionRates().unhealthyThreshold
-    @Option(help: "Whether to allocate a pod network to each node, from --cluster-cidr.")
+    @Option(help: "Whether to allocate a pod CIDR to each node from --cluster-cidr.")
     var allocateNodeCidrs = false
     @Option(
         help: ArgumentHelp(
-            "Whether the cloud gets a route to each node's pod network, and nodes say whether they have one. Needs"
-                + " --allocate-node-cidrs."))
+            "Whether to configure a cloud route to each node's pod CIDR, and report it in the node's status."
+                + " Requires --allocate-node-cidrs."))
     var configureCloudRoutes = false
-    @Option(help: "IPv4 range of pod addresses, and an IPv6 one if pods have both: 10.244.0.0/16,fd00:10:244::/48.")
+    @Option(help: "IPv4 CIDR for pods, followed by an IPv6 CIDR for dual-stack: 10.244.0.0/16,fd00:10:244::/48.")
     var clusterCidr: String?
-    @Option(
-        name: [.long, .customLong("node-cidr-mask-size-ipv4")], help: "Prefix length of each node's IPv4 pod network.")
+    @Option(name: [.long, .customLong("node-cidr-mask-size-ipv4")], help: "Mask size of each node's IPv4 pod CIDR.")
     var nodeCidrMaskSize = 24
-    @Option(help: "Prefix length of each node's IPv6 pod network.")
+    @Option(help: "Mask size of each node's IPv6 pod CIDR.")
     var nodeCidrMaskSizeIpv6 = 64
     @Option(
         help: ArgumentHelp(
-            "external: a cloud controller manager runs outside this program. Default: the built-in local cloud, if"
-                + " --load-balancer-cidr is set or nodes are simulated."))
+            "Set to external if a separate cloud controller manager runs. Default: the built-in local cloud,"
+                + " if --load-balancer-cidr is set or nodes are simulated."))
     var cloudProvider: String?
     @Option(
         help: ArgumentHelp(
-            "IPv4 range of addresses for services of type LoadBalancer, such as 192.0.2.0/24. Default with simulated"
-                + " nodes: \(Self.simulatedLoadBalancers)."))
+            "IPv4 CIDR for Services of type LoadBalancer, such as 192.0.2.0/24. Default with simulated nodes:"
+                + " \(Self.simulatedLoadBalancers)."))
     var loadBalancerCidr: String?
 
     /// Part of the network of simulated nodes that none of them uses.

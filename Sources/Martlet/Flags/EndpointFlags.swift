@@ -7,10 +7,10 @@ import PKI
 struct EndpointFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Address at which nodes reach the cluster, such as that of a load balancer: HOST or HOST:PORT. Default: an"
+            "HOST or HOST:PORT at which nodes reach the control plane, such as a load balancer. Default: an"
                 + " address of this server."))
     var controlPlaneEndpoint: String?
-    @Option(help: "Comma-separated list of additional names and addresses for the serving certificate.")
+    @Option(help: "Comma-separated list of additional subject alternative names for the serving certificate.")
     var apiserverCertExtraSans = ""
 
     /// As in kubeadm.

@@ -6,13 +6,13 @@ import Transport
 
 /// How an existing etcd is reached.
 struct EtcdFlags: ParsableArguments {
-    @Option(help: "PEM file with the CAs of etcd's certificates.")
+    @Option(help: "PEM file of CAs that verify etcd's certificates.")
     var etcdCafile: String?
     @Option(help: "PEM file with the client certificate for etcd.")
     var etcdCertfile: String?
     @Option(help: "PEM file with the private key of --etcd-certfile.")
     var etcdKeyfile: String?
-    @Option(help: "File with NAME:PASSWORD, for an etcd that has users.")
+    @Option(help: "File with NAME:PASSWORD, if etcd has authentication enabled.")
     var etcdUserFile: String?
     @Option(help: "Prefix of Kubernetes' keys in etcd.")
     var etcdPrefix = "/registry"

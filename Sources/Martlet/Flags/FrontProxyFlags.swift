@@ -7,24 +7,27 @@ import PKI
 /// Flags of kube-apiserver for proxies that name the users of requests: those in front of it, and itself in front of
 /// extension API servers.
 struct FrontProxyFlags: ParsableArguments {
-    @Option(help: "PEM file with the client certificate for extension API servers. Default: one of a CA of its own.")
+    @Option(
+        help: ArgumentHelp(
+            "PEM file with the client certificate for extension API servers. Default: a certificate issued by"
+                + " a generated front proxy CA."))
     var proxyClientCertFile: String?
     @Option(help: "PEM file with the private key of --proxy-client-cert-file.")
     var proxyClientKeyFile: String?
     @Option(
         help: ArgumentHelp(
-            "PEM file with the CAs of front proxies, which name a request's user in its header fields. With"
-                + " --proxy-client-cert-file, extension API servers trust these CAs too."))
+            "PEM file of CAs that verify authenticating proxies, which identify the user in request headers."
+                + " With --proxy-client-cert-file, extension API servers trust these CAs too."))
     var requestheaderClientCaFile: String?
-    @Option(help: "Common names of front proxies' certificates; empty for any.")
+    @Option(help: "Common names allowed in an authenticating proxy's certificate; empty for any.")
     var requestheaderAllowedNames = standardName
-    @Option(help: "Fields with the name of a request's user.")
+    @Option(help: "Request headers to inspect for the user name.")
     var requestheaderUsernameHeaders = userField
-    @Option(help: "Fields with the UID of a request's user. X-Remote-Uid must be one of them.")
+    @Option(help: "Request headers to inspect for the UID. Must include X-Remote-Uid.")
     var requestheaderUidHeaders = uidField
-    @Option(help: "Fields with the groups of a request's user.")
+    @Option(help: "Request headers to inspect for groups.")
     var requestheaderGroupHeaders = groupField
-    @Option(help: "Beginnings of fields with more about a request's user.")
+    @Option(help: "Prefixes of the request headers with extra user information.")
     var requestheaderExtraHeadersPrefix = extraPrefix
 
     private static let standardName = OutgoingIdentities.frontProxyName

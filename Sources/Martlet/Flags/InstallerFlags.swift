@@ -9,25 +9,24 @@ import Wire
 
 /// Flags of kube-apiserver that mostly installers set.
 struct InstallerFlags: ParsableArguments {
-    @Option(help: "Time after which a request that is no watch, log or connection to a pod fails.")
+    @Option(help: "Timeout of requests, except for watches, logs and connections to pods.")
     var requestTimeout: String = "1m"
-    @Option(help: "Time after SIGTERM for which /readyz fails while requests are still served, for load balancers.")
+    @Option(help: "How long to keep serving after SIGTERM while /readyz fails, so that load balancers can react.")
     var shutdownDelayDuration: String = "0s"
     @Option(help: "When a write reuses the checks of a similar one: repeated, never, or always (slower, for tests).")
     var writeRecipes: String = RecipeUse.repeated.rawValue
     @Option(
         help: ArgumentHelp(
-            "CERT,KEY or CERT,KEY:NAME,*.DOMAIN: a serving certificate for clients that ask for these names, by default"
-                + " the certificate's own. May be repeated."))
+            "CERT,KEY or CERT,KEY:NAME,*.DOMAIN: a serving certificate for these SNI names, by default the"
+                + " names in the certificate. May be repeated."))
     var tlsSniCertKey: [String] = []
-    @Option(
-        help: "none leaves the endpoints of the Service kubernetes to others. lease and master-count maintain them.")
+    @Option(help: "lease and master-count maintain the endpoints of the kubernetes Service; none does not.")
     var endpointReconcilerType: String = "lease"
-    @Option(help: "Kubeconfig file that defines a server which reviews unknown bearer tokens.")
+    @Option(help: "Kubeconfig file that defines the webhook for token authentication.")
     var authenticationTokenWebhookConfigFile: String?
-    @Option(help: "Version of the TokenReviews for that server: v1 or v1beta1.")
+    @Option(help: "API version of the TokenReviews for the webhook: v1 or v1beta1.")
     var authenticationTokenWebhookVersion: String = "v1beta1"
-    @Option(help: "Time for which that server's responses are cached.")
+    @Option(help: "How long to cache the token webhook's responses.")
     var authenticationTokenWebhookCacheTtl: String = "2m"
     @Option(help: "Accepted for events only, as in /events#URL. Martlet keeps events in the etcd of --etcd-servers.")
     var etcdServersOverrides: String = ""

@@ -6,7 +6,7 @@ import Validation
 struct ServerFlags: ParsableArguments {
     static let standardIssuer = "https://kubernetes.default.svc"
 
-    @Option(help: "Directory with the libraries of scheduling strategies.")
+    @Option(help: "Directory with the shared libraries of scheduling strategies.")
     var pluginDir: String?
     @Option(help: "Comma-separated list of components to disable: controllers, scheduler, cloud.")
     var disable = ""
@@ -28,7 +28,7 @@ struct ServerFlags: ParsableArguments {
     var kubeletCertificateAuthority: String?
     @OptionGroup(title: "Extension API servers")
     var frontProxy: FrontProxyFlags
-    @Option(help: "IP address at which pods and other machines reach this server. Default: one of the machine's.")
+    @Option(help: "IP address to advertise to pods and other machines. Default: an address of this machine.")
     var advertiseAddress: String?
     @Option(help: "Node address types for connections to kubelets, in order of preference.")
     var kubeletPreferredAddressTypes = "InternalIP,ExternalIP,Hostname"
@@ -38,23 +38,20 @@ struct ServerFlags: ParsableArguments {
     var serviceAccountSigningKeyFile: String?
     @Option(
         help: ArgumentHelp(
-            "Issuer of service account tokens. Default: \(ServerFlags.standardIssuer). May be repeated: the first one"
-                + " issues tokens, and tokens of all are accepted."))
+            "Issuer of service account tokens. Default: \(ServerFlags.standardIssuer). May be repeated: the"
+                + " first issuer is used for new tokens, and all are accepted."))
     var serviceAccountIssuer: [String] = []
-    @Option(help: "Comma-separated audiences, one of which a token needs for this server. Default: the issuers.")
+    @Option(help: "Comma-separated audiences. A token must have at least one of them. Default: the issuers.")
     var apiAudiences = ""
-    @Option(
-        help: ArgumentHelp(
-            "URL of the public keys of service account tokens, published in /.well-known/openid-configuration."
-                + " Default: a URL of this server."))
+    @Option(help: "JWKS URI to publish in /.well-known/openid-configuration. Default: a URL of this server.")
     var serviceAccountJwksUri: String?
     @OptionGroup var tokenLifetime: TokenLifetimeFlags
     @Option(
         help: ArgumentHelp(
-            "Range of cluster IPs, or one of each family: 10.0.0.0/16,fd00::/112. Default: 10.0.0.0/16. After the first"
-                + " start, only a second family can be added."))
+            "Service CIDR, or one per IP family: 10.0.0.0/16,fd00::/112. Default: 10.0.0.0/16. After the"
+                + " first start, you can only add a second family."))
     var serviceClusterIpRange: String?
-    @Option(help: "Range of node ports. Services keep ports that they got from an earlier range.")
+    @Option(help: "Range of node ports. Services keep the ports that they were allocated from an earlier range.")
     var serviceNodePortRange = NodePortRange.standard.description
     @OptionGroup var installer: InstallerFlags
     @OptionGroup(title: "Audit log")
@@ -81,40 +78,40 @@ struct ServerFlags: ParsableArguments {
     var enableAdmissionPlugins = ""
     @Option(help: "Comma-separated list of admission plugins to disable.")
     var disableAdmissionPlugins = ""
-    @Option(help: "Seconds that pods stay on a node that is not ready, if they have no such toleration.")
+    @Option(help: "tolerationSeconds of the not-ready toleration that is added to pods without one.")
     var defaultNotReadyTolerationSeconds = DefaultTolerations().notReadySeconds
-    @Option(help: "Seconds that pods stay on a node that is unreachable, if they have no such toleration.")
+    @Option(help: "tolerationSeconds of the unreachable toleration that is added to pods without one.")
     var defaultUnreachableTolerationSeconds = DefaultTolerations().unreachableSeconds
     @Option(help: "File with an EncryptionConfiguration: resources to encrypt at rest, and the keys.")
     var encryptionProviderConfig: String?
     @Option(help: "Whether to reload --encryption-provider-config when the file changes.")
     var encryptionProviderConfigAutomaticReload = false
-    @Option(help: "File with an AdmissionConfiguration: the defaults and exemptions of PodSecurity.")
+    @Option(help: "File with an AdmissionConfiguration for PodSecurity and ResourceQuota.")
     var admissionControlConfigFile: String?
     @Option(
         help: ArgumentHelp(
-            "Whether to skip webhooks whose pods are all on simulated nodes, with a warning to the client. Simulated"
-                + " nodes run no containers, so that calls of such webhooks fail."))
+            "Whether to skip webhooks whose pods are all on simulated nodes, with a warning to the client."
+                + " Simulated nodes run no containers, so calls to such webhooks would fail."))
     var skipSimulatedWebhooks = true
     @Option(
         help: ArgumentHelp(
-            "Whether FlowSchemas and PriorityLevelConfigurations divide the server among clients. Otherwise, reads and"
-                + " writes have a limit each."))
+            "Whether to enable API Priority and Fairness. Without it, reads and writes each have a"
+                + " concurrency limit."))
     var enablePriorityAndFairness = true
     @Option(
         help: ArgumentHelp(
-            "Together with --max-mutating-requests-inflight the number of requests that are executed at a time, or no"
-                + " limit if both are 0. Without priority and fairness, the number of reads, or 0 for no limit."))
+            "Added to --max-mutating-requests-inflight to give the server's concurrency limit; no limit if"
+                + " both are 0. Without priority and fairness, the limit for reads, or 0 for none."))
     var maxRequestsInflight = 400
     @Option(
         help: ArgumentHelp(
-            "Together with --max-requests-inflight the number of requests that are executed at a time, or no limit if"
-                + " both are 0. Without priority and fairness, the number of writes, or 0 for no limit."))
+            "Added to --max-requests-inflight to give the server's concurrency limit; no limit if both are 0."
+                + " Without priority and fairness, the limit for writes, or 0 for none."))
     var maxMutatingRequestsInflight = 200
     @Option(
         help: ArgumentHelp(
-            "Feature gates to set, such as A=true,B=false. GenericWorkload and GangScheduling are off by default; others"
-                + " cannot be changed."))
+            "Kubernetes v1.36 feature gates: A=true,B=false. A gate that Martlet cannot change is rejected.",
+            valueName: "list"))
     var featureGates = ""
     @Option(
         help: ArgumentHelp(
@@ -123,27 +120,30 @@ struct ServerFlags: ParsableArguments {
     var runtimeConfig = ""
     @Option(
         help: ArgumentHelp(
-            "YAML file with a map from flag names without dashes to values, a KubeSchedulerConfiguration, or both as"
-                + " separate documents."))
+            "YAML file with flag values (the command line takes precedence), a KubeSchedulerConfiguration, or"
+                + " both.", valueName: "file"))
     var config: String?
     @Option(
         help: ArgumentHelp(
-            "Comma-separated URLs of the etcd of an existing cluster, which takes the place of the store's own log."))
+            "Comma-separated URLs of an existing etcd to use instead of the built-in store.", valueName: "urls"))
     var etcdServers: String?
     @OptionGroup(title: "etcd")
     var etcd: EtcdFlags
-    @Option(help: "Minimum time for which earlier versions can be read and watched; 0 disables compaction.")
+    @Option(
+        help: ArgumentHelp(
+            "Interval of compaction: earlier revisions can be read and watched for at least this long. 0"
+                + " disables compaction."))
     var etcdCompactionInterval = "5m"
     @Option(
         help: ArgumentHelp(
-            "Size limit of the store in bytes. Above it, writes that enlarge the store are refused. 0: half of the"
-                + " machine's memory, or twice the size at the start if that is more. Negative: no limit."))
+            "Size limit of the store in bytes. Above it, writes that grow the store are rejected. 0: half of"
+                + " the machine's memory, or twice the size at startup if that is more. Negative: no limit."))
     var quotaBackendBytes = 0
     @Option(
         help: ArgumentHelp(
             "Disables fsync. For tests only: a power failure or a crash of the machine can damage data."))
     var unsafeNoFsync = false
-    @Option(help: "Time after its last change at which an event is deleted; 0 for never.")
+    @Option(help: "How long to retain an event after its last update; 0 for no limit.")
     var eventTtl = "1h"
     @Option(name: [.long, .customLong("logging-format")], help: "Format of the log on standard error: text or json.")
     var logFormat = "text"

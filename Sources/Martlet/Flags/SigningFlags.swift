@@ -10,19 +10,19 @@ struct SigningFlags: ParsableArguments {
     var clusterSigningKeyFile: String?
     @Option(help: "CA certificate of the signer kubernetes.io/kube-apiserver-client.")
     var clusterSigningKubeApiserverClientCertFile: String?
-    @Option(help: "Its private key.")
+    @Option(help: "Private key of the signer kubernetes.io/kube-apiserver-client.")
     var clusterSigningKubeApiserverClientKeyFile: String?
     @Option(help: "CA certificate of the signer kubernetes.io/kube-apiserver-client-kubelet.")
     var clusterSigningKubeletClientCertFile: String?
-    @Option(help: "Its private key.")
+    @Option(help: "Private key of the signer kubernetes.io/kube-apiserver-client-kubelet.")
     var clusterSigningKubeletClientKeyFile: String?
     @Option(help: "CA certificate of the signer kubernetes.io/kubelet-serving.")
     var clusterSigningKubeletServingCertFile: String?
-    @Option(help: "Its private key.")
+    @Option(help: "Private key of the signer kubernetes.io/kubelet-serving.")
     var clusterSigningKubeletServingKeyFile: String?
     @Option(help: "CA certificate of the signer kubernetes.io/legacy-unknown.")
     var clusterSigningLegacyUnknownCertFile: String?
-    @Option(help: "Its private key.")
+    @Option(help: "Private key of the signer kubernetes.io/legacy-unknown.")
     var clusterSigningLegacyUnknownKeyFile: String?
 
     /// The CA of signers that have none of their own.

@@ -4,12 +4,12 @@ import Transport
 
 /// What a server asks of its clients' TLS.
 struct TLSFlags: ParsableArguments {
-    @Option(help: "Oldest version of TLS that clients may use: VersionTLS12 or VersionTLS13.")
+    @Option(help: "Minimum TLS version: VersionTLS12 or VersionTLS13.")
     var tlsMinVersion = "VersionTLS12"
     @Option(
         help: ArgumentHelp(
-            "Comma-separated cipher suites for TLS 1.2, such as TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256. Default: those"
-                + " of OpenSSL."))
+            "Comma-separated cipher suites for TLS 1.2, such as TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256."
+                + " Default: OpenSSL's defaults."))
     var tlsCipherSuites: [String] = []
 
     func policy() throws(SettingError) -> TLSPolicy {

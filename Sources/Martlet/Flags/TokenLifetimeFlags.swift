@@ -5,13 +5,12 @@ import Wire
 
 /// Flags of `martlet serve` for how long service account tokens are valid, with the names of kube-apiserver's.
 struct TokenLifetimeFlags: ParsableArguments {
-    @Option(
-        help: "Maximum validity of a service account token, from 1h; longer requests are reduced to it. 0: no limit.")
+    @Option(help: "Maximum lifetime of a service account token, at least 1h. Longer requests are capped. 0: no limit.")
     var serviceAccountMaxTokenExpiration = "0"
     @Option(
         help: ArgumentHelp(
-            "Whether the tokens that every pod gets are valid for a year, also above --service-account-max-token-expiration,"
-                + " for clients that never read the renewed ones."))
+            "Whether to extend the tokens injected into pods to one year, even above"
+                + " --service-account-max-token-expiration, for clients that never reload their token."))
     var serviceAccountExtendTokenExpiration = true
 
     /// - Throws: ``SettingError`` naming the flag.

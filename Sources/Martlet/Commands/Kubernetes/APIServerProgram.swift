@@ -9,21 +9,21 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace kube-apiserver.",
         discussion: """
-            Runs the API server of martlet serve without controllers, scheduler and nodes, on the etcd of a cluster. In a
-            folder for Kubernetes' envtest, it uses the data directory of the program etcd in the same folder.
+            Runs only the API server of martlet serve, on a cluster's etcd. Under envtest, it uses the data
+            directory of the etcd binary in the same directory.
 
-            With --client-ca-file, --requestheader-client-ca-file or a serving certificate, it trusts only the given CAs,
-            and creates no CA and no admin.kubeconfig.
+            With --client-ca-file, --requestheader-client-ca-file or a serving certificate, it trusts only the given
+            CAs, and creates no CA and no admin.kubeconfig.
             """, shouldDisplay: false)
 
-    @Option(help: "IP address of the API server. Default: all of the machine's, or 127.0.0.1 with envtest.")
+    @Option(help: "IP address to listen on. Default: all interfaces, or 127.0.0.1 under envtest.")
     var bindAddress: String?
     @Option(help: "HTTPS port of the API server.")
     var securePort = 6443
     @Option(
         help: ArgumentHelp(
-            "Directory for files that are made at each start. apiserver.crt and apiserver.key in it are used unless"
-                + " --tls-cert-file is set."))
+            "Directory for files that are generated at each start. Its apiserver.crt and apiserver.key are"
+                + " used unless --tls-cert-file is set."))
     var certDir = "/var/run/kubernetes"
     @Option(help: "Whether pods can have privileged containers. Only true is supported.")
     var allowPrivileged = true

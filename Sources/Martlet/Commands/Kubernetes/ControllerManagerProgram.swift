@@ -13,20 +13,20 @@ struct ControllerManagerProgram: AsyncParsableCommand {
     static let name = "kube-controller-manager"
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace kube-controller-manager.",
-        discussion: "Runs the controllers of martlet serve for an API server that is another program.",
+        discussion: "Runs the controllers of martlet serve against a separate API server.",
         shouldDisplay: false)
 
     @OptionGroup var component: ComponentFlags
     @Option(help: "HTTPS port of health checks and metrics; 0 for none.") var securePort = 10257
     @OptionGroup var controllers: ControllerFlags
     @OptionGroup(title: "Certificate requests") var signing: SigningFlags
-    @Option(help: "PEM file with the CA that clients in pods trust.")
+    @Option(help: "PEM file with the root CA that pods use to verify the API server.")
     var rootCaFile: String?
-    @Option(help: "PEM file with the private key that signs the tokens of Secrets for service accounts.")
+    @Option(help: "PEM file with the private key that signs the tokens in service account token Secrets.")
     var serviceAccountPrivateKeyFile: String?
-    @Option(help: "Range of cluster IPs, or one of each family. It must not overlap --cluster-cidr.")
+    @Option(help: "Service CIDR, or one per IP family. It must not overlap --cluster-cidr.")
     var serviceClusterIpRange: String?
-    @Option(help: "Whether each controller has a service account of its own.")
+    @Option(help: "Whether each controller uses its own service account.")
     var useServiceAccountCredentials = true
 
     mutating func run() async throws {

@@ -12,8 +12,8 @@ struct EtcdProgram: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace etcd in Kubernetes' envtest.",
         discussion: """
-            Provides the data directory for the program kube-apiserver in the same folder, and answers health checks. It
-            does not implement the etcd API.
+            Provides the data directory for the kube-apiserver binary in the same directory, and responds to health
+            checks. It does not implement the etcd API.
             """, shouldDisplay: false)
 
     @Option(help: "Directory for the store's data.")

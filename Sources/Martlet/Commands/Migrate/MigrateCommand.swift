@@ -6,7 +6,7 @@ import Wire
 
 struct MigrateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "migrate", abstract: "Prepare the move of a Kubernetes cluster to Martlet.",
+        commandName: "migrate", abstract: "Prepare to migrate a Kubernetes cluster to Martlet.",
         subcommands: [Check.self, Flags.self])
 
     struct Check: AsyncParsableCommand {
@@ -17,7 +17,7 @@ struct MigrateCommand: ParsableCommand {
 
                     martlet migrate check --manifests /etc/kubernetes/manifests
 
-                This reads the etcd that the manifest of kube-apiserver names. Elsewhere, name the etcd or a snapshot:
+                This reads the etcd in kube-apiserver's manifest. On other machines, specify etcd or a snapshot:
 
                     martlet migrate check --etcd-snapshot backup.db --encryption-provider-config keys.yaml
 
@@ -25,8 +25,8 @@ struct MigrateCommand: ParsableCommand {
                 """)
 
         @Option(help: "Directory with the static pod manifests of the control plane.") var manifests: String?
-        @Option(help: "Comma-separated URLs of the etcd.") var etcd: String?
-        @Option(help: "File with a snapshot of the etcd.") var etcdSnapshot: String?
+        @Option(help: "Comma-separated etcd URLs.") var etcd: String?
+        @Option(help: "etcd snapshot file.") var etcdSnapshot: String?
         @OptionGroup var etcdFlags: EtcdFlags
         @Option(help: "File with the cluster's EncryptionConfiguration. Default: the manifest's.")
         var encryptionProviderConfig: String?

@@ -13,36 +13,35 @@ struct Serve: AsyncParsableCommand, ServingCommand {
     static let configuration = CommandConfiguration(
         abstract: "Run the control plane: API server, store, controllers and scheduler.",
         discussion: """
-            The first start creates a CA, certificates, keys, and admin.kubeconfig for kubectl in the data
-            directory. When the API server is ready, it prints one line to standard output:
+            The first start creates a CA, certificates and admin.kubeconfig in the data directory. When the API
+            server is ready, it prints one line to standard output:
 
                 ready https://127.0.0.1:6443 kubeconfig=DIR/admin.kubeconfig after 0.084 s
 
-            Replaced certificate files are reloaded within a minute, and immediately after SIGHUP.
-
-            Flags can also be set in a YAML file, --config. Flags on the command line take precedence.
-
-            Exit status: 0 after SIGTERM or SIGINT, 64 for invalid settings, 65 for damaged data,
-            69 if the cluster refuses this member, 74 for a disk error, 75 if another server uses the
-            data directory.
+            Replaced certificates are reloaded within a minute, or at once on SIGHUP. Exit status: 0 after SIGTERM
+            or SIGINT, 64 for invalid flags, 65 for damaged data, 69 if the cluster rejects this member, 74 for a
+            disk error, 75 if the data directory is in use.
             """)
 
-    @Option(help: "Directory for all data: log/, pki/, admin.kubeconfig. Created if it does not exist.")
+    @Option(help: ArgumentHelp("Data directory, created if missing: log/, pki/, admin.kubeconfig.", valueName: "dir"))
     var dataDir = "martlet-data"
-    @Option(help: "HTTPS address of the API server. Port 0 selects a free port.")
+    @Option(help: ArgumentHelp("HTTPS address of the API server. Port 0 selects a free port.", valueName: "address"))
     var listen = "127.0.0.1:6443"
+    @Option(help: ArgumentHelp("Number of nodes to simulate.", valueName: "n"))
+    var simulatedNodes = 0
     @Option(help: "Name of this member. Default: the host name.")
     var name: String?
-    @Option(help: "Address for connections from other members. Default: 127.0.0.1:6480; none for a single member.")
+    @Option(
+        help: ArgumentHelp(
+            "Address for connections from other members. Default: 127.0.0.1:6480; none for a single member.",
+            valueName: "address"))
     var peerListen: String?
-    @Option(help: "Initial members of a new cluster: n1=https://10.0.0.1:6480,n2=https://10.0.0.2:6480,...")
+    @Option(help: ArgumentHelp("Members of a new cluster: n1=https://IP:6480,n2=...", valueName: "list"))
     var initialCluster: String?
-    @Option(help: "Address of a member of the cluster to join: https://10.0.0.1:6480.")
+    @Option(help: ArgumentHelp("Peer URL of a member to join: https://10.0.0.1:6480.", valueName: "url"))
     var join: String?
-    @Option(help: "Join token of the cluster. Default: the environment variable MARTLET_JOIN_TOKEN.")
+    @Option(help: ArgumentHelp("Join token. Default: $MARTLET_JOIN_TOKEN.", valueName: "token"))
     var joinToken: String?
-    @Option(help: "Number of nodes to simulate in this process.")
-    var simulatedNodes = 0
     @OptionGroup var flags: ServerFlags
 
     mutating func run() async throws { try await run(trusting: .ownAuthority) }

@@ -22,7 +22,7 @@ struct StoreCommand: AsyncParsableCommand {
                 martlet store verify backup.snap
                 martlet store restore backup.snap --data-dir martlet-data
                 martlet store import --etcd-snapshot etcd.db   # from a cluster with etcd
-                martlet store recover --data-dir martlet-data  # after the loss of the other members
+                martlet store recover --data-dir martlet-data  # after losing quorum
                 martlet store salvage --data-dir martlet-data  # after damage to its log
                 martlet store dump backup.snap --prefix /registry/
             """,
@@ -96,7 +96,7 @@ struct StoreCommand: AsyncParsableCommand {
 
         struct Add: AsyncParsableCommand {
             static let configuration = CommandConfiguration(
-                abstract: "Create a join token for a member, which is valid once and for an hour.")
+                abstract: "Create a single-use join token for a new member, valid for an hour.")
             @Argument(help: "The new member's name.") var name: String
             @OptionGroup var server: ServerOption
 
@@ -120,7 +120,7 @@ struct StoreCommand: AsyncParsableCommand {
 
         struct Promote: AsyncParsableCommand {
             static let configuration = CommandConfiguration(
-                abstract: "Make a member a voter. The leader does this itself when the member is up to date.")
+                abstract: "Promote a learner to a voter. The leader does this once the learner has caught up.")
             @Argument(help: "The member's name.") var name: String
             @OptionGroup var server: ServerOption
 
@@ -143,7 +143,7 @@ struct StoreCommand: AsyncParsableCommand {
     }
 
     struct Transfer: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Transfer the leadership to another member.")
+        static let configuration = CommandConfiguration(abstract: "Transfer leadership to another member.")
         @Argument(help: "Name of the new leader. Default: the member with the most complete log.") var name: String?
         @OptionGroup var server: ServerOption
 
@@ -156,7 +156,7 @@ struct StoreCommand: AsyncParsableCommand {
 
     struct Compact: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Discard earlier versions of objects. Watches that start from one of them must list again.")
+            abstract: "Discard earlier revisions. Clients that watch from one of them must relist.")
         @OptionGroup var server: ServerOption
 
         func run() async throws {

@@ -12,9 +12,9 @@ extension StoreCommand {
     /// `martlet store export`: writes all objects into an etcd, for kube-apiserver.
     struct Export: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Write all objects into an etcd, for kube-apiserver.",
+            abstract: "Export all objects to etcd, for kube-apiserver.",
             discussion: """
-                The etcd must not have a cluster's objects yet:
+                etcd must not contain a cluster's objects yet:
 
                     martlet store export martlet-data --etcd http://127.0.0.1:2379
 
@@ -24,7 +24,7 @@ extension StoreCommand {
                 raises it by up to 200,000. If that is not enough, it prints the commands that do.
                 """)
         @Argument(help: "Snapshot file, or data directory of a stopped member.") var path: String
-        @Option(help: "Comma-separated URLs of the etcd.") var etcd: String
+        @Option(help: "Comma-separated etcd URLs.") var etcd: String
         @OptionGroup var flags: EtcdFlags
         @Option(
             help: "File with the EncryptionConfiguration of the store. The objects in etcd are encrypted with it, too.")

@@ -21,19 +21,19 @@ extension StoreCommand {
 
                     martlet store import --etcd-snapshot backup.db
 
-                Then start the store with martlet serve. Objects keep their resourceVersions. New ones
-                are much higher, since clients may have seen later revisions: watches have to list
-                again. Entries of kinds that Martlet does not know are kept for martlet store export,
-                and named. If an object cannot be decrypted or decoded, no store is created.
+                Then start the store with martlet serve. Objects keep their resourceVersions. New revisions
+                are much higher, since clients may have seen later ones, so watchers must relist.
+                Objects of kinds that Martlet does not know are reported, and kept for martlet store
+                export. If an object cannot be decrypted or decoded, no store is created.
                 """)
-        @Option(help: "Comma-separated URLs of the etcd.") var etcd: String?
-        @Option(help: "File with a snapshot of the etcd.") var etcdSnapshot: String?
+        @Option(help: "Comma-separated etcd URLs.") var etcd: String?
+        @Option(help: "etcd snapshot file.") var etcdSnapshot: String?
         @OptionGroup var flags: EtcdFlags
         @Option(help: "File with the cluster's EncryptionConfiguration. The new store is encrypted with it, too.")
         var encryptionProviderConfig: String?
         @Option(help: "Data directory of the new store, which is in its subdirectory log/.")
         var dataDir = "martlet-data"
-        @Option(help: "Number of revisions to skip after the last one of the etcd.")
+        @Option(help: "Number of revisions to skip after etcd's last revision.")
         var bumpRevision = Restoration.revisionsSkippedDefault
 
         func run() async throws {

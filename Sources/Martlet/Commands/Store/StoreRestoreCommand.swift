@@ -24,9 +24,9 @@ extension StoreCommand {
                     martlet store restore backup.snap --data-dir data-1 --name n1 \\
                         --initial-cluster n1=https://10.0.0.1:6480,n2=https://10.0.0.2:6480,...
 
-                Messages from members of the old cluster are refused. New revisions are much
+                Messages from members of the old cluster are rejected. New revisions are much
                 higher than the snapshot's, since clients may have seen later ones, and earlier
-                ones cannot be read: watches have to list again. Copy the old pki/ into the data
+                ones cannot be read: watchers must relist. Copy the old pki/ into the data
                 directory before the first start. Otherwise a new CA is created, and the
                 certificates and tokens of the old cluster are no longer valid.
                 """)
@@ -37,7 +37,7 @@ extension StoreCommand {
         var name: String?
         @Option(help: "Members of the new cluster: n1=https://10.0.0.1:6480,n2=...")
         var initialCluster: String?
-        @Option(help: "Text that must be equal for all members. Another text creates another cluster.")
+        @Option(help: "Cluster token, the same for all members. A different token creates a different cluster.")
         var initialClusterToken = ""
         @Option(help: "Number of revisions to skip after the last one of the snapshot.")
         var bumpRevision = Restoration.revisionsSkippedDefault
@@ -105,12 +105,12 @@ extension StoreCommand {
     /// `martlet store recover`: continues with one member after the others are permanently lost.
     struct Recover: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a stopped member the only one, after the permanent loss of a majority.",
+            abstract: "Make a stopped member the only member, after a permanent loss of quorum.",
             discussion: """
                 The member keeps its log and becomes the only member of a new cluster. The
                 command first reports what may be lost. New revisions are much higher than
                 before, since clients may have seen revisions that are lost, and earlier ones
-                cannot be read: watches have to list again.
+                cannot be read: watchers must relist.
 
                     martlet store recover --data-dir martlet-data
                     martlet serve --data-dir martlet-data --name n1 --peer-listen 10.0.0.1:6480
@@ -119,7 +119,7 @@ extension StoreCommand {
                 If several members are left, run martlet store verify for each, and recover the
                 one whose last entry has the highest term, and of those the one with the highest
                 last index. Do not start the others with their old data: the recovered member
-                refuses their messages, but two of three could continue as the old cluster.
+                rejects their messages, but two of three could continue as the old cluster.
                 """)
         @Option(help: "Data directory of the member, which must be stopped.")
         var dataDir = "martlet-data"

@@ -24,7 +24,7 @@ extension StoreCommand {
                 corrected. An object whose newest version is damaged returns to its newest
                 readable version. Deleted objects stay deleted. Damage in outdated data has no
                 effect. New revisions are much higher than before, and earlier ones cannot be
-                read: watches have to list again.
+                read: watchers must relist.
 
                 No file is deleted. The old log is moved to log/before-salvage-N in the data
                 directory, which verify, dump and salvage can read. The new log is checked

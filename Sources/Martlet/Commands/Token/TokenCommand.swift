@@ -11,9 +11,9 @@ import Wire
 /// `martlet token`: the tokens with which nodes join, as `kubeadm token` has them.
 struct TokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "token", abstract: "Create, list and delete the tokens with which nodes join the cluster.",
+        commandName: "token", abstract: "Manage the bootstrap tokens with which nodes join the cluster.",
         discussion: """
-            A token lets a machine ask for the certificate of a node. This prints what to run on
+            A bootstrap token lets a machine request a node certificate. To print the command to run on
             the new node:
 
                 martlet token create --print-join-command
@@ -27,13 +27,10 @@ struct TokenCommand: AsyncParsableCommand {
         @Flag(help: "Print the command that joins a node instead of the token.") var printJoinCommand = false
         @Option(help: "How long the token is valid, such as 90m; 0 for no limit.") var ttl = "24h0m0s"
         @Option(help: "Description of the token.") var description = ""
-        @Option(
-            help: """
-                What the token may do, separated by commas: signing (nodes recognize the cluster by it), \
-                authentication (they log in with it).
-                """)
+        @Option(help: "Comma-separated usages: signing (for cluster discovery) and authentication.")
         var usages = "signing,authentication"
-        @Option(help: "Comma-separated groups of clients that use the token. They begin with system:bootstrappers:")
+        @Option(
+            help: "Comma-separated groups that the token authenticates as. Each must begin with system:bootstrappers:")
         var groups = JoinToken.defaultGroup
 
         func run() async throws {
@@ -115,7 +112,7 @@ struct TokenCommand: AsyncParsableCommand {
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Delete tokens. Nodes that have joined are not affected.")
-        @Argument(help: "The tokens, or their first six characters.") var tokens: [String]
+        @Argument(help: "Tokens, or token IDs (the first six characters).") var tokens: [String]
         @OptionGroup var server: ServerOption
 
         func run() async throws {

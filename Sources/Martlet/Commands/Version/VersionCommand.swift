@@ -1,0 +1,8 @@
+import ArgumentParser
+
+/// `martlet version`: the same as `martlet --version`, for those who are used to `kubectl version`.
+struct VersionCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(commandName: "version", abstract: "Show the version.")
+
+    func run() throws { throw CleanExit.message(Martlet.version) }
+}

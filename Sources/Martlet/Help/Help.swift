@@ -1,0 +1,64 @@
+import ArgumentParser
+
+/// Decides what a request for help prints.
+///
+/// `serve` and `dev` have more than a hundred flags. `--help` shows the command's own flags and a few of
+/// ``ServerFlags``; `--help-all` adds the others.
+struct Help {
+    /// The command line for ArgumentParser, which has `--help` in place of `--help-all`.
+    let words: [String]
+    private let showsAll: Bool
+
+    /// The flags of ``ServerFlags`` that `--help` shows, for the commands that omit the others.
+    static let commonServerFlags: [String: Set<String>] = [
+        "serve": ["--config", "--etcd-servers", "--v"],
+        "dev": ["--config", "--feature-gates", "--v"],
+    ]
+
+    init(_ given: [String]) {
+        // The words after `--` are another program's.
+        let own: ArraySlice<String> = given.prefix { $0 != "--" }
+        showsAll = own.contains("--help-all") || own.contains("--help-hidden")
+        words = own.map { $0 == "--help-all" ? "--help" : $0 } + given[own.endIndex...]
+    }
+
+    /// Returns the text for one of ArgumentParser's requests for help, the version or a completion script.
+    ///
+    /// - Parameter render: Returns ArgumentParser's text for a number of columns.
+    func text(render: (Int) -> String) -> String {
+        let text: String = render(HelpPage.columns)
+        guard text.hasPrefix("OVERVIEW: "), var page = HelpPage(text),
+            let unwrapped = HelpPage(render(HelpPage.unwrapped))
+        else { return text }
+        page.overview = HelpPage.reflowed(unwrapped.overview)
+        for (command, common) in Self.commonServerFlags where page.usage.hasPrefix("USAGE: martlet \(command) ") {
+            page.sections = arranged(page.sections, of: command, advanced: Self.serverFlags.subtracting(common))
+        }
+        return page.description
+    }
+
+    private func arranged(
+        _ sections: [HelpPage.Section], of command: String, advanced: Set<String>
+    ) -> [HelpPage.Section] {
+        func isAdvanced(_ entry: String) -> Bool { HelpPage.flag(of: entry).map(advanced.contains) ?? false }
+        let common: [HelpPage.Section] = sections.map { section in
+            HelpPage.Section(heading: section.heading, entries: section.entries.filter { !isAdvanced($0) })
+        }
+        guard showsAll else {
+            let hint = "See 'martlet \(command) --help-all' for \(advanced.count) more flags, such as kube-apiserver's."
+            return common + [HelpPage.Section(heading: "", entries: [hint])]
+        }
+        return common
+            + sections.map { section in
+                let heading: String = section.heading == "OPTIONS:" ? "OTHER OPTIONS:" : section.heading
+                return HelpPage.Section(heading: heading, entries: section.entries.filter(isAdvanced))
+            }
+    }
+
+    private static let serverFlags: Set<String> = {
+        guard let page = HelpPage(ServerFlags.helpMessage(columns: HelpPage.columns)) else {
+            preconditionFailure("ArgumentParser prints a usage line")
+        }
+        return Set(page.sections.flatMap(\.entries).compactMap(HelpPage.flag)).subtracting(["--help"])
+    }()
+}
