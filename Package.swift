@@ -181,7 +181,7 @@ targets += group(
             uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI Threads",
             lifetimes),
         module("GRPC", uses: "Encodings Transport"),
-        module("Posix", uses: "Crashes Logging Store StoreCore Transport", onCallersExecutor),
+        module("Posix", uses: "Crashes Logging Store StoreCore Transport Wire", onCallersExecutor),
         module("WebSockets", uses: "Encodings PKI"),
     ])
 
@@ -328,7 +328,19 @@ targets += group(
         // The code of both is in `martlet` too, which acts as the program by whose name it is called.
         module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging Posix SimulatedNodes Transport Wire"),
         program("martlet-nodes", uses: "ArgumentParser NodesProgram", linker: standalone),
-        module("WireProgram", uses: "APIClient APIErrors ArgumentParser CZlib GRPC KubeClient Transport Wire"),
+        module("Manifests", uses: "APIClient GRPC Kubernetes Wire"),
+        module(
+            "OfflineValidation",
+            uses: """
+                APIClient APIErrors Authentication Authorization BuiltInObjects CEL Controllers Kubernetes Manifests PKI
+                Posix Registry Store Wire
+                """),
+        module(
+            "WireProgram",
+            uses: """
+                APIClient ArgumentParser BuiltInObjects Controllers CZlib Encodings GRPC KubeClient Kubernetes Manifests
+                OfflineValidation Transport Wire
+                """),
         program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone),
     ])
 targets += directory(
@@ -455,6 +467,7 @@ targets += group(
                 API ArgumentParser Authentication Controllers ControlPlane Encodings Joining KubeClient Kubernetes
                 martlet PKI Registry Scheduler SchedulerEngine SimulatedNodes StrategyHost Wire
                 """),
+        tests("OfflineValidation", uses: "CaseFiles Manifests OfflineValidation", data: ["Cases"]),
         tests("OpenAPI", uses: "OpenAPI Wire"),
         tests("OpenIDConnect", uses: "Authentication CaseFiles OpenIDConnect PKI Wire", data: ["Cases"]),
         tests("PKI", uses: "Encodings PKI"),

@@ -11,7 +11,7 @@ import WireProgram
 /// The program. Its subcommands run the control plane and the tools for its store.
 @main
 struct Martlet: AsyncParsableCommand {
-    static let version = "0.1.0"
+    static let version = MartletWire.version
 
     static let configuration = CommandConfiguration(
         commandName: "martlet", abstract: "A Kubernetes control plane in one binary.",
@@ -30,7 +30,7 @@ struct Martlet: AsyncParsableCommand {
 
                 martlet dev -- kubectl get nodes
 
-            martlet-wire works with manifests, and martlet-nodes simulates nodes in a separate process.
+            martlet-wire validates and copies objects, and martlet-nodes simulates nodes in a separate process.
             """,
         version: version,
         subcommands: [

@@ -42,7 +42,6 @@ KNOWN = {
     r"PartialObjectMetadata.*deprecated\.daemonset\.template": "oddity: only whole DaemonSets have this annotation",
     r"service\.name='1' -> 422 in Kubernetes": "version skew: v1.36 allows Service names that start with a digit",
     r"managed \[.*managedFields\.unknown/Update": "oddity: a manager named unknown takes over a custom object",
-    r"422 in Kubernetes, 201 in Martlet.*`selector` not auto-generated": "open: exported Jobs have their old selector",
     r"^head -> 405 in Kubernetes": "improvement: HEAD works like GET",
 }
 

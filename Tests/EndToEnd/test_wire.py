@@ -1,7 +1,9 @@
 """martlet-wire, as people call it: files and pipes, one object and several, and what is not well."""
+import json
 import subprocess
 
 import pytest
+import yaml
 
 from plane import BIN, ROOT
 
@@ -71,3 +73,21 @@ def test_what_kubernetes_would_warn_of_is_told():
     done = wire("encode", stdin=POD + b"spec: {nodeNam: x}\n")
     assert done.returncode == 0 and done.stdout[:4] == b"k8s\0"
     assert b'document 1, line 1: warning: unknown field "spec.nodeNam"' in done.stderr
+    assert b'(line 4; did you mean "nodeName"?)' in done.stderr
+    assert wire("encode", "--validate=strict", stdin=POD + b"spec: {nodeNam: x}\n").returncode == 65
+
+
+def test_all_files_directories_and_custom_resources_are_converted(tmp_path):
+    boat = {"apiVersion": "example.com/v1", "kind": "Boat", "metadata": {"name": "b"}, "spec": {"seats": [1.5, None]}}
+    (tmp_path / "more").mkdir()
+    (tmp_path / "more/boat.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": [boat]}))
+    (tmp_path / "pod.yaml").write_bytes(POD)
+    both = out("encode", "-f", tmp_path / "pod.yaml", "-f", tmp_path / "more")
+    pod, decoded = yaml.safe_load_all(out("decode", stdin=both))
+    assert (pod["metadata"]["name"], decoded) == ("a", boat)
+    assert b'"seats"' in out("inspect", stdin=both)
+    assert json.loads(out("decode", "-o", "json", stdin=POD)) == yaml.safe_load(POD)
+
+
+def test_the_version_is_martlets():
+    assert out("--version") == subprocess.run([BIN / "martlet", "--version"], capture_output=True, check=True).stdout

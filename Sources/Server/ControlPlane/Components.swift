@@ -8,6 +8,7 @@ import InProcess
 import Kubernetes
 import Logging
 import PKI
+import Posix
 import Registry
 import Scheduler
 import SimulatedNodes

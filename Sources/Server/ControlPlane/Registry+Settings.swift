@@ -5,6 +5,7 @@ import CEL
 import Kubernetes
 import Logging
 import PKI
+import Posix
 import Registry
 import Store
 import Transport

@@ -48,9 +48,9 @@ enum Files {
     }
 
     /// Writes a line to standard error.
-    static func say(_ line: String) {
+    static func say(_ line: String, terminator: String = "\n") {
         do {
-            try writeAll(Array("\(line)\n".utf8), to: STDERR_FILENO, "standard error")
+            try writeAll(Array((line + terminator).utf8), to: STDERR_FILENO, "standard error")
         } catch {
             return  // nobody is left to tell
         }

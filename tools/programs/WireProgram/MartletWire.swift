@@ -1,15 +1,19 @@
 import ArgumentParser
 import KubeClient
 
-/// Converts manifests to Kubernetes' protobuf and back, and moves objects between files and clusters.
+/// Validates manifests, converts them to Kubernetes' protobuf and back, and moves objects between files and clusters.
 public struct MartletWire: AsyncParsableCommand {
     public static let name = "martlet-wire"
+    /// The version of all of Martlet's programs.
+    public static let version = "0.1.0"
     public static let configuration = CommandConfiguration(
         commandName: name,
-        abstract: "Convert Kubernetes objects between YAML, JSON and protobuf, and copy them between clusters.",
+        abstract: "Validate Kubernetes manifests, convert them, and copy objects between clusters.",
         discussion: """
-            Convert and inspect a file, or copy the objects of one cluster to another:
+            Check manifests without a cluster, convert and inspect a file, or copy the objects of one cluster to \
+            another:
 
+                martlet-wire validate -f manifests/
                 martlet-wire encode -f web.yaml -o web.bin
                 martlet-wire inspect -f web.bin
                 martlet-wire export --kubeconfig old.kubeconfig > all.yaml
@@ -18,32 +22,14 @@ public struct MartletWire: AsyncParsableCommand {
             A single object has the encoding of kube-apiserver: the bytes `k8s\\0` and an envelope. \
             Several objects are each preceded by their length in four bytes, big-endian, as in a watch.
 
-            Exit status: 0 for success, 1 if an object was refused, 64 for invalid flags, 65 for invalid \
+            Exit status: 0 for success, 1 if an object was rejected, 64 for invalid flags, 65 for invalid \
             input, 66 if the input cannot be read, 69 if the server cannot be reached, 73 if the output \
             cannot be written.
             """,
-        subcommands: [Encode.self, Decode.self, Inspect.self, Submit.self, Export.self])
+        version: version,
+        subcommands: [Validate.self, Encode.self, Decode.self, Inspect.self, Submit.self, Export.self])
 
     public init() {}
-}
-
-/// The input and output files.
-struct Input: ParsableArguments {
-    @Option(
-        name: .customShort("f"),
-        help: ArgumentHelp(
-            "File to read; - for standard input.",
-            valueName: "file"))
-    var path = "-"
-}
-
-struct Output: ParsableArguments {
-    @Option(
-        name: .customShort("o"),
-        help: ArgumentHelp(
-            "File to write; - for standard output.",
-            valueName: "file"))
-    var path = "-"
 }
 
 extension KubeconfigOptions {

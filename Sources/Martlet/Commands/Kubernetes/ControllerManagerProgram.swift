@@ -6,6 +6,7 @@ import Glibc
 import Kubernetes
 import Logging
 import PKI
+import Posix
 import Wire
 
 /// The program `kube-controller-manager`, with the flags of kubeadm's manifest.

@@ -5,9 +5,9 @@ import Wire
 /// Decides whether a definition gets the names that it requests.
 ///
 /// - Source: the controllers of Kubernetes' apiextensions-apiserver, which reach the same result in several steps.
-enum DefinitionStatus {
+package enum DefinitionStatus {
     /// Returns the status of a definition, given the other definitions of its group.
-    static func of(
+    package static func of(
         _ definition: Definition, among others: @autoclosure () -> [Definition], now: Timestamp
     ) -> ApiextensionsV1.CustomResourceDefinitionStatus {
         var status = definition.status

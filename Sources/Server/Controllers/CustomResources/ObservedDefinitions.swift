@@ -5,7 +5,7 @@ import Logging
 import Synchronization
 import Wire
 
-typealias Definition = ApiextensionsV1.CustomResourceDefinition
+package typealias Definition = ApiextensionsV1.CustomResourceDefinition
 
 /// A local copy of the cluster's CustomResourceDefinitions, without their schemas.
 final class ObservedDefinitions: Sendable {

@@ -12,9 +12,23 @@ public enum Documents {
     /// Why a file cannot be split into documents.
     public struct Failure: Error, Equatable, CustomStringConvertible {
         public let description: String
+        /// The description without a position.
+        public let problem: String
+        /// The line to correct, from 1.
+        public let line: Int
 
-        fileprivate init(description: String) { self.description = description }
-        fileprivate init(_ error: YAMLError) { description = error.description }
+        init(_ problem: String, line: Int = 1, place: String? = nil) {
+            description = place.map { "\($0): \(problem)" } ?? problem
+            self.problem = problem
+            self.line = line
+        }
+
+        /// - Parameter firstLine: Of the document, for an error that has no line.
+        init(_ error: YAMLError, firstLine: Int = 1) {
+            description = error.description
+            problem = "yaml: \(error.problem)"
+            line = error.sourceLine > 0 ? error.sourceLine : firstLine
+        }
     }
 
     /// The largest file, in bytes: many objects of the largest size.
@@ -27,22 +41,11 @@ public enum Documents {
     /// between documents. A byte-order mark says whether the text is in UTF-8 or UTF-16.
     public static func split(_ file: [UInt8]) throws(Failure) -> [Document] {
         guard file.count <= fileBytesMax else {
-            throw Failure(description: "the file is larger than \(fileBytesMax) bytes")
+            throw Failure("the file is larger than \(fileBytesMax) bytes")
         }
         let bytes = utf8(file)
         var documents: [Document] = []
-        var rest = 0
-        var problem: Failure?
-        if bytes.first(where: { !isSpace($0) }) == UInt8(ascii: "{") {
-            problem = readJSON(bytes, into: &documents, end: &rest)
-            guard let problem else { return documents }
-            guard documents.count <= 1 else { throw problem }
-            // YAML continues on the next line, which may be `---`.
-            while rest < bytes.count, isSpace(bytes[rest]) {
-                rest += 1
-                if bytes[rest - 1] == 0x0a { break }
-            }
-        }
+        let (rest, problem) = try readLeadingJSON(bytes, into: &documents)
         var yaml: [YAMLAsJSON] = []
         do {
             let linesBefore = bytes[..<rest].count { $0 == 0x0a }
@@ -57,8 +60,26 @@ public enum Documents {
         return documents + yaml.map { Document(json: $0.json, line: $0.line, issue: $0.issue) }
     }
 
+    /// Reads the JSON documents that a file begins with.
+    ///
+    /// - Returns: The offset from which the file is YAML, and why that part is not JSON if the file begins like JSON.
+    static func readLeadingJSON(
+        _ bytes: [UInt8], into documents: inout [Document]
+    ) throws(Failure) -> (rest: Int, problem: Failure?) {
+        guard bytes.first(where: { !isSpace($0) }) == UInt8(ascii: "{") else { return (0, nil) }
+        var rest = 0
+        guard let problem = readJSON(bytes, into: &documents, end: &rest) else { return (bytes.count, nil) }
+        guard documents.count <= 1 else { throw problem }
+        // YAML continues on the next line, which may be `---`.
+        while rest < bytes.count, isSpace(bytes[rest]) {
+            rest += 1
+            if bytes[rest - 1] == 0x0a { break }
+        }
+        return (rest, problem)
+    }
+
     /// The text of a file in UTF-8, without its byte-order mark.
-    private static func utf8(_ file: [UInt8]) -> [UInt8] {
+    public static func utf8(_ file: [UInt8]) -> [UInt8] {
         if file.starts(with: [0xef, 0xbb, 0xbf]) { return Array(file.dropFirst(3)) }
         let isLittleEndian = file.starts(with: [0xff, 0xfe])
         guard isLittleEndian || file.starts(with: [0xfe, 0xff]) else { return file }
@@ -93,7 +114,8 @@ public enum Documents {
             }
             return nil
         } catch {
-            return Failure(description: "\(place(of: error.offset, in: bytes)): \(error)")
+            let line = bytes.prefix(error.offset).count { $0 == 0x0a } + 1
+            return Failure("\(error)", line: line, place: place(of: error.offset, in: bytes))
         }
     }
 
@@ -112,7 +134,7 @@ public enum Documents {
 
 extension ByteCursor {
     /// Line ends in a range.
-    fileprivate func lines(_ range: Range<Int>) -> Int {
+    func lines(_ range: Range<Int>) -> Int {
         range.count { self[$0] == 0x0a }
     }
 }

@@ -26,9 +26,15 @@ public struct YAMLError: Error, Equatable, CustomStringConvertible {
     public let description: String
     /// From 1; 0 if unknown.
     public let line: Int
+    /// The description without its line.
+    let problem: String
+    /// The line to correct, from 1; 0 if unknown. Kubernetes often names an earlier line, or none.
+    let sourceLine: Int
 
-    init(_ problem: String, line: Int) {
+    init(_ problem: String, line: Int, sourceLine: Int? = nil) {
         self.line = line
+        self.problem = problem
+        self.sourceLine = sourceLine ?? line
         description = line > 0 ? "yaml: line \(line): \(problem)" : "yaml: \(problem)"
     }
 }
@@ -83,7 +89,25 @@ public struct YAMLError: Error, Equatable, CustomStringConvertible {
         let text = unsafe parser.pointee.problem.map { unsafe String(cString: $0) }
         return YAMLError(
             text ?? "unknown problem parsing YAML content",
-            line: line == 0 ? 0 : linesBefore + (isScanner ? line + 1 : line))
+            line: line == 0 ? 0 : linesBefore + (isScanner ? line + 1 : line),
+            sourceLine: linesBefore + 1 + linesBeforeMistake(text ?? "", context: context, problem: problem))
+    }
+
+    /// Problems that show only after the construct that has them, such as a quote that is never closed.
+    private static let lateProblems = [
+        "could not find expected ':'", "found unexpected end of stream", "found unexpected document indicator",
+        "did not find expected ','",
+    ]
+
+    private func linesBeforeMistake(_ text: String, context: Int, problem: Int) -> Int {
+        guard unsafe parser.pointee.error == YAML_READER_ERROR else {
+            return Self.lateProblems.contains(where: text.hasPrefix) ? context : problem
+        }
+        var count = 0
+        for index in 0..<(unsafe min(Int(clamping: parser.pointee.problem_offset), input.count - 1)) {
+            if unsafe input[index] == 0x0a { count += 1 }
+        }
+        return count
     }
 }
 

@@ -14,6 +14,10 @@ struct YAMLNode {
     let height: Int
     /// From 1; an alias has its own line.
     var line: Int
+    /// The line of its key, if it is the value of a mapping.
+    var keyLine = 0
+    /// Whether a merge key has added it to its mapping.
+    var isMerged = false
 }
 
 /// One document of a file.
@@ -32,6 +36,7 @@ struct YAMLComposer: ~Copyable {
     private var anchors: [String: YAMLNode] = [:]
     private var repeated: [String] = []
     private var nodes = 0
+    var nodesMax = InputLimits.yamlNodesMax
 
     /// - Parameter endsLine: Whether to add a line end to a last line without one.
     init(_ bytes: RawSpan, linesBefore: Int = 0, endsLine: Bool = false) {
@@ -62,14 +67,14 @@ struct YAMLComposer: ~Copyable {
         switch event.content {
         case .alias(let name): node = try expand(name, event, depth)
         case .scalar(let text, let isImplicit):
-            let scalar = try scalar(text, isImplicit, event.tag)
+            let scalar = try scalar(text, isImplicit, event)
             node = YAMLNode(content: .scalar(scalar), count: 1, height: 0, line: event.line)
         case .sequenceStart: node = try sequence(depth, event.line)
         case .mappingStart: node = try mapping(depth, event.line)
         default: throw YAMLError("did not find expected node content", line: event.line)
         }
         if !event.isAlias { nodes += 1 }
-        guard nodes <= InputLimits.yamlNodesMax else {
+        guard nodes <= nodesMax else {
             throw YAMLError("document contains excessive aliasing", line: 0)
         }
         if let anchor = event.anchor { anchors[anchor] = node }
@@ -80,7 +85,7 @@ struct YAMLComposer: ~Copyable {
         -> YAMLNode
     {
         guard var node = anchors[name] else {
-            throw YAMLError("unknown anchor '\(name)' referenced", line: 0)
+            throw YAMLError("unknown anchor '\(name)' referenced", line: 0, sourceLine: event.line)
         }
         guard depth + node.height < InputLimits.depthMax else {
             throw YAMLError("exceeded max depth", line: event.line)
@@ -90,13 +95,13 @@ struct YAMLComposer: ~Copyable {
         return node
     }
 
-    private func scalar(_ text: String, _ isImplicit: Bool, _ tag: String?) throws(YAMLError)
+    private func scalar(_ text: String, _ isImplicit: Bool, _ event: YAMLEvent) throws(YAMLError)
         -> YAMLScalar
     {
         do {
-            return try YAMLScalar(text, tag: tag, isImplicit: isImplicit)
+            return try YAMLScalar(text, tag: event.tag, isImplicit: isImplicit)
         } catch {
-            throw YAMLError(error.description, line: 0)
+            throw YAMLError(error.description, line: 0, sourceLine: event.line)
         }
     }
 
@@ -120,7 +125,8 @@ struct YAMLComposer: ~Copyable {
             if case .mappingEnd = event.content { break }
             let key = try node(event, depth: depth + 1)
             let next = try events.next()
-            let value = try node(next, depth: depth + 1)
+            var value = try node(next, depth: depth + 1)
+            value.keyLine = event.line
             let added: [(key: String, value: YAMLNode)] =
                 try event.isMergeKey
                 ? YAMLComposer.merged(value, isAlias: next.isAlias)
@@ -151,10 +157,12 @@ struct YAMLComposer: ~Copyable {
         var entries: [(key: String, value: YAMLNode)] = []
         for map in maps {
             guard case .mapping(let part) = map.content else {
-                throw YAMLError("map merge requires map or sequence of maps as the value", line: 0)
+                throw YAMLError(
+                    "map merge requires map or sequence of maps as the value", line: 0, sourceLine: node.line)
             }
             entries += part
         }
+        for index in entries.indices { entries[index].value.isMerged = true }
         return entries
     }
 

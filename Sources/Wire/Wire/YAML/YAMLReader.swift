@@ -51,7 +51,7 @@ public struct YAMLAsJSON: Sendable {
     }
 
     /// Splits at lines that begin with `---`.
-    private static func parts(of bytes: ByteCursor, _ linesBefore: Int) throws(YAMLError)
+    static func parts(of bytes: ByteCursor, _ linesBefore: Int) throws(YAMLError)
         -> [(range: Range<Int>, linesBefore: Int)]
     {
         var parts: [(range: Range<Int>, linesBefore: Int)] = []
@@ -91,7 +91,7 @@ public struct YAMLAsJSON: Sendable {
         (self.json, self.line, self.repeated) = (json, line, repeated)
     }
 
-    private static func write(_ node: YAMLNode, into writer: inout ByteWriter) throws(YAMLError) {
+    static func write(_ node: YAMLNode, into writer: inout ByteWriter) throws(YAMLError) {
         guard writer.count <= InputLimits.objectBytesMax else { throw tooBig }
         switch node.content {
         case .scalar(let scalar): try write(scalar, into: &writer)

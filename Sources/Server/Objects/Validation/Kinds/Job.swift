@@ -39,20 +39,20 @@ enum JobRules {
         if job.metadata.labels.isEmpty { job.metadata.labels = job.spec.template.metadata.labels }
     }
 
-    /// A job that does not choose its own selector selects by its UID.
+    /// A job that does not choose its own selector selects by its UID. Validation rejects other values of these labels.
     @Sendable private static func create(_ job: inout BatchV1.Job, _ context: ValidationContext) {
         if job.spec.manualSelector == true { return }
         job.spec.manualSelector = false
         let uid = job.metadata.uid
         let name = job.metadata.name
-        let all = job.spec.template.metadata.labels.merging(labels(name: name, uid: uid)) { $1 }
+        let all = job.spec.template.metadata.labels.merging(labels(name: name, uid: uid)) { given, _ in given }
         // A Job without labels of its own has its template's.
         if context.isSentWithoutLabels, job.metadata.labels == job.spec.template.metadata.labels {
             job.metadata.labels = all
         }
         job.spec.template.metadata.labels = all
         var selector = job.spec.selector ?? MetaV1.LabelSelector()
-        selector.matchLabels["batch.kubernetes.io/controller-uid"] = uid
+        selector.matchLabels.merge(["batch.kubernetes.io/controller-uid": uid]) { given, _ in given }
         job.spec.selector = selector
     }
 
@@ -78,9 +78,19 @@ enum JobRules {
     /// The selector of a job is the server's, unless it says that it has its own.
     private static func generatedSelector(_ job: BatchV1.Job, _ errors: inout ErrorCollector) {
         guard job.spec.manualSelector != true, let selector = job.spec.selector else { return }
-        let expected = CoreV1.PodTemplateSpec {
-            $0.metadata.labels = labels(name: job.metadata.name, uid: job.metadata.uid)
+        let generated: [String: String] = labels(name: job.metadata.name, uid: job.metadata.uid)
+        let given: [String: String] = job.spec.template.metadata.labels
+        for key in ["controller-uid", "job-name", "batch.kubernetes.io/controller-uid", "batch.kubernetes.io/job-name"]
+        {
+            guard let value = generated[key], given[key] != value else { continue }
+            let field = "spec.template.metadata.labels[\(key)]"
+            if given[key] == nil {
+                errors.required(field, "must be '\(value)'")
+            } else {
+                errors.invalid(field, JSONValue(job.spec.template.metadata.tree["labels"]), "must be '\(value)'")
+            }
         }
+        let expected = CoreV1.PodTemplateSpec { $0.metadata.labels = generated }
         if !WorkloadTemplate.selects(selector, expected) {
             errors.invalid("spec.selector", JSONValue(selector.value), "`selector` not auto-generated")
         }

@@ -1,4 +1,3 @@
-import Posix
 import Wire
 
 /// The machine's time zone database.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Manifests
 import Wire
 
 struct Inspect: ParsableCommand {
@@ -10,16 +11,18 @@ struct Inspect: ParsableCommand {
 
     func run() throws {
         try reporting {
-            let name = Files.shown(input.path, "standard input")
-            var bytes = try Files.read(input.path)
-            if Gzip.isCompressed(bytes) { bytes = try Gzip.expand(bytes) }
-            var lines: [String] = []
-            var failure: Failure?
-            for place in try Frames.split(bytes, name) where failure == nil {
-                failure = inspect(bytes, place, name, &lines)
+            var fileCount = 0
+            try ObjectFiles.forEachFile(in: input.paths, extensions: ["pb", "bin", "gz"]) { name, bytes in
+                var lines: [String] = []
+                var failure: Failure?
+                for place in try Frames.split(bytes, in: name) where failure == nil {
+                    failure = inspect(bytes, place, name, &lines)
+                }
+                try Files.write(Array((lines.joined(separator: "\n") + "\n").utf8), to: "-")
+                if let failure { throw failure }
+                fileCount += 1
             }
-            try Files.write(Array((lines.joined(separator: "\n") + "\n").utf8), to: "-")
-            if let failure { throw failure }
+            if fileCount == 0 { throw Failure(.data, "\(ObjectFiles.names(input.paths)): there is no object in it") }
         }
     }
 
@@ -34,6 +37,10 @@ struct Inspect: ParsableCommand {
             lines.append(
                 "\(envelope.apiVersion) \(envelope.kind)"
                     + (type == nil ? " (not in the schema)" : ""))
+            if let json = Frames.json(in: object, envelope) {
+                lines.append("          JSON \(String(decoding: json, as: UTF8.self))")
+                return nil
+            }
             let (inspection, error) = Inspection.read(object, envelope.raw, as: type)
             lines += inspection.fields.map { line($0, base: place.lowerBound) }
             return error.map { Failure(.data, "\(name): \($0)") }

@@ -1,0 +1,178 @@
+"""martlet-wire submit and export, with Martlet's bulk service and with kube-apiserver's REST API."""
+
+import pathlib
+import subprocess
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+import yaml
+
+from conftest import KUBECTLS, Kubectl, eventually
+from plane import BIN, ControlPlane
+from upstream import SERVER, MixedCluster, needs_kubernetes
+
+SHOP = """
+apiVersion: example.com/v1
+kind: Boat
+metadata: {name: ferry, namespace: shop}
+---
+apiVersion: v1
+kind: List
+items:
+- {apiVersion: v1, kind: Namespace, metadata: {name: shop}}
+- {apiVersion: v1, kind: Service, metadata: {name: web, namespace: shop}, spec: {ports: [{port: 80}]}}
+- {apiVersion: v1, kind: Service, metadata: {name: db, namespace: shop}, spec: {clusterIP: None, selector: {a: db}}}
+- {apiVersion: v1, kind: Endpoints, metadata: {name: web, namespace: shop}}
+- apiVersion: batch/v1
+  kind: Job
+  metadata: {name: once, namespace: shop}
+  spec: {suspend: true, template: {spec: {restartPolicy: Never, containers: [{name: a, image: a}]}}}
+- apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata: {name: boats.example.com}
+  spec:
+    group: example.com
+    scope: Namespaced
+    names: {plural: boats, kind: Boat, shortNames: [bt]}
+    versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+"""
+DATABASE = """
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {name: db, namespace: shop}
+spec:
+  selector: {matchLabels: {a: db}}
+  persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}
+  template: {metadata: {labels: {a: db}}, spec: {containers: [{name: a, image: a}]}}
+  volumeClaimTemplates:
+  - {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
+"""
+METRICS = """
+apiVersion: apiregistration.k8s.io/v1
+kind: APIService
+metadata: {name: v1.down.example.com}
+spec: {group: down.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1, service: {namespace: a, name: a}}
+"""
+MISSPELLED = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: typo, namespace: default}\ndta: {}\n"
+REPEATED = MISSPELLED.replace("dta: {}", "data: {a: b, a: c}")
+
+
+class Wire:
+    def __init__(self, kubeconfig: pathlib.Path) -> None:
+        self.kubeconfig = kubeconfig
+
+    def run(self, *words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
+        command = [BIN / "martlet-wire", *words, "--kubeconfig", self.kubeconfig]
+        return subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=180)
+
+    def submit(self, text: str, *flags: str, status: int = 0) -> str:
+        done = self.run("submit", *flags, "-f", "-", stdin=text)
+        assert done.returncode == status, done.stderr
+        return done.stderr
+
+    def export(self, *words: str) -> str:
+        done = self.run("export", *words)
+        assert done.returncode == 0, done.stderr
+        return done.stdout
+
+    def objects(self, *words: str) -> dict[str, Any]:
+        return by_name(self.export(*words))
+
+
+def by_name(text: str) -> dict[str, Any]:
+    return {f"{one['kind']}/{one['metadata']['name']}": one for one in yaml.safe_load_all(text)}
+
+
+def start(directory: pathlib.Path) -> tuple[Wire, Kubectl]:
+    directory.mkdir()
+    plane = ControlPlane(directory, "--simulated-nodes", "1").start()
+    return Wire(plane.kubeconfig), Kubectl(KUBECTLS["new"], plane)
+
+
+@pytest.fixture(params=["martlet", pytest.param("kubernetes", marks=needs_kubernetes)])
+def server(request: pytest.FixtureRequest, tmp_path: pathlib.Path) -> Iterator[Wire]:
+    if request.param == "martlet":
+        yield start(tmp_path / "server")[0]
+        return
+    cluster = MixedCluster(tmp_path)
+    try:
+        cluster.use(SERVER, "kubernetes")
+        wire = Wire(tmp_path / "admin.conf")
+        assert "--atomic needs Martlet's bulk service" in wire.submit(SHOP, "--atomic", status=64)
+        yield wire
+    finally:
+        cluster.close()
+
+
+def test_nothing_is_dropped_silently(server: Wire) -> None:
+    assert 'unknown field "dta"' in server.submit(MISSPELLED, "--validate=strict", status=1)
+    assert 'duplicate field "data.a" (line 4)' in server.submit(REPEATED, "--validate=strict", status=1)
+    assert 'warning: duplicate field "data.a" (line 4)' in server.submit(REPEATED, "--dry-run")
+    assert "does not match --namespace" in server.submit(MISSPELLED, "-n", "other", status=1)
+    assert server.submit(MISSPELLED, "--dry-run", "--validate=ignore") == "1 of 1 objects created (dry run)\n"
+    assert 'warning: unknown field "dta" (line 4; did you mean "data"?)' in server.submit(MISSPELLED)
+    assert "already exists" in server.submit(MISSPELLED, status=1)
+
+    assert "2 of 7 objects created (dry run); 5 not checked" in server.submit(SHOP, "--dry-run")
+    assert "7 of 7 objects created" in server.submit(SHOP)
+    assert "7 of 7 objects applied" in server.submit(SHOP, "--apply")
+    assert list(server.objects("bt,svc", "jobs.batch", "-n", "shop", "-o", "yaml")) == [
+        "Boat/ferry",
+        "Service/db",
+        "Service/web",
+        "Job/once",
+    ]
+    assert 'did you mean "deployments"?' in server.run("export", "deploymnts").stderr
+
+    # More than a page, beside an API that does not respond.
+    server.submit(METRICS)
+    many = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": f"m{number}"}} for number in range(501)]
+    server.submit(yaml.safe_dump_all(many), "-n", "shop")
+    done = eventually(lambda: (done := server.run("export")) and "down.example.com/v1 is left out" in done.stderr and done)
+    assert set(by_name(done.stdout)) == {
+        *(f"ConfigMap/m{number}" for number in range(501)),
+        *("Namespace/shop", "Boat/ferry", "Service/web", "Service/db", "Endpoints/web", "Job/once", "ConfigMap/typo"),
+        *("CustomResourceDefinition/boats.example.com", "APIService/v1.down.example.com"),
+    }
+
+
+def test_a_copy_keeps_its_volumes(tmp_path: pathlib.Path) -> None:
+    old, old_kubectl = start(tmp_path / "old")
+    new, kubectl = start(tmp_path / "new")
+    old.submit(SHOP + "---" + DATABASE)
+
+    def bound_volume(kubectl: Kubectl) -> Any:
+        claim = kubectl.json("get", "-n", "shop", "pvc", "data-db-0")
+        assert claim["status"]["phase"] == "Bound"
+        return kubectl.json("get", "pv", claim["spec"]["volumeName"])
+
+    def check_and_remove_copy() -> None:
+        copied = eventually(lambda: bound_volume(kubectl))
+        assert copied["metadata"]["name"] == volume["metadata"]["name"]
+        kubectl("delete", "-n", "shop", "sts,pvc,job", "--all")
+        eventually(lambda: [one["status"]["phase"] for one in kubectl.json("get", "pv")["items"]] == ["Released"])
+
+    volume = eventually(lambda: bound_volume(old_kubectl))
+    assert volume["spec"]["persistentVolumeReclaimPolicy"] == "Delete"
+    assert {"Namespace/shop", f"PersistentVolume/{volume['metadata']['name']}"} < set(old.objects("-n", "shop"))
+    assert old.export("pods", "-n", "shop") == ""
+    assert "nodeName" not in old.objects("pods", "-n", "shop", "--include-owned")["Pod/db-0"]["spec"]
+    assert "10 of 10 objects created\n" in new.submit(old.export())
+    check_and_remove_copy()
+    [released] = new.objects("pv").values()
+    assert released["spec"]["claimRef"]["uid"]
+    kubectl("delete", "pv", "--all")
+
+    # As earlier versions have written it.
+    earlier = old_kubectl.json("get", "-n", "shop", "job,pvc,pv,sa,priorityclass")["items"]
+    for one in earlier:
+        del one["metadata"]["uid"]
+        one["metadata"].pop("ownerReferences", None)
+        one.pop("status", None)
+    said = new.submit(yaml.safe_dump_all(earlier))
+    assert "3 of 6 objects created; 3 skipped" in said and "reclaim policy Retain" in said
+    check_and_remove_copy()
+
+    earlier[0]["metadata"]["name"] = "second"
+    assert "`selector` not auto-generated" in new.submit(yaml.safe_dump(earlier[0]), status=1)

@@ -1,0 +1,115 @@
+import APIClient
+import Kubernetes
+import Wire
+
+/// An object from a file.
+package struct Manifest: Sendable {
+    /// Where an object is in its file.
+    package struct Origin: Sendable {
+        package var file: String
+        /// The line on which the object begins; nil in a binary file.
+        package var line: Int?
+        /// The number of the document, or of the object in a binary file, from 1.
+        package var number = 1
+        /// The number of the item in a List, from 1.
+        package var item: Int?
+        /// The template that Helm has rendered the object from.
+        package var template: String?
+
+        package init(file: String, line: Int? = nil) {
+            self.file = file
+            self.line = line
+        }
+    }
+
+    /// The key of a map that is written twice.
+    package typealias Duplicate = (path: String, line: Int)
+
+    package var origin: Origin
+    package var identity: ObjectIdentity
+    /// JSON, or Kubernetes' protobuf with its envelope.
+    package var bytes: [UInt8]
+    /// Nil in a binary file.
+    package var outline: Outline?
+    package var duplicates: [Duplicate] = []
+
+    package var isProtobuf: Bool { bytes.starts(with: Frames.magic) }
+
+    /// Returns the object as JSON.
+    package func json() throws(DecodeError) -> [UInt8] {
+        guard isProtobuf else { return bytes }
+        let decoded = try ObjectCodec.decode(bytes, .protobuf)
+        return ObjectCodec.encode(decoded.object, .json, apiVersion: decoded.apiVersion)
+    }
+
+    /// The object as a tree without a schema; nil if it is too large or cannot be decoded, which the server reports.
+    package var content: ValueMap? {
+        do { return if case .map(let object) = try Value(json: json()) { object } else { nil } } catch { return nil }
+    }
+
+    /// Returns the manifest without these fields of its metadata.
+    package func removingMetadata(_ names: String...) -> Manifest {
+        if let outline, names.allSatisfy({ outline["metadata"]?[$0] == nil }) { return self }
+        guard var object = content, names.contains(where: { object[at: "metadata", $0] != nil }) else { return self }
+        for name in names { object[at: "metadata", name] = nil }
+        var manifest = self
+        manifest.bytes = Value.map(object).json
+        return manifest
+    }
+}
+
+/// The kind and the name of an object, as they are written. Absent fields are empty.
+package struct ObjectIdentity: Hashable, Sendable {
+    package var apiVersion: String
+    package var kind: String
+    package var namespace: String
+    package var name: String
+
+    package init(apiVersion: String, kind: String, namespace: String = "", name: String = "") {
+        self.apiVersion = apiVersion
+        self.kind = kind
+        self.namespace = namespace
+        self.name = name
+    }
+
+    package init(_ object: ValueMap) {
+        self.init(
+            apiVersion: object.text("apiVersion"), kind: object.text("kind"),
+            namespace: object.text("metadata", "namespace"), name: object.text("metadata", "name"))
+    }
+
+    package init(_ object: Message) {
+        self.init(apiVersion: object.type.apiVersion, kind: object.type.kind)
+        guard object.type.hasObjectMeta else { return }
+        namespace = object.objectMeta.namespace
+        name = object.objectMeta.name
+    }
+
+    /// Empty for the core group.
+    package var group: String {
+        apiVersion.utf8.contains(UInt8(ascii: "/")) ? String(apiVersion.prefix { $0 != "/" }) : ""
+    }
+
+    /// The kind with its group, as kubectl writes it: `Pod`, `Deployment.apps`.
+    package var qualifiedKind: String {
+        let group = group
+        return group.isEmpty ? kind : "\(kind).\(group)"
+    }
+
+    /// Whether only a CustomResourceDefinition or an extension API server can provide the kind.
+    package var isCustom: Bool { group.contains(".") && !Self.builtInGroups.contains(group) }
+
+    private static let builtInGroups = Set(Schema.resourceTypes.map(\.group))
+}
+
+extension DecodeError {
+    /// The error in one sentence.
+    package var explanation: String {
+        switch self {
+        case .unrecognized(let text): text
+        case .unknownKind(let apiVersion, let kind): "no kind \"\(kind)\" is known in \"\(apiVersion)\""
+        case .malformed(let text, let apiVersion, let kind): "\(kind) of \(apiVersion): \(text)"
+        case .tooBig: "the object is larger than \(InputLimits.objectBytesMax) bytes"
+        }
+    }
+}

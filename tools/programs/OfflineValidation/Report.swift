@@ -1,0 +1,166 @@
+import Manifests
+import Wire
+
+/// The findings of a run, in the formats for people and for CI systems.
+package struct Report: Sendable {
+    package enum Format: String, CaseIterable, Sendable {
+        case text, json, junit, github
+    }
+
+    private let verdicts: [Verdict]
+
+    /// - Parameter warningsAreErrors: Whether to report each warning as an error.
+    package init(_ verdicts: [Verdict], warningsAreErrors: Bool = false) {
+        var verdicts = verdicts
+        for index in verdicts.indices where warningsAreErrors {
+            for number in verdicts[index].findings.indices { verdicts[index].findings[number].severity = .error }
+        }
+        self.verdicts = verdicts
+    }
+
+    package var hasErrors: Bool { count(.error) > 0 }
+
+    /// `12 objects, 1 error, 2 warnings`
+    package var summary: String {
+        let counts: [(Int, String)] = [(objectCount, "object"), (count(.error), "error"), (count(.warning), "warning")]
+        return counts.map { "\($0) \($1)\($0 == 1 ? "" : "s")" }.joined(separator: ", ")
+    }
+
+    package func rendered(as format: Format) -> String {
+        switch format {
+        case .text: all.map { Self.line($1, $0) + "\n" }.joined()
+        case .json: json
+        case .junit: junit
+        case .github: all.map { Self.annotation($1, $0) + "\n" }.joined()
+        }
+    }
+
+    private var all: [(Verdict, Finding)] { verdicts.flatMap { verdict in verdict.findings.map { (verdict, $0) } } }
+    private var objectCount: Int { verdicts.count { $0.identity != nil } }
+    private func count(_ severity: Finding.Severity) -> Int { all.count { $0.1.severity == severity } }
+
+    // MARK: Text
+
+    private static func line(_ finding: Finding, _ verdict: Verdict) -> String {
+        let subject: String = verdict.title.map { "\($0): " } ?? ""
+        let text = "\(verdict.origin.file):\(finding.line): \(finding.severity): \(subject)\(text(finding, verdict))"
+        return escaped(text) { $0 == "\n" ? "\n    " : nil }
+    }
+
+    private static func text(_ finding: Finding, _ verdict: Verdict) -> String {
+        let message: Substring = finding.message.hasSuffix("\n") ? finding.message.dropLast() : finding.message[...]
+        return message + (finding.suggestion.map { " (\($0))" } ?? "")
+            + (verdict.origin.template.map { " [\($0)]" } ?? "")
+    }
+
+    /// Applies `replacement`, and makes the remaining control characters visible.
+    private static func escaped(_ text: String, _ replacement: (Unicode.Scalar) -> String?) -> String {
+        text.unicodeScalars.reduce(into: "") { result, scalar in
+            let isControl: Bool =
+                scalar.properties.generalCategory == .control || scalar.properties.isNoncharacterCodePoint
+            if let replaced = replacement(scalar) {
+                result += replaced
+            } else if isControl {
+                result += scalar.escaped(asASCII: true)
+            } else {
+                result.unicodeScalars.append(scalar)
+            }
+        }
+    }
+
+    // MARK: GitHub Actions
+
+    private static func annotation(_ finding: Finding, _ verdict: Verdict) -> String {
+        let inData: [Unicode.Scalar: String] = ["%": "%25", "\r": "%0D", "\n": "%0A"]
+        func property(_ text: String) -> String { escaped(text) { inData[$0] ?? [":": "%3A", ",": "%2C"][$0] } }
+        let title: String = verdict.title.map { ",title=\(property($0))" } ?? ""
+        let message: String = escaped(text(finding, verdict)) { inData[$0] }
+        // GitHub matches the path with those of the repository.
+        let file = String(verdict.origin.file.trimmingPrefix("./"))
+        return "::\(finding.severity) file=\(property(file)),line=\(finding.line)\(title)::\(message)"
+    }
+
+    // MARK: JSON
+
+    private var json: String {
+        let findings: [Value] = all.map { verdict, finding in
+            var entry = ValueMap()
+            let texts: [String: String?] = [
+                "file": verdict.origin.file, "severity": finding.severity.rawValue, "field": finding.field,
+                "message": finding.message, "suggestion": finding.suggestion, "template": verdict.origin.template,
+                "apiVersion": verdict.identity?.apiVersion, "kind": verdict.identity?.kind,
+                "namespace": verdict.identity?.namespace, "name": verdict.identity?.name,
+            ]
+            for case (let key, let text?) in texts where !text.isEmpty { entry[key] = .string(text) }
+            entry["line"] = .int(Int64(finding.line))
+            return .map(entry)
+        }
+        var report = ValueMap()
+        report["findings"] = .list(findings)
+        report["objects"] = .int(Int64(objectCount))
+        report["skipped"] = .int(Int64(verdicts.count { $0.isSkipped }))
+        report["errors"] = .int(Int64(count(.error)))
+        report["warnings"] = .int(Int64(count(.warning)))
+        return String(decoding: Value.map(report).json, as: UTF8.self) + "\n"
+    }
+
+    // MARK: JUnit
+
+    /// Has a test suite for each file, and a test case for each object.
+    private var junit: String {
+        let files: [String: [Verdict]] = Dictionary(grouping: verdicts, by: \.origin.file)
+        var lines = [
+            #"<?xml version="1.0" encoding="UTF-8"?>"#, #"<testsuites name="martlet-wire" \#(Self.counts(verdicts))>"#,
+        ]
+        for (file, verdicts) in files.sorted(by: { $0.key < $1.key }) {
+            lines.append(#"  <testsuite name="\#(Self.xml(file))" \#(Self.counts(verdicts))>"#)
+            lines += verdicts.flatMap(Self.testCase)
+            lines.append("  </testsuite>")
+        }
+        return (lines + ["</testsuites>", ""]).joined(separator: "\n")
+    }
+
+    private static func counts(_ verdicts: [Verdict]) -> String {
+        let failures: Int = verdicts.count { !$0.findings(.error).isEmpty }
+        let skipped: Int = verdicts.count { $0.isSkipped && $0.findings(.error).isEmpty }
+        return #"tests="\#(verdicts.count)" failures="\#(failures)" errors="0" skipped="\#(skipped)""#
+    }
+
+    private static func testCase(_ verdict: Verdict) -> [String] {
+        func text(_ findings: [Finding]) -> String {
+            xml(findings.map { Self.line($0, verdict) }.joined(separator: "\n"))
+        }
+        let file: String = xml(verdict.origin.file)
+        let line: Int = verdict.origin.line ?? 1
+        let name: String = xml(verdict.title ?? "line \(line)")
+        var lines = [#"    <testcase name="\#(name)" classname="\#(file)" file="\#(file)" line="\#(line)">"#]
+        let errors: [Finding] = verdict.findings(.error)
+        let warnings: [Finding] = verdict.findings(.warning)
+        if let first = errors.first {
+            lines.append(#"      <failure message="\#(xml(first.message))">\#(text(errors))</failure>"#)
+        } else if verdict.isSkipped {
+            lines.append("      <skipped/>")
+        }
+        if !warnings.isEmpty { lines.append("      <system-out>\(text(warnings))</system-out>") }
+        return lines + ["    </testcase>"]
+    }
+
+    private static func xml(_ text: String) -> String {
+        let entities: [Unicode.Scalar: String] = [
+            "&": "&amp;", "<": "&lt;", ">": "&gt;", "\"": "&quot;", "\n": "&#10;",
+        ]
+        return escaped(text) { entities[$0] }
+    }
+}
+
+extension Verdict {
+    /// `Deployment shop/web`
+    fileprivate var title: String? {
+        identity.map { identity in
+            let name: String = [identity.namespace, identity.name].filter { !$0.isEmpty }.joined(separator: "/")
+            return identity.name.isEmpty ? identity.kind : "\(identity.kind) \(name)"
+        }
+    }
+
+    fileprivate func findings(_ severity: Finding.Severity) -> [Finding] { findings.filter { $0.severity == severity } }
+}

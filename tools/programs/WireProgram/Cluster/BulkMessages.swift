@@ -1,0 +1,96 @@
+import GRPC
+import KubeClient
+import Manifests
+import OfflineValidation
+import Transport
+
+/// The messages of `proto/martlet/bulk/v1/bulk.proto` that this tool sends and receives.
+enum BulkMessages {
+    /// A batch that creates or applies objects.
+    static func batch(_ writes: [Cluster.Write], _ settings: WriteSettings) -> [UInt8] {
+        var batch = FieldWriter()
+        for (id, manifest) in writes {
+            batch.addMessage(2) { operation in
+                operation.add(1, UInt64(id))
+                operation.addMessage(settings.applies ? 13 : 10) { action in
+                    action.add(1, manifest.bytes)
+                    if settings.applies { action.add(2, true) }
+                }
+            }
+        }
+        batch.addMessage(3) { $0.add(3, settings.namespace) }
+        batch.add(6, settings.isAtomic)
+        batch.add(8, Cluster.userAgent)
+        batch.add(9, settings.fieldValidation.parameter)
+        batch.add(10, settings.isDryRun)
+        return batch.bytes
+    }
+
+    static func outcomes(_ result: [UInt8]) throws(FieldReader.Failure) -> [WriteOutcome] {
+        var (reader, outcomes) = (FieldReader(result), [WriteOutcome]())
+        while let field = try reader.next() {
+            guard field.number == 2 else { continue }
+            var (inner, outcome) = (try reader.message(field), WriteOutcome())
+            while let field = try inner.next() {
+                switch field.number {
+                case 1: outcome.id = Int(clamping: try inner.number(field))
+                case 2: outcome.code = Int(clamping: try inner.number(field))
+                case 3: outcome.reason = try inner.text(field)
+                case 4: outcome.message = try inner.text(field)
+                case 6: outcome.retryAfterSeconds = Int(clamping: try inner.number(field))
+                case 13: outcome.warnings.append(try inner.text(field))
+                default: break
+                }
+            }
+            outcomes.append(outcome)
+        }
+        return outcomes
+    }
+
+    /// A request for whole objects in JSON.
+    static func readRequest(_ resources: [APIResource], namespace: String, selector: String) -> [UInt8] {
+        var request = FieldWriter()
+        for resource in resources {
+            request.addMessage(1) { selection in
+                selection.addMessage(1) { target in
+                    target.add(1, resource.apiVersion)
+                    target.add(2, resource.name)
+                    if resource.isNamespaced { target.add(3, namespace) }
+                }
+                selection.add(3, selector)
+            }
+        }
+        request.add(2, UInt64(2))  // JSON
+        request.add(3, UInt64(3))  // whole objects
+        return request.bytes
+    }
+
+    /// Returns the objects of a result, each with the index of its resource in the request.
+    static func objects(_ result: [UInt8]) throws(FieldReader.Failure) -> [(selection: Int, json: [UInt8])] {
+        var reader = FieldReader(result)
+        var objects: [(selection: Int, json: [UInt8])] = []
+        while let field = try reader.next() {
+            guard field.number == 1 else { continue }
+            var inner = try reader.message(field)
+            var object: (selection: Int, json: [UInt8]) = (0, [])
+            while let field = try inner.next() {
+                if field.number == 1 { object.selection = Int(UInt16(clamping: try inner.number(field))) }
+                if field.number == 6 { object.json = try inner.array(field) }
+            }
+            objects.append(object)
+        }
+        return objects
+    }
+}
+
+extension GRPCClientCall {
+    /// Begins a call of the cluster of a kubeconfig file.
+    static func begin(_ method: String, kubeconfig config: Kubeconfig) async throws -> GRPCClientCall {
+        let configuration = try await config.currentConfiguration()
+        do {
+            return try await GRPCClientCall(
+                configuration,
+                method: "/martlet.bulk.v1.Bulk/\(method)", userAgent: Cluster.userAgent)
+        } catch { throw Failure(.unavailable, "\(config.host):\(config.port): \(error.message)") }
+    }
+}

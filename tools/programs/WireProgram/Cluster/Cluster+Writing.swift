@@ -1,0 +1,187 @@
+import GRPC
+import KubeClient
+import Manifests
+import OfflineValidation
+import Transport
+import Wire
+
+struct WriteSettings: Sendable {
+    /// Of objects that name none.
+    let namespace: String
+    let applies: Bool
+    /// Whether all objects are one batch.
+    let isAtomic: Bool
+    let isDryRun: Bool
+    let fieldValidation: FieldValidation
+}
+
+/// The server's response for one object.
+struct WriteOutcome: Sendable {
+    /// The number that the caller has given to the object.
+    var id = 0
+    var code = 0
+    var reason = ""
+    var message = ""
+    var retryAfterSeconds = 0
+    var warnings: [String] = []
+
+    var isSuccess: Bool { (200..<300).contains(code) }
+}
+
+extension Cluster {
+    typealias Write = (id: Int, manifest: Manifest)
+
+    private static let batchObjectsMax = 100
+    private static let batchBytesMax = 1024 * 1024
+    /// Within the seats that a kube-apiserver's priority levels have for one user.
+    private static let concurrentRequestsMax = 16
+
+    /// Creates or applies objects that do not depend on each other. Writes of the same object keep their order.
+    ///
+    /// - Parameter receive: Is called with outcomes as they arrive, also before an error.
+    func write(_ writes: [Write], _ settings: WriteSettings, receive: ([WriteOutcome]) -> Void) async throws {
+        if hasBulkService { return try await writeInBulk(writes, settings, receive) }
+        let resources: [ObjectIdentity: Result<APIResource, Rejection>] = try await resources(of: writes)
+        guard !settings.isAtomic else {
+            throw Failure(.usage, "--atomic needs Martlet's bulk service, which \(kubeconfig.authority) does not have")
+        }
+        let lanes: [Int: [Write]] = Dictionary(grouping: writes) { id, manifest in
+            let name: String = manifest.identity.name
+            let number: Int = name.isEmpty ? id : [name, namespace(of: manifest, settings)].hashValue
+            return Int(number.magnitude % UInt(Self.concurrentRequestsMax))
+        }
+        var queues: [Int: ArraySlice<Write>] = lanes.mapValues { $0[...] }
+        try await withThrowingTaskGroup(of: (lane: Int, outcome: WriteOutcome).self) { group in
+            var idle = Array(lanes.keys)
+            while true {
+                for lane in idle {
+                    guard let write = queues[lane]?.popFirst(), let resource = resources[write.manifest.identity.ofKind]
+                    else { continue }
+                    group.addTask { (lane, try await request(write, resource, settings)) }
+                }
+                guard let (lane, outcome) = try await group.next() else { return }
+                receive([outcome])
+                idle = [lane]
+            }
+        }
+    }
+
+    // MARK: REST
+
+    private func namespace(of manifest: Manifest, _ settings: WriteSettings) -> String {
+        manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
+    }
+
+    /// Returns the resource of each kind, or why there is none.
+    private func resources(of writes: [Write]) async throws -> [ObjectIdentity: Result<APIResource, Rejection>] {
+        var resources: [ObjectIdentity: Result<APIResource, Rejection>] = [:]
+        let kinds = Set(writes.map(\.manifest.identity.ofKind))
+        for (apiVersion, kinds) in Dictionary(grouping: kinds, by: \.apiVersion) {
+            var served: [APIResource] = []
+            var failure: Rejection?
+            do { served = try await self.resources(of: apiVersion) } catch let error as Rejection
+                where error.code != 401
+            {
+                if error.code != 404 { failure = Rejection(code: error.code, description: "\(apiVersion): \(error)") }
+            }
+            for kind in kinds {
+                let text = "no matches for kind \"\(kind.kind)\" in version \"\(apiVersion)\""
+                resources[kind] =
+                    served.first { $0.kind == kind.kind }.map { .success($0) }
+                    ?? .failure(failure ?? Rejection(code: 404, description: text))
+            }
+        }
+        return resources
+    }
+
+    private func request(
+        _ write: Write, _ found: Result<APIResource, Rejection>, _ settings: WriteSettings
+    ) async throws -> WriteOutcome {
+        let (id, manifest) = write
+        let resource: APIResource
+        do throws(Rejection) { resource = try found.get() } catch {
+            return WriteOutcome(id: id, code: error.code, message: error.description)
+        }
+        guard !settings.applies || !manifest.identity.name.isEmpty else {
+            return WriteOutcome(id: id, code: 400, message: "metadata.name is required for --apply")
+        }
+        let path: String = resource.path(
+            namespace: namespace(of: manifest, settings), name: settings.applies ? manifest.identity.name : nil)
+        var query = "fieldManager=\(Self.userAgent)&fieldValidation=\(settings.fieldValidation.parameter)"
+        if settings.applies { query += "&force=true" }
+        if settings.isDryRun { query += "&dryRun=All" }
+        let mediaType: MediaType = manifest.isProtobuf ? .protobuf : .json
+        let response = try await send(
+            settings.applies ? "PATCH" : "POST", "\(path)?\(query)", body: manifest.bytes,
+            contentType: settings.applies ? "application/apply-patch+yaml" : mediaType.rawValue)
+        var outcome = WriteOutcome(id: id, code: response.status)
+        outcome.warnings = response.headers.values("warning").flatMap(Self.warnings)
+        guard !response.isSuccess else { return outcome }
+        outcome.reason = response.body.jsonObject?.text("reason") ?? ""
+        outcome.message = response.message
+        outcome.retryAfterSeconds = response.retryAfterSeconds
+        return outcome
+    }
+
+    /// Returns the texts in a header such as `299 - "unknown field \"a\""`.
+    private static func warnings(in header: String) -> [String] {
+        var texts: [String] = []
+        var current: String?
+        var isEscaped = false
+        for character in header.unicodeScalars {
+            if isEscaped || character != "\"" && character != "\\" {
+                current?.unicodeScalars.append(character)
+            } else if character == "\"" {
+                if let current { texts.append(current) }
+                current = current == nil ? "" : nil
+            }
+            isEscaped = !isEscaped && character == "\\"
+        }
+        return texts
+    }
+
+    // MARK: The bulk service
+
+    private func writeInBulk(_ writes: [Write], _ settings: WriteSettings, _ receive: ([WriteOutcome]) -> Void)
+        async throws
+    {
+        let call = try await GRPCClientCall.begin("Submit", kubeconfig: kubeconfig)
+        let batches: [[Write]] = settings.isAtomic ? [writes] : Self.batches(of: writes)
+        let sending = Task {
+            for batch in batches {
+                // Reading the results throws the reason.
+                do { try await call.send(BulkMessages.batch(batch, settings)) } catch { return }
+            }
+            await call.finish()
+        }
+        var failure: Failure?
+        do {
+            while let message = try await call.nextMessage() { receive(try BulkMessages.outcomes(message)) }
+        } catch let status as GRPCStatus {
+            failure = Failure(.unavailable, "\(status.message) (\(status.code))")
+        } catch { failure = unreadable("a batch") }
+        await call.cancel()
+        await sending.value
+        await call.shutdown()
+        if let failure { throw failure }
+    }
+
+    private static func batches(of writes: [Write]) -> [[Write]] {
+        var batches: [[Write]] = []
+        var bytes = 0
+        for write in writes {
+            bytes += write.manifest.bytes.count
+            if batches.last?.count ?? batchObjectsMax == batchObjectsMax || bytes > batchBytesMax {
+                batches.append([])
+                bytes = write.manifest.bytes.count
+            }
+            batches[batches.count - 1].append(write)
+        }
+        return batches
+    }
+}
+
+extension ObjectIdentity {
+    /// The identity without the names.
+    fileprivate var ofKind: ObjectIdentity { ObjectIdentity(apiVersion: apiVersion, kind: kind) }
+}

@@ -1,0 +1,123 @@
+import Encodings
+import Manifests
+import Wire
+
+/// A resource in one version, as discovery describes it.
+struct APIResource: Hashable, Sendable {
+    let apiVersion: String
+    let name: String
+    let kind: String
+    var isNamespaced = false
+    var verbs: Set<String> = []
+    /// The singular, the short names and the kind, in lowercase.
+    var aliases: Set<String> = []
+    var categories: Set<String> = []
+
+    static let namespaces = APIResource(apiVersion: "v1", name: "namespaces", kind: "Namespace")
+    static let volumes = APIResource(apiVersion: "v1", name: "persistentvolumes", kind: "PersistentVolume")
+    static let definitions = APIResource(
+        apiVersion: "apiextensions.k8s.io/v1", name: "customresourcedefinitions", kind: "CustomResourceDefinition")
+
+    var identity: ObjectIdentity { ObjectIdentity(apiVersion: apiVersion, kind: kind) }
+    var group: String { identity.group }
+    /// `deployments.apps`
+    var qualifiedName: String { group.isEmpty ? name : "\(name).\(group)" }
+
+    static func path(of apiVersion: String) -> String {
+        let parts: [String] = apiVersion.split(separator: "/").map { PercentEncoding.encode(String($0)) }
+        return (parts.count == 1 ? "/api/" : "/apis/") + parts.joined(separator: "/")
+    }
+
+    func path(namespace: String = "", name object: String? = nil) -> String {
+        let scope: [String] = isNamespaced && !namespace.isEmpty ? ["namespaces", namespace] : []
+        let segments: [String] = scope + [name] + (object.map { [$0] } ?? [])
+        return Self.path(of: apiVersion) + segments.map { "/" + PercentEncoding.encode($0) }.joined()
+    }
+}
+
+extension Cluster {
+    func resources(of apiVersion: String) async throws -> [APIResource] {
+        try await object(at: APIResource.path(of: apiVersion)).maps("resources").compactMap { entry in
+            guard !entry.text("name").contains("/") else { return nil }
+            return APIResource(
+                apiVersion: apiVersion, name: entry.text("name"), kind: entry.text("kind"),
+                isNamespaced: entry["namespaced"] == .bool(true), verbs: Set(entry.texts("verbs")),
+                aliases: Set(
+                    entry.texts("shortNames") + [entry.text("singularName"), entry.text("kind").lowercased()]),
+                categories: Set(entry.texts("categories")))
+        }
+    }
+}
+
+/// The resources that a server has.
+struct Discovery {
+    /// In the server's order of preference.
+    private var all: [APIResource] = []
+    /// The API versions that did not respond, with the reason.
+    private var unavailable: [(apiVersion: String, reason: String)] = []
+
+    init(of cluster: Cluster) async throws {
+        let groups: [ValueMap] = try await cluster.object(at: "/apis").maps("groups")
+        for apiVersion in ["v1"] + groups.flatMap({ $0.maps("versions").map { $0.text("groupVersion") } }) {
+            do { all += try await cluster.resources(of: apiVersion) } catch let error as Rejection {
+                unavailable.append((apiVersion, error.description))
+            }
+        }
+    }
+
+    private var preferred: [APIResource] {
+        var seen: Set<String> = []
+        return all.filter { seen.insert($0.qualifiedName).inserted }
+    }
+
+    /// Returns the resources whose objects the cluster itself stores and clients can create, and warns of the others.
+    /// A custom resource has its storage version, which needs no conversion webhook.
+    func stored(in cluster: Cluster) async throws -> [APIResource] {
+        var storageVersions: [String: String] = [:]
+        for definition in try await cluster.read([.definitions]) {
+            let version: String? = definition.maps("spec", "versions").first { $0["storage"] == .bool(true) }?.text(
+                "name")
+            storageVersions[definition.text("metadata", "name")] =
+                "\(definition.text("spec", "group"))/\(version ?? "")"
+        }
+        for (apiVersion, reason) in unavailable { Files.say("warning: \(apiVersion) is left out: \(reason)") }
+        return preferred.filter { $0.verbs.isSuperset(of: ["create", "list", "delete"]) }.compactMap { resource in
+            if let version = storageVersions[resource.qualifiedName] {
+                return all.first { $0.name == resource.name && $0.apiVersion == version } ?? resource
+            }
+            guard resource.identity.isCustom else { return resource }
+            Files.say("warning: \(resource.qualifiedName) is left out: an extension API server has its objects")
+            return nil
+        }
+    }
+
+    /// Looks up names as kubectl does: `deploy`, `Deployment`, `deployments.apps`, `deployments.v1.apps` or `all`. Also
+    /// accepts `apps/v1/deployments`.
+    func resources(named names: [String]) throws -> [APIResource] {
+        var seen: Set<APIResource> = []
+        return try names.flatMap(resources(named:)).filter { seen.insert($0).inserted }
+    }
+
+    private func resources(named text: String) throws -> [APIResource] {
+        let word: String = text.lowercased()
+        let name = String(word.prefix { $0 != "." })
+        let suffix = String(word.dropFirst(name.count + 1))
+        func isInGroup(_ resource: APIResource) -> Bool {
+            let version: Substring = resource.apiVersion.split(separator: "/").last ?? ""
+            return ["", resource.group, "\(version).\(resource.group)"].contains(suffix)
+        }
+        let found: APIResource? =
+            all.first { "\($0.apiVersion)/\($0.name)" == text } ?? all.first { $0.name == name && isInGroup($0) }
+            ?? all.first { !name.isEmpty && $0.aliases.contains(name) && isInGroup($0) }
+        if let found { return [found] }
+        let category: [APIResource] = preferred.filter { $0.categories.contains(word) }
+        guard category.isEmpty else { return category }
+        var advice = "`kubectl api-resources` lists them"
+        if let meant = Spelling.closest(to: word, in: all.flatMap { [$0.name, $0.qualifiedName] }) {
+            advice = "did you mean \"\(meant)\"?"
+        } else if !unavailable.isEmpty {
+            advice = "these APIs do not respond: \(unavailable.map(\.apiVersion).joined(separator: ", "))"
+        }
+        throw Failure(.usage, "the server has no resource \"\(text)\": \(advice)")
+    }
+}

@@ -1,0 +1,71 @@
+import ArgumentParser
+import Manifests
+import OfflineValidation
+import Wire
+
+struct Encode: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Convert YAML or JSON, with one or more documents, to protobuf.",
+        discussion: "Custom resources have no protobuf encoding. They stay JSON inside Kubernetes' envelope.")
+
+    @OptionGroup var input: Input
+    @OptionGroup var output: Output
+    @Flag(help: "Compress the output with gzip.")
+    var gzip = false
+    @Option(name: .customLong("validate"), help: FieldValidation.help)
+    var fieldValidation = FieldValidation.warn
+
+    func run() throws {
+        try reporting {
+            guard output.format == nil else {
+                throw Failure(.usage, "-o names a file: use `decode --\(output.path)`, or -o ./\(output.path)")
+            }
+            var objects: [[UInt8]] = []
+            try ObjectFiles.forEachFile(in: input.paths) { name, bytes in
+                for entry in ManifestReader.read(bytes, file: name, expandsTypedLists: false) {
+                    objects.append(try encode(entry.mapError { Failure($0, at: $0.origin.documentPlace) }.get()))
+                }
+            }
+            guard !objects.isEmpty else {
+                throw Failure(.data, "\(ObjectFiles.names(input.paths)): there is no document in it")
+            }
+            let bytes = Frames.join(objects)
+            try Files.write(gzip ? try Gzip.compress(bytes) : bytes, to: output.path)
+        }
+    }
+
+    private func encode(_ manifest: Manifest) throws -> [UInt8] {
+        guard !manifest.isProtobuf else { return manifest.bytes }
+        guard !manifest.identity.isCustom || Schema.kind(manifest.identity.apiVersion, manifest.identity.kind) != nil
+        else {
+            try report(manifest.duplicateIssues, of: manifest)
+            return Frames.envelope(json: manifest.bytes, of: manifest.identity)
+        }
+        let read: DecodedObject
+        do { read = try ObjectCodec.decode(manifest.bytes, .json) } catch {
+            throw Failure(
+                .data, "\(manifest.origin.documentPlace): \(error.explanation)\(malformedField(in: manifest))")
+        }
+        let duplicates: [String] = manifest.duplicateIssues
+        try report(duplicates + read.issues.filter { !duplicates.contains($0) }, of: manifest)
+        return ObjectCodec.encode(read.object, .protobuf, apiVersion: read.apiVersion)
+    }
+
+    private func report(_ issues: [String], of manifest: Manifest) throws {
+        guard !issues.isEmpty else { return }
+        let place: String = manifest.origin.documentPlace
+        switch fieldValidation {
+        case .strict: throw Failure(.data, "\(place): \(issues.map(manifest.located).joined(separator: ", "))")
+        case .warn: for issue in issues { Files.say("\(place): warning: \(manifest.located(issue))") }
+        case .ignore: break
+        }
+    }
+
+    private func malformedField(in manifest: Manifest) -> String {
+        guard let type = Schema.kind(manifest.identity.apiVersion, manifest.identity.kind),
+            let outline = manifest.outline,
+            let field = MalformedField.all(in: manifest.bytes, as: type).fields.first
+        else { return "" }
+        return " (line \(FieldLocation(field.path, in: outline).node.line): \(field.path))"
+    }
+}

@@ -1,0 +1,75 @@
+import ArgumentParser
+import KubeClient
+import Manifests
+import OfflineValidation
+import Wire
+
+struct Submit: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Create objects from files in a cluster.",
+        discussion: """
+            Reads YAML, JSON and the output of `encode`, compressed or not. Creates namespaces, \
+            CustomResourceDefinitions and volumes before the objects that use them. Rejected objects and warnings \
+            are listed with file and line. Uses Martlet's bulk service, or the REST API of other clusters.
+            """)
+
+    @Option(
+        name: [.customShort("f"), .customLong("filename")], parsing: .upToNextOption,
+        help: ArgumentHelp("Files and directories to read; - for standard input.", valueName: "path"))
+    var paths: [String]
+    @OptionGroup var cluster: KubeconfigOptions
+    @Option(name: .shortAndLong, help: "Namespace of the objects. (default: their own, or the context's)")
+    var namespace: String?
+    @Flag(help: "Use server-side apply, which also changes existing objects.")
+    var apply = false
+    @Flag(help: "Create all objects, or none if one is rejected. Needs the bulk service.")
+    var atomic = false
+    @Flag(help: "Have the server check the objects, and store nothing.")
+    var dryRun = false
+    @Option(name: .customLong("validate"), help: FieldValidation.help)
+    var fieldValidation = FieldValidation.warn
+
+    /// The lines of the fields take more memory than an object, and only improve messages.
+    private static let outlinesMax = 10_000
+
+    func run() async throws {
+        var isRejected = false
+        try await reporting {
+            let manifests: [Manifest] = try read()
+            let kubeconfig = try await cluster.loaded()
+            let settings = WriteSettings(
+                namespace: namespace ?? kubeconfig.namespace ?? "default", applies: apply, isAtomic: atomic,
+                isDryRun: dryRun, fieldValidation: fieldValidation)
+            var submission = Submission(manifests, settings, isNamespaceRequired: namespace != nil)
+            do {
+                try await Cluster.connect(to: kubeconfig) { try await submission.send(to: $0) }
+            } catch {
+                for line in submission.messages { Files.say(line) }
+                throw error
+            }
+            for line in submission.messages + [submission.summary] { Files.say(line) }
+            isRejected = submission.hasRejections
+        }
+        if isRejected { throw ExitCode.failure }
+    }
+
+    private func read() throws -> [Manifest] {
+        var count = 0
+        let manifests: [Manifest] = try ObjectFiles.read(paths) { [apply] manifest in
+            // As in kubectl. For an apply, it is a precondition.
+            if !apply { manifest = manifest.removingMetadata("resourceVersion") }
+            count += 1
+            if count > Self.outlinesMax { manifest.outline = nil }
+        }
+        guard !manifests.isEmpty else { throw Failure(.data, "there is no object in \(paths.joined(separator: ", "))") }
+        guard apply else { return manifests }
+        // Only text can omit fields.
+        return try manifests.map { manifest in
+            var manifest = manifest
+            do throws(DecodeError) { manifest.bytes = try manifest.json() } catch {
+                throw Failure(.data, "\(manifest.origin.place): \(error.explanation)")
+            }
+            return manifest
+        }
+    }
+}

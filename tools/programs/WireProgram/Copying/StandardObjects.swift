@@ -1,0 +1,83 @@
+import BuiltInObjects
+import Controllers
+import Kubernetes
+import Manifests
+import Wire
+
+/// Recognizes the objects that a control plane creates by itself.
+enum StandardObjects {
+    enum Match {
+        case unchanged
+        /// Has settings that a new cluster's object lacks.
+        case customized
+    }
+
+    private static let builtIn: [ObjectIdentity: Message] = Dictionary(
+        BuiltInObjects.standard(OptionalAPIs()).map { (ObjectIdentity($0), $0) }
+    ) { first, _ in first }
+
+    /// The service accounts of the controllers, which the standard bindings name.
+    private static let controllerAccounts: Set<String> = Set(
+        builtIn.values.flatMap(subjects).filter { $0.kind == "ServiceAccount" && $0.name != "kube-dns" }.map(\.name))
+
+    /// They describe one cluster: its CAs, its address and its configuration.
+    private static let configMaps: Set = [
+        "kube-public/cluster-info", "kube-system/extension-apiserver-authentication", "kube-system/kubeadm-config",
+        "kube-system/kube-apiserver-legacy-service-account-token-tracking", "kube-system/kubelet-config",
+    ]
+
+    /// Returns nil for an object that somebody else has created.
+    static func match(_ object: ValueMap, in namespace: String) -> Match? {
+        let identity = ObjectIdentity(object)
+        let labels: ValueMap = object.map("metadata", "labels")
+        let annotations: ValueMap = object.map("metadata", "annotations")
+        let path = "\(namespace)/\(identity.name)"
+        func standard(if isStandard: Bool, isCustomized: Bool = false) -> Match? {
+            isStandard ? (isCustomized ? .customized : .unchanged) : nil
+        }
+        if identity.group == "rbac.authorization.k8s.io" { return match(rbac: object, identity) }
+        if identity.group == "flowcontrol.apiserver.k8s.io" {
+            let autoUpdate: String = annotations.text("apf.kubernetes.io/autoupdate-spec")
+            return standard(if: !autoUpdate.isEmpty, isCustomized: autoUpdate != "true")
+        }
+        switch identity.qualifiedKind {
+        case "Namespace":
+            let hasLabels: Bool = labels.entries.contains { $0.key != "kubernetes.io/metadata.name" }
+            return standard(if: builtIn[identity] != nil, isCustomized: hasLabels || !annotations.isEmpty)
+        case "ServiceAccount":
+            let isOfController: Bool = namespace == "kube-system" && controllerAccounts.contains(identity.name)
+            let hasSettings: Bool = ["imagePullSecrets", "automountServiceAccountToken"].contains { object[$0] != nil }
+            return standard(
+                if: identity.name == "default" || isOfController,
+                isCustomized: hasSettings || !labels.isEmpty || !annotations.isEmpty)
+        case "SchedulingPolicy.scheduling.martlet.dev":
+            guard let initial = builtIn[identity] else { return nil }
+            return ObjectCodec.encode(initial, .json).jsonObject?["spec"] == object["spec"] ? .unchanged : .customized
+        case "ConfigMap": return standard(if: identity.name == "kube-root-ca.crt" || configMaps.contains(path))
+        case "Service", "Endpoints": return standard(if: path == "default/kubernetes")
+        case "EndpointSlice.discovery.k8s.io":
+            return standard(if: namespace == "default" && labels.text("kubernetes.io/service-name") == "kubernetes")
+        case "ServiceCIDR.networking.k8s.io": return standard(if: identity.name == "kubernetes")
+        case "APIService.apiregistration.k8s.io":
+            return standard(if: labels["kube-aggregator.kubernetes.io/automanaged"] != nil)
+        case "StorageClass.storage.k8s.io":
+            return standard(if: identity.name == "standard" && object.text("provisioner") == HostPathProvisioner.name)
+        default: return standard(if: builtIn[identity] != nil)
+        }
+    }
+
+    private static func match(rbac object: ValueMap, _ identity: ObjectIdentity) -> Match? {
+        guard object.text("metadata", "labels", "kubernetes.io/bootstrapping") == "rbac-defaults" else {
+            return builtIn[identity] != nil || identity.name.hasPrefix("kubeadm:") ? .unchanged : nil
+        }
+        let isFrozen: Bool =
+            object.text("metadata", "annotations", "rbac.authorization.kubernetes.io/autoupdate") == "false"
+        let known: Set<String>? = builtIn[identity].map { Set(subjects(of: $0).map(\.name)) }
+        let hasMoreSubjects: Bool = object.maps("subjects").contains { known?.contains($0.text("name")) == false }
+        return isFrozen || hasMoreSubjects ? .customized : .unchanged
+    }
+
+    private static func subjects(of object: Message) -> [RbacV1.Subject] {
+        RbacV1.ClusterRoleBinding(object)?.subjects ?? RbacV1.RoleBinding(object)?.subjects ?? []
+    }
+}

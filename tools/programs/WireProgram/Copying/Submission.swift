@@ -1,0 +1,173 @@
+import Manifests
+import OfflineValidation
+import Wire
+
+/// Sends objects to a cluster in the order of their dependencies, and keeps what became of each.
+struct Submission {
+    private enum Result: Equatable {
+        case unsent, written
+        /// The cluster has the object by itself.
+        case present
+        /// A dry run cannot check it, since it has not stored what the object needs.
+        case unchecked
+        /// The message is empty for the other objects of a rejected atomic batch.
+        case rejected(String)
+    }
+
+    private var manifests: [Manifest]
+    private let settings: WriteSettings
+    private var results: [Result]
+    private var warnings: [Int: [String]] = [:]
+    /// The namespaces and the qualified custom kinds that this submission has created.
+    private var newNamespaces: Set<String> = []
+    private var newKinds: Set<String> = []
+
+    /// A new definition is served after a moment, and a busy server asks for a retry. The pauses add up to 30 seconds.
+    private static let pauses: [Duration] =
+        [100, 200, 700].map { .milliseconds($0) } + Array(repeating: .seconds(1), count: 29)
+
+    /// - Parameter isNamespaceRequired: Whether to reject objects of other namespaces than that of the settings.
+    init(_ manifests: [Manifest], _ settings: WriteSettings, isNamespaceRequired: Bool) {
+        self.manifests = manifests
+        self.settings = settings
+        results = manifests.map { _ in .unsent }
+        for repair in ExportRepair.all(for: manifests, namespace: settings.namespace) {
+            self.manifests[repair.index].bytes = Value.map(repair.object).json
+            if let warning = repair.warning { warnings[repair.index] = [warning] }
+        }
+        for (index, manifest) in manifests.enumerated() {
+            let identity: ObjectIdentity = manifest.identity
+            let duplicates: [String] = manifest.duplicateIssues
+            if isNamespaceRequired, !identity.namespace.isEmpty, identity.namespace != settings.namespace,
+                Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
+            {
+                results[index] = .rejected(
+                    "its namespace \"\(identity.namespace)\" does not match --namespace \"\(settings.namespace)\"")
+            } else if !duplicates.isEmpty, settings.fieldValidation == .strict {
+                results[index] = .rejected(duplicates.map(manifest.located).joined(separator: ", "))
+            } else if settings.fieldValidation == .warn {
+                warn(duplicates, about: index)
+            }
+        }
+    }
+
+    // MARK: Sending
+
+    mutating func send(to cluster: Cluster) async throws {
+        guard !settings.isAtomic || !hasRejections else { return }
+        let unsent: [Int] = manifests.indices.filter { results[$0] == .unsent }
+        let stages: [[Int]] = Dictionary(grouping: unsent) { CreationOrder(of: manifests[$0].identity) }
+            .sorted { $0.key < $1.key }.map(\.value)
+        let progress = ProgressBar(total: unsent.count, unit: "objects")
+        defer { progress.clear() }
+        do {
+            for stage in settings.isAtomic ? [stages.flatMap { $0 }] : stages {
+                try await send(stage, to: cluster, progress)
+            }
+        } catch let failure as Failure where failure.code == .unavailable {
+            let done: Int = unsent.count { results[$0] != .unsent }
+            throw done == 0 ? failure : Failure(.unavailable, "after \(done) of \(unsent.count) objects: \(failure)")
+        }
+    }
+
+    private mutating func send(_ indices: [Int], to cluster: Cluster, _ progress: ProgressBar) async throws {
+        var waiting: [Int] = indices
+        var pauses = Self.pauses[...]
+        while true {
+            let pause: Duration? = pauses.popFirst()
+            var later: [Int] = []
+            let writes: [Cluster.Write] = waiting.map { ($0, manifests[$0]) }
+            try await cluster.write(writes, settings) { outcomes in
+                for outcome in outcomes where manifests.indices.contains(outcome.id) {
+                    if pause != nil, isTemporary(outcome) {
+                        later.append(outcome.id)
+                    } else {
+                        record(outcome)
+                        progress.advance(by: 1)
+                    }
+                }
+            }
+            guard let pause, !later.isEmpty else { return }
+            if !settings.isAtomic { waiting = later.sorted() }
+            try await Task.sleep(for: pause)
+        }
+    }
+
+    private func isTemporary(_ outcome: WriteOutcome) -> Bool {
+        guard !outcome.isSuccess else { return false }
+        let isOfNewKind: Bool = newKinds.contains(manifests[outcome.id].identity.qualifiedKind)
+        // What an atomic batch or a dry run defines is not served.
+        let isServedSoon: Bool = isOfNewKind && !settings.isAtomic && !settings.isDryRun
+        return outcome.retryAfterSeconds > 0
+            || isServedSoon && outcome.code == 404 && !outcome.message.hasPrefix("namespaces ")
+    }
+
+    private mutating func record(_ outcome: WriteOutcome) {
+        let index: Int = outcome.id
+        let manifest: Manifest = manifests[index]
+        warn(outcome.warnings, about: index)
+        guard outcome.isSuccess else { return results[index] = result(ofFailure: outcome) }
+        results[index] = .written
+        switch CreationOrder(of: manifest.identity) {
+        case .namespaces: newNamespaces.insert(manifest.identity.name)
+        case .definitions:
+            guard let spec = manifest.content?.map("spec") else { break }
+            newKinds.insert("\(spec.text("names", "kind")).\(spec.text("group"))")
+        default: break
+        }
+    }
+
+    private mutating func result(ofFailure outcome: WriteOutcome) -> Result {
+        let manifest: Manifest = manifests[outcome.id]
+        guard !settings.isAtomic else { return .rejected(outcome.code == 424 ? "" : outcome.message) }
+        let namespace: String = manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
+        if settings.isDryRun, outcome.code == 404 {
+            let isOfNamespace: Bool = outcome.message.hasPrefix("namespaces ")
+            if isOfNamespace ? newNamespaces.contains(namespace) : newKinds.contains(manifest.identity.qualifiedKind) {
+                return .unchecked
+            }
+        }
+        // Kubernetes allocates the address of a Service before it checks the name.
+        let isTaken: Bool = outcome.reason == "AlreadyExists" || outcome.message.contains("failed to allocate IP")
+        guard isTaken, let object = manifest.content else { return .rejected(outcome.message) }
+        switch StandardObjects.match(object, in: namespace) {
+        case nil: return .rejected(outcome.message)
+        case .unchanged: return .present
+        case .customized:
+            warn(
+                ["the cluster keeps its own \"\(manifest.identity.name)\": use --apply to change it"], about: outcome.id
+            )
+            return .present
+        }
+    }
+
+    private mutating func warn(_ texts: [String], about index: Int) {
+        for text in texts where warnings[index]?.contains(text) != true { warnings[index, default: []].append(text) }
+    }
+
+    // MARK: Results
+
+    var hasRejections: Bool { results.contains { if case .rejected = $0 { true } else { false } } }
+
+    /// The warnings and the rejections, in the order of the files.
+    var messages: [String] {
+        manifests.indices.flatMap { index in
+            let manifest: Manifest = manifests[index]
+            var texts: [String] = warnings[index, default: []].map { "warning: \(manifest.located($0))" }
+            if case .rejected(let message) = results[index], !message.isEmpty { texts.append(message) }
+            return texts.map { "\(manifest.origin.place): \(manifest.identity.kind): \($0)" }
+        }
+    }
+
+    var summary: String {
+        func count(_ result: Result) -> Int { results.count { $0 == result } }
+        var text = "\(count(.written)) of \(results.count) objects \(settings.applies ? "applied" : "created")"
+        if settings.isDryRun { text += " (dry run)" }
+        if count(.present) > 0 { text += "; \(count(.present)) skipped, which every cluster has" }
+        if count(.unchecked) > 0 {
+            text += "; \(count(.unchecked)) not checked, since a dry run does not create their namespace or definition"
+            text += " (`validate` checks them)"
+        }
+        return text
+    }
+}

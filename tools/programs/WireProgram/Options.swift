@@ -1,0 +1,96 @@
+import ArgumentParser
+import OfflineValidation
+import Wire
+
+struct Input: ParsableArguments {
+    @Option(
+        name: [.customShort("f"), .customLong("filename")], parsing: .upToNextOption,
+        help: ArgumentHelp("Files and directories to read; - for standard input. (default: -)", valueName: "path"))
+    var given: [String] = []
+
+    var paths: [String] { given.isEmpty ? ["-"] : given }
+}
+
+struct Output: ParsableArguments {
+    @Option(name: .customShort("o"), help: ArgumentHelp("File to write; - for standard output.", valueName: "file"))
+    var path = "-"
+
+    /// The format that kubectl users mean by `-o yaml` and `-o json`.
+    var format: TextFormat? { TextFormat(rawValue: path) }
+}
+
+enum TextFormat: String, EnumerableFlag {
+    case yaml, json
+
+    static func help(for format: Self) -> ArgumentHelp? {
+        format == .yaml ? "Write YAML, the default. Also: -o yaml." : "Write JSON. Also: -o json."
+    }
+}
+
+/// The destination and the format of objects as text.
+struct TextOutput: ParsableArguments {
+    @OptionGroup var output: Output
+    @Flag(exclusivity: .exclusive)
+    var format: TextFormat?
+
+    /// - Parameter indentsJSON: False for one object per line.
+    func writer(indentsJSON: Bool = true) throws -> TextWriter {
+        if let format, let other = output.format, format != other {
+            throw Failure(.usage, "--\(format) conflicts with -o \(other); a file of that name is -o ./\(other)")
+        }
+        return TextWriter(
+            format: format ?? output.format ?? .yaml, path: output.format == nil ? output.path : "-",
+            indentsJSON: indentsJSON)
+    }
+}
+
+/// Collects objects, so that a failure leaves no partial file.
+struct TextWriter: ~Copyable {
+    let format: TextFormat
+    let path: String
+    let indentsJSON: Bool
+    private(set) var count = 0
+    private var writer = ByteWriter()
+
+    init(format: TextFormat, path: String, indentsJSON: Bool) {
+        self.format = format
+        self.path = path
+        self.indentsJSON = indentsJSON
+    }
+
+    mutating func append(json: [UInt8]) throws {
+        if format == .yaml, count > 0 { writer.append("---\n") }
+        try json.withRawSpan { (span) throws(JSONError) in
+            switch format {
+            case .yaml: try writer.append(yaml: span)
+            case .json where indentsJSON: writer.append(indented: span)
+            case .json: writer.append(span)
+            }
+        }
+        if format == .json { writer.append("\n") }
+        count += 1
+    }
+
+    func write() throws { try Files.write(writer.array(), to: path) }
+}
+
+extension FieldValidation: ExpressibleByArgument {
+    static let help = ArgumentHelp(
+        "Whether unknown and duplicate fields are errors, warnings or ignored.", valueName: "mode")
+
+    /// Also accepts kubectl's `true` and `false`.
+    package init?(argument: String) {
+        guard let mode = ["true": .strict, "false": .ignore][argument] ?? Self(rawValue: argument.lowercased())
+        else { return nil }
+        self = mode
+    }
+
+    /// The value of the API's `fieldValidation`.
+    var parameter: String {
+        switch self {
+        case .strict: "Strict"
+        case .warn: "Warn"
+        case .ignore: "Ignore"
+        }
+    }
+}
