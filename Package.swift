@@ -300,7 +300,7 @@ targets += group(
         module(
             "Controllers",
             uses: "APIClient APIErrors Authentication CEL Encodings Kubernetes Logging Monitoring PKI Wire"),
-        module("SimulatedNodes", uses: "APIClient APIErrors Kubernetes Logging Wire"),
+        module("SimulatedNodes", uses: "APIClient APIErrors Controllers Kubernetes Logging Wire"),
         module(
             "ControlPlane",
             uses: """

@@ -115,7 +115,9 @@ struct Martlet: AsyncParsableCommand {
     static func parsed(_ words: [String]) throws -> any ParsableCommand {
         let words = try GoCommandLine.translated(words, for: words.first)
         let command: any ParsableCommand
-        do { command = try parseCommand(words) } catch { throw SettingError.of(error) }
+        do { command = try parseCommand(words) } catch {
+            throw Dev.missingTerminator(in: words, error) ?? SettingError.of(error)
+        }
         guard let path = (command as? any ServingCommand)?.flags.config else { return command }
         let settings = try ConfigFile.words(path: path)
         do { return try parseCommand(words.prefix(1) + settings + words.dropFirst()) } catch {

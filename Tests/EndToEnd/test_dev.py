@@ -57,6 +57,31 @@ def test_a_command_finds_nodes_and_its_status_is_returned(environment, kubectl):
     assert left(environment) == []
 
 
+def test_nodes_have_the_size_and_the_labels_of_the_flags(environment, kubectl):
+    columns = "{.status.allocatable['cpu', 'memory', 'pods']} {.metadata.labels['a', 'b', 'c']}"
+    done = dev(environment, "--node-cpu", "1500m", "--node-memory", "2Gi", "--node-pods", "7", "--node-labels",
+               "a=1,b=2", "--node-labels", "c=3", "--", kubectl, "get", "node", "node-3", "-o", f"jsonpath={columns}")
+    assert (done.returncode, done.stdout) == (0, "1500m 2Gi 7 1 2 3"), done.stderr
+
+
+def test_manifests_are_applied_before_the_command(environment, kubectl, tmp_path):
+    (tmp_path / "deploy").mkdir()
+    pod = "{apiVersion: v1, kind: Pod, metadata: {name: web, namespace: %s}, spec: {containers: [{name: c, image: c}]}}"
+    (tmp_path / "deploy/a.yaml").write_text(pod % "shop")
+    (tmp_path / "deploy/b.yaml").write_text("{apiVersion: v1, kind: Namespace, metadata: {name: shop}}")
+    done = dev(environment, "--apply", tmp_path / "deploy", "--apply", "-", "--", kubectl, "get", "pods", "-A", "-o",
+               "jsonpath={..metadata.namespace}", input=pod % "default")
+    assert (done.returncode, done.stdout) == (0, "default shop"), done.stderr
+
+
+def test_the_command_does_not_run_if_a_manifest_is_rejected(environment, tmp_path):
+    (tmp_path / "bad.yaml").write_text("{apiVersion: v1, kind: ConfigMap, metadata: {name: Bad}}")
+    done = dev(environment, "--apply", tmp_path / "bad.yaml", "--", "echo", "ran")
+    assert (done.returncode, done.stdout) == (1, "")
+    assert "bad.yaml" in done.stderr and 'ConfigMap "Bad" is invalid' in done.stderr
+    assert left(environment) == []
+
+
 def test_words_after_the_dashes_belong_to_the_command(environment):
     done = dev(environment, "--", "echo", "--audit-log-path", "--", "-v")
     assert (done.returncode, done.stdout, done.stderr) == (0, "--audit-log-path -- -v\n", "")
@@ -66,7 +91,14 @@ def test_words_after_the_dashes_belong_to_the_command(environment):
     (["--", "no-such-program"], 127, "cannot run no-such-program: No such file or directory"),
     (["--", "/dev/null"], 126, "cannot run /dev/null: Permission denied"),
     (["--", "sh", "-c", "kill -TERM $$"], 128 + signal.SIGTERM, ""),
-    (["pytest"], 64, "martlet: Unexpected argument 'pytest'"),
+    (["pytest"], 64, "martlet: Unexpected argument 'pytest'; put -- before the command: martlet dev -- pytest"),
+    (["--node-cpu", "8", "kubectl", "get", "-o", "wide"], 64, "martlet: Unexpected argument 'kubectl'; put -- before "
+     "the command: martlet dev --node-cpu 8 -- kubectl get -o wide"),
+    (["--node-memory", "1GB"], 64, '--node-memory takes a quantity such as 8, 500m or 64Gi, not "1GB"'),
+    (["--node-pods", "255"], 64, "--node-pods takes 0 to 254, the number of pod addresses of a node"),
+    (["--node-labels", "a=b,c"], 64, '--node-labels "c" is not KEY=VALUE'),
+    (["--node-labels", "node-role.kubernetes.io/worker="], 64, "--node-labels cannot set "
+     "node-role.kubernetes.io/worker, which nodes may not set on themselves: use kubectl label nodes"),
     (["--listen", "nonsense"], 64, '--listen takes ADDRESS:PORT, not "nonsense"'),
     (["--join", "https://127.0.0.1:1"], 64, "martlet: Unknown option '--join'"),
 ])

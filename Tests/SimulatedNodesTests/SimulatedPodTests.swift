@@ -99,6 +99,7 @@ private struct PodScript {
             case "delete": delete(grace: line.int("grace") ?? 30)
             case "gate": open(line.name)
             case "debug": debug(line.name)
+            case "image": pod.spec.containers[0].image = line.name
             case "volumes": lacksVolumes = false
             case "resize":
                 pod.metadata.generation += 1
@@ -132,6 +133,7 @@ private struct PodScript {
                 ]
             }
             $0.spec.nodeName = "node-1"
+            $0.spec.activeDeadlineSeconds = line.int("deadline")
             $0.spec.restartPolicy = line["restart"] ?? "Always"
             let names = line["containers"] == nil ? ["main"] : line.list("containers")
             $0.spec.containers = names.map { name in
@@ -152,6 +154,10 @@ private struct PodScript {
                             }
                         }
                     }
+                    if let seconds = line.int("pre-stop") {
+                        let sleep = CoreV1.LifecycleHandler { $0.sleep = CoreV1.SleepAction { $0.seconds = seconds } }
+                        container.lifecycle = CoreV1.Lifecycle { $0.preStop = sleep }
+                    }
                     guard let delay = line.int("ready-after") else { return }
                     container.readinessProbe = CoreV1.Probe { $0.initialDelaySeconds = delay }
                 }
@@ -163,6 +169,8 @@ private struct PodScript {
                 CoreV1.Container {
                     $0.name = name
                     $0.restartPolicy = "Always"
+                    guard let delay = line.int("sidecar-started-after") else { return }
+                    $0.startupProbe = CoreV1.Probe { $0.initialDelaySeconds = delay }
                 }
             }
             $0.spec.readinessGates = line.list("gates").map { gate in

@@ -1,12 +1,31 @@
 import ArgumentParser
+import Authorization
 import Controllers
 import ControlPlane
 import Kubernetes
 import Registry
 import SimulatedNodes
+import Wire
 
 /// Flags of the nodes that a control plane simulates itself.
 struct SimulatedNodeFlags: ParsableArguments {
+    @Flag(
+        help: ArgumentHelp(
+            "Simulated nodes do not start pods that a kubelet would not start, such as pods with a missing Secret."
+                + " Without this flag, such pods only get a Warning event."))
+    var simulatedStrict = false
+    @Option(help: ArgumentHelp("CPU capacity of each simulated node. Default: 4.", valueName: "quantity"))
+    var nodeCpu: String?
+    @Option(help: ArgumentHelp("Memory capacity of each simulated node. Default: 32Gi.", valueName: "quantity"))
+    var nodeMemory: String?
+    @Option(help: ArgumentHelp("Maximum number of pods on each simulated node. Default: 110.", valueName: "count"))
+    var nodePods: Int?
+    @Option(help: ArgumentHelp("Number of zones of simulated nodes; 0 for none. Default: 3.", valueName: "count"))
+    var nodeZones: Int?
+    @Option(
+        help: ArgumentHelp(
+            "Labels that simulated nodes register with, separated by commas. May be repeated.", valueName: "key=value"))
+    var nodeLabels: [String] = []
     @Option(
         help: ArgumentHelp(
             "Duration of simulated nodes' leases. Nodes renew them after a quarter of it. Default:"
@@ -23,7 +42,7 @@ struct SimulatedNodeFlags: ParsableArguments {
         guard (0...NodeTemplate.countMax).contains(count) else {
             throw SettingError("--simulated-nodes", "takes 0 to \(NodeTemplate.countMax)")
         }
-        var template = NodeTemplate()
+        var template = try shape(count: count)
         if let seconds = nodeLeaseDurationSeconds {
             let range = NodeTemplate.leaseSecondsRange
             guard range.contains(seconds) else {
@@ -47,5 +66,35 @@ struct SimulatedNodeFlags: ParsableArguments {
                     + " 10.0.0.0/10")
         }
         return template
+    }
+
+    /// The size and the labels of the nodes.
+    private func shape(count: Int) throws(SettingError) -> NodeTemplate {
+        var template = NodeTemplate()
+        template.isStrict = simulatedStrict
+        if let nodeCpu { template.cpu = try checked("--node-cpu") { try NodeTemplate.capacity(nodeCpu) } }
+        if let nodeMemory { template.memory = try checked("--node-memory") { try NodeTemplate.capacity(nodeMemory) } }
+        if let nodePods {
+            let podsMax = NodeTemplate.podsMax(nodeCount: count)
+            guard (0...podsMax).contains(nodePods) else {
+                throw SettingError("--node-pods", "takes 0 to \(podsMax), the number of pod addresses of a node")
+            }
+            template.pods = nodePods
+        }
+        if let nodeZones {
+            guard nodeZones >= 0 else { throw SettingError("--node-zones", "takes 0 or more") }
+            template.zones = nodeZones
+        }
+        let labels = nodeLabels.flatMap { $0.split(separator: ",") }.map(String.init)
+        template.labels = try checked("--node-labels") { try NodeTemplate.labels(labels) }
+        if let key = template.labels.keys.sorted().first(where: { !NodeRestriction.isNodesOwn(label: $0) }) {
+            throw SettingError(
+                "--node-labels", "cannot set \(key), which nodes may not set on themselves: use kubectl label nodes")
+        }
+        return template
+    }
+
+    private func checked<Setting>(_ flag: String, _ parse: () throws -> Setting) throws(SettingError) -> Setting {
+        do { return try parse() } catch { throw SettingError(flag, "\(error)") }
     }
 }

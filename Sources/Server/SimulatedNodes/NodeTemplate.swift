@@ -17,6 +17,8 @@ public struct NodeTemplate: Sendable {
     public var kubeletVersion = "v1.36.0-martlet"
     /// Write an event when a container starts or stops.
     public var recordsEvents = true
+    /// Whether pods that a kubelet would not start wait or fail, unless they or their namespace specify otherwise.
+    public var isStrict = false
     /// Duration of a node's lease. As a kubelet, the node renews it after a quarter of this time.
     public var leaseSeconds = Self.leaseSecondsUsual
 

@@ -36,6 +36,7 @@ public final class SimulatedNodes: Sendable {
     private let failures: FailureLog
     private let events: EventRecorder
     private let devices: SimulatedDevices
+    private let examiner: PodExaminer
     /// Pods with the indices of their nodes.
     private let podWork: Workers<IndexedKey>
     private let heartbeats: Workers<Int>
@@ -80,6 +81,7 @@ public final class SimulatedNodes: Sendable {
         devices = SimulatedDevices(watcher: watcher, time: time, failures: failures, logger: logger) {
             [indexByName] in indexByName[$0].map { nodeClients[$0] }
         }
+        examiner = PodExaminer(shape: shape, watcher: watcher, time: time, failures: failures, logger: logger)
         podWork = Workers(time: time)
         heartbeats = Workers(time: time)
         let blank = State(
@@ -97,6 +99,7 @@ public final class SimulatedNodes: Sendable {
         await withDiscardingTaskGroup { group in
             group.addTask { [self] in await watch() }
             group.addTask { [events] in await events.run() }
+            group.addTask { [examiner] in await examiner.run() }
             group.addTask { [devices] in await devices.run() }
             // At the priority of all other work: nodes that wait for it are lost, which makes more of that work.
             group.addTask { [self] in await heartbeats.run(count: Self.workers) { await self.beat($0) } }
@@ -134,6 +137,7 @@ public final class SimulatedNodes: Sendable {
         }
         if change.new == nil || pod.hasEnded {
             state.withLock { $0.pools[index].release(pod.metadata.uid) }
+            examiner.forget(pod.metadata.uid)
         } else if let number = places[index].network.number(of: pod.status.podIP) {
             state.withLock { $0.pools[index].record(number, of: pod.metadata.uid) }
         }
@@ -153,7 +157,9 @@ public final class SimulatedNodes: Sendable {
             pod: pod, place: places[index], podIP: address, now: time.now)
         if simulated.mayBeResized || simulated.needsAdmission { simulated.load = load(besides: pod, index) }
         do throws(APIError) {
-            simulated.lacksVolumes = try await lacksVolumes(pod, clients[index])
+            let result = try await examiner.examine(pod, client: clients[index], pods: pods(of: index))
+            simulated.lacksVolumes = result.lacksVolumes
+            simulated.problems = result.problems
             return try await perform(simulated.step(), pod, index)
         } catch {
             if error.isNotFound { return .done }
@@ -219,47 +225,12 @@ public final class SimulatedNodes: Sendable {
         let written = try await clients[index].update(
             changed.tree, at: ResourceAddress(of: changed.tree, subresource: "status"),
             WriteOptions(returnsMetadata: true))
-        if shape.recordsEvents { recordEvents(before: pod, after: changed) }
+        if shape.recordsEvents {
+            for note in PodEvents(before: pod, after: changed).notes { events.record(note) }
+        }
         if let revision = ResourceVersion(written.objectMeta.resourceVersion) {
             await pods(of: index).waitUntil(revision)
         }
-    }
-
-    /// Records events for containers that started or are being stopped, and for resizes.
-    private func recordEvents(before: CoreV1.Pod, after: CoreV1.Pod) {
-        if after.status.reason.hasPrefix("OutOf"), before.status.reason.isEmpty {
-            var note = EventNote(
-                .warning, about: CoreV1.ObjectReference(to: after.tree), after.status.reason,
-                String(after.status.message.trimmingPrefix("Pod was rejected: ")))
-            note.host = after.spec.nodeName
-            events.record(note)
-        }
-        if var note = ResizeCondition.note(before: before, after: after) {
-            note.host = after.spec.nodeName
-            events.record(note)
-        }
-        for container in after.status.containerStatuses {
-            let old = before.status.containerStatuses.first { $0.name == container.name }
-            let wasRunning = old?.state.running != nil
-            if container.state.running != nil, !wasRunning {
-                recordEvents(after, "Created", "Created container: \(container.name)", container.name)
-                recordEvents(after, "Started", "Started container \(container.name)", container.name)
-            } else if wasRunning, container.state.running == nil,
-                after.metadata.deletionTimestamp != nil
-            {
-                recordEvents(after, "Killing", "Stopping container \(container.name)", container.name)
-            }
-        }
-    }
-
-    private func recordEvents(
-        _ pod: CoreV1.Pod, _ reason: String, _ message: String, _ container: String
-    ) {
-        var reference = CoreV1.ObjectReference(to: pod.tree)
-        reference.fieldPath = "spec.containers{\(container)}"
-        var note = EventNote(.normal, about: reference, reason, message)
-        note.host = pod.spec.nodeName
-        events.record(note)
     }
 
     // MARK: Nodes

@@ -5,11 +5,10 @@ extension SimulatedPod {
     /// Sets the conditions that depend on the rest of the status.
     func updateConditions(_ status: inout CoreV1.PodStatus) {
         let hasEnded = status.hasEnded
-        let isStarted = status.phase != "Pending"
         let ready = readiness(status)
         var conditions = status.conditions
-        setCondition("PodReadyToStartContainers", isStarted && !hasEnded, Finding(), &conditions)
-        let initialized = initialization(status, isStarted)
+        setCondition("PodReadyToStartContainers", status.hasSandbox && !hasEnded, Finding(), &conditions)
+        let initialized = initialization(status)
         setCondition("Initialized", initialized.reason != Self.notInitialized, initialized, &conditions)
         let obstacles = ready.isGood ? closedGates(conditions) : []
         if obstacles.isEmpty {
@@ -53,16 +52,20 @@ extension SimulatedPod {
 
     private func readiness(_ status: CoreV1.PodStatus) -> Finding {
         if status.hasEnded { return Finding(Self.reason(ofEnd: status), "") }
-        let unready = status.containerStatuses.filter { !$0.ready }.map(\.name)
+        let sidecars = pod.spec.initContainers.filter(\.isSidecar).map(\.name)
+        let serving = status.initContainerStatuses.filter { sidecars.contains($0.name) } + status.containerStatuses
+        let unready = serving.filter { !$0.ready }.map(\.name)
         if unready.isEmpty { return Finding() }
         let names = unready.joined(separator: " ")
         return Finding("ContainersNotReady", "containers with unready status: [\(names)]")
     }
 
     /// A pod without init containers is initialized from the beginning.
-    private func initialization(_ status: CoreV1.PodStatus, _ isStarted: Bool) -> Finding {
+    private func initialization(_ status: CoreV1.PodStatus) -> Finding {
         if status.phase == "Succeeded" { return Finding("PodCompleted", "") }
-        let waiting = isStarted ? [] : pod.spec.initContainers.map(\.name)
+        if status.containerStatuses.contains(where: \.hasRun) { return Finding() }
+        let complete = status.initContainerStatuses.filter(\.completesInitialization).map(\.name)
+        let waiting = status.phase == "Running" ? [] : pod.spec.initContainers.map(\.name).filter { !complete.contains($0) }
         if waiting.isEmpty { return Finding() }
         return Finding(
             Self.notInitialized, "containers with incomplete status: [\(waiting.joined(separator: " "))]")

@@ -145,20 +145,28 @@ extension SimulatedPod {
     /// Whether the pod is new and no scheduler has checked that it fits.
     var needsAdmission: Bool {
         pod.status.startTime == nil && !pod.status.hasEnded && pod.metadata.deletionTimestamp == nil
-            && !pod.status.conditions.contains { $0.type == "PodScheduled" }
+            && !pod.status.isScheduled
     }
 
-    /// The status of a pod that named its node itself and does not fit there; nil if it fits.
+    static let rejectionPrefix = "Pod was rejected: "
+
+    /// The status of a pod that the node rejects; nil if it admits the pod.
     func refusal() -> CoreV1.PodStatus? {
+        if let problem = problems.first(where: { $0.effect == .rejectsPod }) {
+            return rejected(problem.reason, problem.message)
+        }
         guard needsAdmission else { return nil }
         let requests = wantedResources.requests.merging(["pods": Quantity(1)]) { $1 }
-        guard let shortage = shortage(of: requests) else { return nil }
-        return CoreV1.PodStatus {
+        return shortage(of: requests).map { rejected("OutOf\($0.resource)", $0.message) }
+    }
+
+    private func rejected(_ reason: String, _ message: String) -> CoreV1.PodStatus {
+        CoreV1.PodStatus {
             $0.qosClass = pod.status.qosClass
             $0.observedGeneration = pod.metadata.generation
             $0.phase = "Failed"
-            $0.reason = "OutOf\(shortage.resource)"
-            $0.message = "Pod was rejected: \(shortage.message)"
+            $0.reason = reason
+            $0.message = Self.rejectionPrefix + message
         }
     }
 

@@ -5,8 +5,8 @@ import Wire
 /// A pod on a simulated node. Its next step depends only on the object and the time, so that a node can restart at any
 /// moment.
 ///
-/// Pods of Jobs and of Helm's hooks, and those that empty volumes, succeed after a second. The containers of all others
-/// run for ever, unless annotations specify something else:
+/// Pods of Jobs, of Helm's hooks and of `kubectl run -i`, and those that empty volumes, succeed after a second. The
+/// containers of all others run for ever, unless annotations specify something else:
 ///
 ///     simulated.martlet.dev/run-duration: 5s       how long each container runs
 ///     simulated.martlet.dev/exit-code: "1"         with what code it ends then
@@ -14,7 +14,7 @@ import Wire
 ///     simulated.martlet.dev/termination-delay: 3s  how long it takes to end when deleted
 ///
 /// Init containers end immediately with code 0. Sidecars and ephemeral containers run as long as the pod. A container
-/// is ready when it runs, or, with a readiness probe, after the probe's initial delay.
+/// is ready when it runs, or, with startup and readiness probes, after their initial delays.
 struct SimulatedPod: Sendable {
     let pod: CoreV1.Pod
     let place: NodeLocation
@@ -23,11 +23,14 @@ struct SimulatedPod: Sendable {
     let now: Timestamp
     /// Whether its containers wait for the volumes of its claims.
     var lacksVolumes = false
+    /// What a kubelet would find. The pod behaves as it would on a real node.
+    var problems: [PodProblem] = []
     /// Needed only if the pod ``mayBeResized`` or ``needsAdmission``.
     var load: NodeLoad?
 
-    /// Interval between checks for a pod's volumes.
-    static let volumeInterval = Duration.seconds(2)
+    /// Interval between checks of a pod that lacks volumes or has problems.
+    static let retryInterval = Duration.seconds(2)
+    static let deadlineExceeded = "DeadlineExceeded"
 
     /// The next action of the node for a pod.
     enum Step: Hashable, Sendable {
@@ -53,6 +56,10 @@ struct SimulatedPod: Sendable {
         } else {
             wake = run(&status)
         }
+        if !status.hasEnded, let left = timeUntilDeadline(status) {
+            wake = left > .zero ? min(left, wake ?? left) : nil
+            if left <= .zero { failForDeadline(&status) }
+        }
         updateConditions(&status)
         return status == pod.status ? .rest(wake) : .report(status, then: wake)
     }
@@ -72,7 +79,8 @@ struct SimulatedPod: Sendable {
     }
 
     private func timeUntilStart(_ status: CoreV1.PodStatus) -> Duration {
-        if lacksVolumes { return Self.volumeInterval }
+        if status.hasSandbox { return .zero }
+        if lacksVolumes || problems.contains(where: { $0.effect == .holdsPod }) { return Self.retryInterval }
         guard let delay = duration("start-delay"), let start = status.startTime else {
             return .zero
         }
@@ -105,11 +113,12 @@ struct SimulatedPod: Sendable {
 
     /// Updates all containers to the current time. Returns the time until the next change.
     private func run(_ status: inout CoreV1.PodStatus) -> Duration? {
-        status.initContainerStatuses = pod.spec.initContainers.map { container in
-            let known = status.initContainerStatuses.first { $0.name == container.name }
-            return known.flatMap { $0.state.waiting == nil ? $0 : nil } ?? initiated(container)
-        }
         var wakes: [Duration] = []
+        guard initialize(&status, wakes: &wakes) else {
+            status.phase = "Pending"
+            status.containerStatuses = pod.spec.containers.map { waitingStatus($0, reason: "PodInitializing") }
+            return wakes.min()
+        }
         var restartsAll = false
         status.containerStatuses = pod.spec.containers.map { container in
             var life = SimulatedContainer(
@@ -136,9 +145,52 @@ struct SimulatedPod: Sendable {
         return wakes.min()
     }
 
+    /// Runs the init containers in order. Returns whether the pod's other containers can start.
+    private func initialize(_ status: inout CoreV1.PodStatus, wakes: inout [Duration]) -> Bool {
+        let wasInitialized = status.containerStatuses.contains(where: \.hasRun)
+        let known = status.initContainerStatuses
+        var isComplete = true
+        status.initContainerStatuses = pod.spec.initContainers.map { container in
+            guard isComplete else { return waitingStatus(container, reason: "PodInitializing") }
+            let (new, wake) = advance(initContainer: container, from: known.first { $0.name == container.name })
+            if let wake { wakes.append(wake) }
+            isComplete = wasInitialized || new.completesInitialization
+            return new
+        }
+        return isComplete
+    }
+
+    private func advance(
+        initContainer container: CoreV1.Container, from known: CoreV1.ContainerStatus?
+    ) -> (status: CoreV1.ContainerStatus, wake: Duration?) {
+        if container.isSidecar {
+            var life = SimulatedContainer(known, container, of: self, isSidecar: true)
+            let wake = life.advance()
+            return (life.status, wake)
+        }
+        if let known, known.state.terminated?.exitCode == 0 { return (known, nil) }
+        guard let waiting = obstacle(of: container) else { return (completed(container), nil) }
+        var status = waitingStatus(container, reason: waiting.reason)
+        status.state.waiting = waiting
+        return (status, Self.retryInterval)
+    }
+
+    /// Why a container cannot be created; nil if it can.
+    func obstacle(of container: CoreV1.Container) -> CoreV1.ContainerStateWaiting? {
+        for problem in problems where problem.container == container.name {
+            guard case .holdsContainer(let reason, let message) = problem.effect else { continue }
+            return CoreV1.ContainerStateWaiting {
+                $0.reason = reason
+                $0.message = message
+            }
+        }
+        return nil
+    }
+
     /// Ends all containers, and starts them again at once.
     private func restartAll(_ status: inout CoreV1.PodStatus) {
         func restarted(_ old: CoreV1.ContainerStatus) -> CoreV1.ContainerStatus {
+            guard old.hasRun else { return old }
             var new = old
             new.lastState = CoreV1.ContainerState()
             new.lastState.terminated = stopped(old, 0).state.terminated ?? old.lastState.terminated
@@ -166,20 +218,15 @@ struct SimulatedPod: Sendable {
         }
     }
 
-    private func initiated(_ container: CoreV1.Container) -> CoreV1.ContainerStatus {
-        let isSidecar = container.restartPolicy == "Always"
-        return CoreV1.ContainerStatus {
+    private func completed(_ container: CoreV1.Container) -> CoreV1.ContainerStatus {
+        CoreV1.ContainerStatus {
             $0.name = container.name
             $0.image = container.image
             $0.imageID = container.image
             $0.volumeMounts = container.mountStatuses
             $0.containerID = containerID(container.name, restarts: 0)
             $0.ready = true
-            $0.started = isSidecar
-            if isSidecar {
-                $0.state.running = CoreV1.ContainerStateRunning { $0.startedAt = now.wholeSeconds }
-                return
-            }
+            $0.started = false
             $0.state.terminated = CoreV1.ContainerStateTerminated {
                 $0.reason = "Completed"
                 $0.startedAt = now.wholeSeconds
@@ -190,12 +237,26 @@ struct SimulatedPod: Sendable {
     }
 
     private func phase(_ containers: [CoreV1.ContainerStatus]) -> String {
+        if containers.contains(where: { $0.state.waiting != nil && !$0.hasRun }) { return "Pending" }
         let ended = containers.compactMap(\.state.terminated)
         guard ended.count == containers.count else { return "Running" }
         return ended.allSatisfy { $0.exitCode == 0 } ? "Succeeded" : "Failed"
     }
 
     // MARK: Ending
+
+    /// Returns nil if the pod has no `activeDeadlineSeconds`.
+    private func timeUntilDeadline(_ status: CoreV1.PodStatus) -> Duration? {
+        guard let seconds = pod.spec.activeDeadlineSeconds, let start = status.startTime else { return nil }
+        return .seconds(seconds) - (now - start)
+    }
+
+    private func failForDeadline(_ status: inout CoreV1.PodStatus) {
+        stopAll(&status)
+        status.phase = "Failed"
+        status.reason = Self.deadlineExceeded
+        status.message = "Pod was active on the node longer than the specified deadline"
+    }
 
     /// Stops running containers, immediately or after the requested delay, and then removes the pod.
     private func end() -> Step {
@@ -211,10 +272,20 @@ struct SimulatedPod: Sendable {
 
     private func timeUntilStop() -> Duration? {
         guard let deadline = pod.metadata.deletionTimestamp,
-            let delay = duration("termination-delay")
+            let delay = duration("termination-delay") ?? preStopSleep
         else { return nil }
         let grace = Duration.seconds(pod.metadata.deletionGracePeriodSeconds ?? 0)
         return deadline - grace + min(delay, grace) - now
+    }
+
+    /// The longest `preStop` hook with a sleep action among the running containers; nil if there is none.
+    private var preStopSleep: Duration? {
+        let statuses = pod.status.initContainerStatuses + pod.status.containerStatuses
+        let sleeps: [Int] = (pod.spec.initContainers + pod.spec.containers).compactMap { container in
+            guard let sleep = container.lifecycle?.preStop?.sleep else { return nil }
+            return statuses.contains { $0.name == container.name && $0.state.running != nil } ? sleep.seconds : nil
+        }
+        return sleeps.max().map { .seconds($0) }
     }
 
     private func stopAll(_ status: inout CoreV1.PodStatus) {
@@ -235,9 +306,18 @@ struct SimulatedPod: Sendable {
         guard status.state.terminated == nil else { return status }
         var status = status
         let startedAt = status.state.running?.startedAt
+        let hasRun = status.hasRun
         status.ready = false
         status.started = false
         status.state = CoreV1.ContainerState()
+        guard hasRun else {
+            status.state.terminated = CoreV1.ContainerStateTerminated {
+                $0.exitCode = 137
+                $0.reason = "ContainerStatusUnknown"
+                $0.message = "The container could not be located when the pod was terminated"
+            }
+            return status
+        }
         status.state.terminated = CoreV1.ContainerStateTerminated {
             $0.exitCode = exitCode
             $0.reason = exitCode == 0 ? "Completed" : "Error"
@@ -262,6 +342,7 @@ struct SimulatedPod: Sendable {
         let metadata = pod.metadata
         return metadata.ownerReferences.contains { $0.controller == true && $0.kind == "Job" }
             || metadata.annotation("helm.sh/hook") != nil || metadata.name.hasPrefix("recycler-for-")
+            || pod.spec.containers.contains(where: \.stdinOnce)
     }
 
     // MARK: What the annotations ask for
@@ -304,4 +385,15 @@ extension CoreV1.Container {
 extension CoreV1.PodStatus {
     /// Whether all containers have stopped permanently.
     var hasEnded: Bool { phase == "Succeeded" || phase == "Failed" }
+
+    /// Whether a scheduler has checked that the pod fits its node, or the node has admitted it.
+    var isScheduled: Bool { conditions.contains { $0.type == "PodScheduled" } }
+
+    /// Whether the volumes are mounted and the node has begun to create containers.
+    var hasSandbox: Bool {
+        if phase != "Pending" { return !phase.isEmpty }
+        return (initContainerStatuses + containerStatuses).contains { container in
+            container.hasRun || container.state.waiting?.message.isEmpty == false
+        }
+    }
 }

@@ -25,6 +25,7 @@ public struct MartletNodes: AsyncParsableCommand {
                 simulated.martlet.dev/exit-code: "1"         exit code of each container
                 simulated.martlet.dev/start-delay: 2s        time until the containers run
                 simulated.martlet.dev/termination-delay: 3s  time until a deleted pod has ended
+                simulated.martlet.dev/strict: "true"         as --simulated-strict; also on a namespace
             """)
 
     @OptionGroup var cluster: KubeconfigOptions
@@ -63,6 +64,9 @@ public struct MartletNodes: AsyncParsableCommand {
         help: ArgumentHelp(
             "Give each node its own connection and the watches of a kubelet, to load the API server as real nodes do."))
     var likeKubelets: Bool = false
+
+    @Flag(help: "Do not start pods that a kubelet would not start, such as pods with a missing Secret.")
+    var simulatedStrict = false
 
     public init() {}
 
@@ -103,32 +107,23 @@ public struct MartletNodes: AsyncParsableCommand {
 
     private func shape() throws -> NodeTemplate {
         var shape = NodeTemplate()
-        shape.cpu = try quantity(cpu, "--cpu")
-        shape.memory = try quantity(memory, "--memory")
+        shape.cpu = try checked("--cpu") { try NodeTemplate.capacity(cpu) }
+        shape.memory = try checked("--memory") { try NodeTemplate.capacity(memory) }
         shape.pods = pods
         shape.zones = zones
         shape.namePrefix = prefix
         shape.recordsEvents = events
+        shape.isStrict = simulatedStrict
         let lease = NodeTemplate.leaseSecondsRange
         guard lease.contains(nodeLeaseDurationSeconds) else {
             throw ValidationError("--node-lease-duration-seconds: between \(lease.lowerBound) and \(lease.upperBound)")
         }
         shape.leaseSeconds = nodeLeaseDurationSeconds
-        for label in labels {
-            let parts = label.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            guard parts.count == 2, !parts[0].isEmpty else {
-                throw ValidationError("--label: \"\(label)\" is not KEY=VALUE")
-            }
-            shape.labels[String(parts[0])] = String(parts[1])
-        }
+        shape.labels = try checked("--label") { try NodeTemplate.labels(labels) }
         return shape
     }
 
-    private func quantity(_ text: String, _ flag: String) throws -> Quantity {
-        do throws(QuantityError) {
-            return try Quantity(parsing: text)
-        } catch {
-            throw ValidationError("\(flag): \(error)")
-        }
+    private func checked<Setting>(_ flag: String, _ parse: () throws -> Setting) throws -> Setting {
+        do { return try parse() } catch { throw ValidationError("\(flag): \(error)") }
     }
 }

@@ -15,6 +15,10 @@ struct Dev: AsyncParsableCommand, ServingCommand {
 
                 martlet dev -- pytest tests
 
+            --apply loads manifests first. With --simulated-strict, pods that a kubelet would not start stay pending:
+
+                martlet dev --simulated-strict --apply deploy/ -- kubectl rollout status deployment/web --timeout 30s
+
             Without a command, paste the second line of the output into another terminal:
 
                 ready https://127.0.0.1:40123 kubeconfig=/tmp/martlet-dev-x7K2aq/admin.kubeconfig after 0.112 s
@@ -32,6 +36,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
             "Add the context martlet to kubectl's kubeconfig file and make it the current context. It is removed at the"
                 + " end."))
     var mergeKubeconfig = false
+    @OptionGroup var manifests: InitialManifests
     @OptionGroup var flags: ServerFlags
     @Argument(parsing: .postTerminator, help: "Command to run, with its arguments, after --.")
     var command: [String] = []
@@ -63,7 +68,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
                 throw error
             }
             try Files.removeDirectory(directory)
-        } catch { throw ExitReason(error) }
+        } catch { throw error is ExitCode ? error : ExitReason(error) }
         throw ExitCode(status)
     }
 
@@ -79,6 +84,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         let result: Result<Int32, any Error>
         do {
             try await plane.waitForNodes(simulatedNodes, while: { signals.firstWaiting == nil })
+            if signals.firstWaiting == nil { try await manifests.load(kubeconfig: plane.adminKubeconfig) }
             if let signal = signals.firstWaiting {
                 result = .success(command.isEmpty ? 0 : 128 + signal)
             } else {

@@ -1,6 +1,7 @@
-/// The frames of SPDY/3.1 that the client of a command needs. It opens all streams; the server opens none.
+/// The frames of SPDY/3.1 that commands need. The client opens all streams; the server opens none.
 public enum SPDYFrames {
     private static let synStream: UInt8 = 1
+    private static let synReply: UInt8 = 2
     private static let ping: UInt8 = 6
     private static let dataBytesMax = (1 << 24) - 1
 
@@ -17,6 +18,17 @@ public enum SPDYFrames {
             bytes += control(synStream, payload)
         }
         return bytes
+    }
+
+    /// Accepts a stream that the client has opened.
+    ///
+    /// - Parameter isFirst: Whether this is the first reply on the connection.
+    public static func reply(to stream: UInt32, isFirst: Bool) -> [UInt8] {
+        var payload = number(stream)
+        if isFirst { payload += [0x78, 0x01] }
+        payload += stored(number(0))
+        payload += stored([])
+        return control(synReply, payload)
     }
 
     public static func data(_ bytes: [UInt8], stream: UInt32, isLast: Bool = false) -> [UInt8] {
@@ -65,9 +77,11 @@ public enum SPDYFrames {
     }
 }
 
-/// Reads the frames of a SPDY server. Data is passed on as it arrives.
+/// Reads the frames of a SPDY server or client. Data is passed on as it arrives.
 public struct SPDYFrameReader {
     public enum Part: Equatable, Sendable {
+        /// The client has opened a stream.
+        case opened(stream: UInt32)
         case data([UInt8], stream: UInt32)
         /// The server sends no more on the stream.
         case end(stream: UInt32)
@@ -118,6 +132,7 @@ public struct SPDYFrameReader {
         rest = rest.dropFirst(8 + count)
         let stream = Self.number(payload.prefix(4)) & 0x7FFF_FFFF
         switch head[3] {
+        case 1: return [.opened(stream: stream)]  // SYN_STREAM
         case 2, 8: return isLast ? [.end(stream: stream)] : []  // SYN_REPLY, HEADERS
         case 3: return [.end(stream: stream)]  // RST_STREAM
         case 6: return [.ping(payload)]

@@ -22,6 +22,9 @@ extension CoreV1.PodSpec {
         return required?.nodeSelectorTerms.contains { $0.matches(node) } ?? true
     }
 
+    /// The same for simulated nodes, which admit pods by this rule.
+    package func matchesLabels(of node: CoreV1.Node) -> Bool { matchesLabels(of: DaemonNode(node)) }
+
     /// Returns whether the pod tolerates all taints of the node that have one of these effects.
     func tolerates(_ node: DaemonNode, _ effects: Set<String>) -> Bool {
         let tolerations = tolerations

@@ -86,8 +86,7 @@ extension APIServer {
         }
         let text = "text/plain"
         guard case .server(let host, let port) = try kubelet(of: pod.spec.nodeName) else {
-            let log = try pod.simulatedLog(of: container, options, now: registry.environment.now())
-            return APIResponse(status: 200, contentType: text, body: .bytes(Array(log.utf8)))
+            return try simulatedLog(of: pod, container, options)
         }
         let server = RemoteServer(host: host, port: port, tls: .kubelet(host, isChecked: !options.trustsAnyKubelet))
         let path = "/containerLogs/\(pod.metadata.namespace)/\(pod.metadata.name)/\(container)\(options.query)"
@@ -117,6 +116,9 @@ extension APIServer {
         }
         guard !pod.spec.nodeName.isEmpty else { throw .badRequest("pod \(name) does not have a host assigned") }
         guard case .server(let host, let port) = try kubelet(of: pod.spec.nodeName) else {
+            if action == "exec", let command = try SimulatedCommand(in: pod, query) {
+                return try command.response(to: request, CommandStreams(query))
+            }
             let purposes = ["exec": "to run a command in", "attach": "to attach to"]
             throw .simulated(pod, purposes[action] ?? "to connect to")
         }

@@ -94,6 +94,7 @@ struct CommandStreams: Sendable {
             for part in try reader.parts(of: bytes) {
                 switch part {
                 case .ping(let payload): await input.write(SPDYFrames.pong(payload))
+                case .opened: break
                 case .end(let stream): open.remove(stream)
                 case .data(let data, let stream):
                     guard let channel = streams.channel(stream) else { break }

@@ -1,14 +1,55 @@
 import APIErrors
 import Kubernetes
+import Registry
 import Wire
 
+extension APIServer {
+    /// Interval between checks whether a container whose log is followed has ended.
+    private static let followInterval = Duration.milliseconds(500)
+
+    /// Responds with the log of a container on a simulated node. A followed log ends with the container.
+    func simulatedLog(of pod: CoreV1.Pod, _ container: String, _ options: LogOptions) throws(APIError) -> APIResponse {
+        let log = try pod.simulatedLog(of: container, options, now: registry.environment.now())
+        let bytes = Array(log.utf8.prefix(options.bytesMax ?? .max))
+        guard options.follows, !options.isPrevious, bytes.count < options.bytesMax ?? .max,
+            let id = pod.runningID(of: container)
+        else { return APIResponse(status: 200, contentType: "text/plain", body: .bytes(bytes)) }
+        let namespace = pod.metadata.namespace
+        let name = pod.metadata.name
+        var response = APIResponse(
+            status: 200, contentType: "text/plain",
+            body: .stream { [self] writer in
+                try await writer.write(bytes)
+                while !isStopping.isSet {
+                    let current: CoreV1.Pod? = try registry.find(namespace: namespace, name: name)
+                    guard current?.runningID(of: container) == id else { return }
+                    try await registry.environment.sleep(Self.followInterval)
+                }
+            })
+        response.isCompressible = false
+        response.isLongRunning = true
+        return response
+    }
+}
+
 extension CoreV1.Pod {
-    /// The log of a container on a simulated node: one line that says what would run.
+    /// The ID of a container; nil if it is not running.
+    func runningID(of name: String) -> String? {
+        guard let known = containerStatus(name), known.state.running != nil else { return nil }
+        return known.containerID
+    }
+
+    private func containerStatus(_ name: String) -> CoreV1.ContainerStatus? {
+        (status.initContainerStatuses + status.containerStatuses + status.ephemeralContainerStatuses)
+            .first { $0.name == name }
+    }
+
+    /// The log of a container on a simulated node: the text of an annotation, or one line that says what would run. All
+    /// lines have the time of the container's start.
     ///
     /// - Throws: 400 with a kubelet's message if the container has no log yet.
-    func simulatedLog(of name: String, _ options: LogOptions, now: Timestamp) throws(APIError) -> String {
-        let all = status.initContainerStatuses + status.containerStatuses + status.ephemeralContainerStatuses
-        let known = all.first { $0.name == name }
+    fileprivate func simulatedLog(of name: String, _ options: LogOptions, now: Timestamp) throws(APIError) -> String {
+        let known = containerStatus(name)
         let last = known?.lastState.terminated
         guard !options.isPrevious || last != nil else {
             throw .badRequest("previous terminated container \(name.quoted) in pod \(metadata.name.quoted) not found")
@@ -20,12 +61,15 @@ extension CoreV1.Pod {
                 "container \(name.quoted) in pod \(metadata.name.quoted) is waiting to start: \(reason)")
         }
         let oldest = options.sinceTime ?? options.sinceSeconds.map { now - .seconds($0) }
-        if options.tailLines == 0 || oldest.map({ start < $0 }) ?? false { return "" }
+        if oldest.map({ start < $0 }) ?? false { return "" }
         let time = options.showsTimes ? "\(start.rfc3339) " : ""
-        let line =
-            "\(time)Simulated: nothing runs, so there is no output. "
-            + "A real node would run \(whatRuns(in: name)).\n"
-        return String(decoding: line.utf8.prefix(options.bytesMax ?? .max), as: UTF8.self)
+        let text =
+            metadata.annotation("simulated.martlet.dev/logs.\(name)")
+            ?? metadata.annotation("simulated.martlet.dev/logs")
+            ?? "Simulated: nothing runs, so there is no output. A real node would run \(whatRuns(in: name))."
+        var lines = text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+        if lines.last?.isEmpty == true { lines.removeLast() }
+        return lines.suffix(options.tailLines ?? .max).map { "\(time)\(String(decoding: $0, as: UTF8.self))\n" }.joined()
     }
 
     /// `busybox:1.36 with sh -c "sleep 60"`

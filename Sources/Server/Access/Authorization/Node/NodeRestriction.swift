@@ -223,7 +223,7 @@ public struct NodeRestriction: Sendable {
     }
 
     /// Whether a node may set a label on itself: any label outside Kubernetes' domains, and some within them.
-    private static func isNodesOwn(label: String) -> Bool {
+    package static func isNodesOwn(label: String) -> Bool {
         let parts = label.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
         let domain = parts.count == 2 ? String(parts[0]) : ""
         func isWithin(_ other: String) -> Bool { domain == other || domain.hasSuffix(".\(other)") }

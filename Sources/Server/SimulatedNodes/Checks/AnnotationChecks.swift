@@ -1,0 +1,66 @@
+import APIErrors
+import Kubernetes
+import Wire
+
+/// Finds annotations for simulated nodes that have no effect, because their name or value is wrong.
+enum AnnotationChecks {
+    private enum Format: String {
+        case duration = "a duration such as 5s"
+        case exitCode = "a whole number"
+        case quantity = "a quantity such as 250m or 64Mi"
+        case flag = "\"true\" or \"false\""
+        case text
+
+        func accepts(_ value: String) -> Bool {
+            switch self {
+            case .duration: (try? GoDuration(parsing: value)) != nil
+            case .exitCode: Int32(value) != nil
+            case .quantity: (try? Quantity(parsing: value)) != nil
+            case .flag: value == "true" || value == "false"
+            case .text: true
+            }
+        }
+    }
+
+    /// The API server reads `cpu`, `memory`, `logs` and `exec`.
+    private static let podFormats: [String: Format] = [
+        "run-duration": .duration, "start-delay": .duration, "termination-delay": .duration, "exit-code": .exitCode,
+        "cpu": .quantity, "memory": .quantity, "strict": .flag, "logs": .text, "exec": .text,
+    ]
+
+    static func problems(of pod: CoreV1.Pod) -> [PodProblem] {
+        let annotations = simulated(pod.metadata)
+        guard !annotations.isEmpty else { return [] }
+        var formats = podFormats
+        let containers =
+            (pod.spec.initContainers + pod.spec.containers).map(\.name)
+            + pod.spec.ephemeralContainers.map(\.ephemeralContainerCommon.name)
+        for name in containers { formats["logs.\(name)"] = .text }
+        return problems(annotations, formats, of: "the pod")
+    }
+
+    static func problems(of namespace: CoreV1.Namespace) -> [PodProblem] {
+        problems(simulated(namespace.metadata), ["strict": .flag], of: "namespace \(namespace.metadata.name)")
+    }
+
+    /// The annotations whose prefix is that of simulated nodes, or resembles it.
+    private static func simulated(_ metadata: MetaV1.ObjectMeta) -> [String: String] {
+        metadata.annotations.filter { $0.key.hasPrefix("sim") && $0.key.contains("martlet") }
+    }
+
+    private static func problems(
+        _ annotations: [String: String], _ formats: [String: Format], of owner: String
+    ) -> [PodProblem] {
+        let prefix = SimulatedPod.annotationPrefix
+        return annotations.sorted { $0.key < $1.key }.compactMap { key, value in
+            let format = key.hasPrefix(prefix) ? formats[String(key.dropFirst(prefix.count))] : nil
+            if format?.accepts(value) == true { return nil }
+            let remedy =
+                format.map { "its value must be \($0.rawValue), not \(value.quoted)" }
+                ?? "after \(prefix), use one of \(formats.keys.sorted().joined(separator: ", "))"
+            return PodProblem(
+                effect: .eventOnly, reason: "InvalidAnnotation",
+                message: "The annotation \(key) of \(owner) is ignored: \(remedy)")
+        }
+    }
+}
