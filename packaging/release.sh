@@ -35,6 +35,19 @@ build_static() {
     PKG_CONFIG_PATH=$static build_martlet release swift_build -c release
 }
 
+# The files keep their relative paths, so that the links between them work.
+documents=(README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md LICENSE SECURITY.md docs examples proto)
+
+install_documents() { # prefix
+    local to=$1/share/doc/martlet
+    mkdir -p "$to"
+    tar -C "$here" --exclude '.*' --exclude __pycache__ --mode u=rwX,go=rX -cf - "${documents[@]}" \
+        | tar -C "$to" --no-same-owner -xpf -
+    # Minimal systems do not install share/doc.
+    install -D -m 0644 -t "$1/share/martlet/demo" "$here"/docs/demo/*.yaml
+    install -m 0644 -t "$1/share/martlet" "$here/proto/martlet/bulk/v1/bulk.proto"
+}
+
 # Installs a release under a prefix, whose files may lie below another root for now.
 install_release() { # release prefix
     local release=$1 prefix=$2 program
@@ -44,6 +57,7 @@ install_release() { # release prefix
     for program in "${programs[@]:1}"; do ln -sfn martlet "$prefix/bin/$program"; done
     "$here/tools/install-plugins" "$release" "$prefix/lib/martlet/plugins"
     install -D -m 0644 -t "$prefix/share/martlet" "$here"/packaging/kubernetes/*.yaml
+    install_documents "$prefix"
     # For Kubernetes' envtest: KUBEBUILDER_ASSETS=PREFIX/lib/martlet/envtest.
     mkdir -p "$prefix/lib/martlet/envtest"
     ln -sfn ../../../bin/martlet "$prefix/lib/martlet/envtest/etcd"

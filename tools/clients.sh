@@ -4,7 +4,8 @@
 clients=${here:?is the checkout}/.build/clients
 
 need_client_packages() {
-    need_packages curl python3-venv python3-yaml nghttp2-client iproute2 nftables gcc libc6-dev binutils chromium
+    need_packages curl python3-venv python3-yaml nghttp2-client iproute2 nftables gcc libc6-dev binutils chromium \
+        libcurl4-openssl-dev libprotobuf-dev make protobuf-c-compiler protobuf-compiler
 }
 
 # Without CI, the tests of a missing client are skipped.

@@ -1,0 +1,49 @@
+name: Martlet
+description: Install Martlet, and start a Kubernetes control plane with simulated nodes for the rest of the job.
+inputs:
+  version:
+    description: The release to install, such as v1.2.3. By default, the tag at which the action is used.
+  archive:
+    description: The path or URL of a martlet-*.tar.xz file to install instead of a release.
+  sha256:
+    description: The expected SHA-256 checksum of the archive.
+  start:
+    description: Whether to start a control plane and set KUBECONFIG. With false, the commands are only installed.
+    default: "true"
+  nodes:
+    description: The number of simulated nodes.
+    default: "3"
+  strict:
+    description: Whether pods that a kubelet would not start stay pending.
+    default: "false"
+  apply:
+    description: Files and directories with manifests to apply, one per line.
+  flags:
+    description: Further flags of martlet dev, separated by white space.
+outputs:
+  kubeconfig:
+    description: The path of the administrator's kubeconfig.
+    value: ${{ steps.martlet.outputs.kubeconfig }}
+  log:
+    description: The path of the control plane's log.
+    value: ${{ steps.martlet.outputs.log }}
+  pid:
+    description: The process ID of the control plane, to stop it before the job ends.
+    value: ${{ steps.martlet.outputs.pid }}
+runs:
+  using: composite
+  steps:
+    - id: martlet
+      shell: bash
+      run: '"$GITHUB_ACTION_PATH/packaging/action.sh"'
+      env:
+        ACTION_REF: ${{ github.action_ref }}
+        ACTION_REPOSITORY: ${{ github.action_repository }}
+        INPUT_VERSION: ${{ inputs.version }}
+        INPUT_ARCHIVE: ${{ inputs.archive }}
+        INPUT_SHA256: ${{ inputs.sha256 }}
+        INPUT_START: ${{ inputs.start }}
+        INPUT_NODES: ${{ inputs.nodes }}
+        INPUT_STRICT: ${{ inputs.strict }}
+        INPUT_APPLY: ${{ inputs.apply }}
+        INPUT_FLAGS: ${{ inputs.flags }}

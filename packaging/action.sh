@@ -1,0 +1,67 @@
+#!/usr/bin/env bash
+# The steps of action.yml: installs a release archive, and starts a control plane for the rest of the job.
+# action.yml documents the inputs, which arrive as environment variables.
+set -euo pipefail
+
+fail() {
+    printf '::error title=Martlet::%s\n' "$*"
+    exit 1
+}
+
+check_boolean() { # name value
+    [[ $2 = true || $2 = false ]] || fail "the input $1 takes true or false, not \"$2\""
+}
+
+# Sets `archive` to a local file.
+fetch_archive() {
+    archive=${INPUT_ARCHIVE:-}
+    if [ -z "$archive" ]; then
+        local tag=${INPUT_VERSION:-${ACTION_REF:-}}
+        [[ $tag =~ ^v?[0-9]+\.[0-9]+\.[0-9]+ && -n ${ACTION_REPOSITORY:-} ]] \
+            || fail "set the input version or archive, or use the action at a release tag such as v1.2.3"
+        tag=v${tag#v}
+        archive=$GITHUB_SERVER_URL/$ACTION_REPOSITORY/releases/download/$tag/martlet-${tag#v}-linux-$(uname -m).tar.xz
+    fi
+    if [[ $archive = *://* ]]; then
+        curl --fail --silent --show-error --location --retry 3 --output "$work/archive" "$archive" \
+            || fail "cannot download $archive"
+        archive=$work/archive
+    fi
+    [ -f "$archive" ] || fail "there is no file $archive"
+    [ -z "${INPUT_SHA256:-}" ] || [ "$(sha256sum <"$archive")" = "${INPUT_SHA256,,}  -" ] \
+        || fail "the SHA-256 checksum of the archive is not $INPUT_SHA256"
+}
+
+start() {
+    local words=(--simulated-nodes "$INPUT_NODES") path flags server kubeconfig
+    [ "$INPUT_STRICT" = false ] || words+=(--simulated-strict)
+    while read -r path; do
+        [ -z "$path" ] || words+=(--apply "$path")
+    done <<<"${INPUT_APPLY:-}"
+    read -r -a flags <<<"${INPUT_FLAGS//$'\n'/ }"
+    # The runner stops the process at the end of the job.
+    : >"$work/output"
+    nohup "$work/bin/martlet" dev "${words[@]}" "${flags[@]}" </dev/null >"$work/output" 2>"$work/log" &
+    server=$!
+    until grep -q '^export KUBECONFIG=' "$work/output"; do
+        if ! kill -0 "$server" 2>/dev/null; then
+            cat "$work/log"
+            fail "the control plane did not start"
+        fi
+        sleep 0.05
+    done
+    cat "$work/log"
+    kubeconfig=$(sed -n 's/^export KUBECONFIG=//p' "$work/output")
+    printf 'KUBECONFIG=%s\n' "$kubeconfig" >>"$GITHUB_ENV"
+    printf 'kubeconfig=%s\nlog=%s\npid=%s\n' "$kubeconfig" "$work/log" "$server" >>"$GITHUB_OUTPUT"
+}
+
+check_boolean start "$INPUT_START"
+check_boolean strict "$INPUT_STRICT"
+[ "$(uname -s)" = Linux ] || fail "Martlet needs a Linux runner, such as ubuntu-24.04"
+work=$(mktemp -d "$RUNNER_TEMP/martlet.XXXXXX")
+fetch_archive
+tar -C "$work" --strip-components 1 -xf "$archive" || fail "$archive is not a release archive of Martlet"
+"$work/bin/martlet" --version || fail "Martlet needs glibc 2.36 or newer, as on ubuntu-24.04"
+printf '%s\n' "$work/bin" >>"$GITHUB_PATH"
+[ "$INPUT_START" = false ] || start

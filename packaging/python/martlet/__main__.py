@@ -1,0 +1,5 @@
+"""`python -m martlet` is `martlet`."""
+
+from martlet.commands import martlet
+
+martlet()

@@ -1,0 +1,125 @@
+"""A gRPC channel to the server of a kubeconfig, and the rules for repeating a failed call."""
+
+import ipaddress
+import random
+import time
+import urllib.parse
+
+import grpc
+
+from martlet.bulk import credentials
+from martlet.bulk.errors import BulkError, KubeconfigError
+from martlet.bulk.kubeconfig import Kubeconfig, Section
+from martlet.bulk.v1.bulk_pb2_grpc import BulkStub
+
+_OPTIONS: list[tuple[str, int | str]] = [
+    # A new channel must not inherit the reconnection delay of the last one.
+    ("grpc.use_local_subchannel_pool", 1),
+    # Detects a server that has vanished without closing the connection.
+    ("grpc.keepalive_time_ms", 60_000),
+    ("grpc.http2.max_pings_without_data", 0),
+]
+
+
+class Backoff:
+    """Growing pauses between the attempts of one call, within a time limit that begins at the first failure."""
+
+    def __init__(self, seconds_max: float) -> None:
+        self._seconds_max = seconds_max
+        self.reset()
+
+    def reset(self) -> None:
+        self._end: float | None = None
+        self._pause = 0.05
+        self.has_renewed_credentials = False
+
+    def wait(self, seconds_min: float = 0) -> bool:
+        """Pauses before another attempt. Returns False at once if the time limit would pass."""
+        if self._end is None:
+            self._end = time.monotonic() + self._seconds_max
+        pause = max(seconds_min, self._pause * random.uniform(0.5, 1))
+        if time.monotonic() + pause > self._end:
+            return False
+        time.sleep(pause)
+        self._pause = min(2 * self._pause, 2)
+        return True
+
+
+class Connection:
+    """`stub` and `metadata` change when the connection recovers from a failure."""
+
+    def __init__(self, config: Kubeconfig) -> None:
+        self._config = config
+        self._address, self._options = _destination(config.cluster)
+        #: Until the server has responded once, a failure means a wrong address or CA, and is not retried.
+        self.has_responded = False
+        self._channel = self._open()
+
+    def close(self) -> None:
+        self._channel.close()
+
+    def recover(self, error: grpc.RpcError, backoff: Backoff, *, is_repeatable: bool = True) -> None:
+        """Returns when the failed call should be repeated.
+
+        Raises:
+            BulkError: The call must not be repeated.
+        """
+        status = error.code()
+        advice = ""
+        if status == grpc.StatusCode.UNAUTHENTICATED and not backoff.has_renewed_credentials:
+            backoff.has_renewed_credentials = True
+            return self._reopen()
+        if status == grpc.StatusCode.UNAVAILABLE and self.has_responded:
+            if not is_repeatable:
+                advice = "; the last batch has a JSON patch, which may have taken effect and is not repeated"
+            elif backoff.wait():
+                return self._reopen()
+        if status == grpc.StatusCode.UNIMPLEMENTED:
+            advice = "; only Martlet's API server has the bulk service"
+        raise BulkError(f"{self._address}: {status.name}: {error.details()}{advice}", status.name) from None
+
+    def _reopen(self) -> None:
+        # Other calls may still use the old channel, which closes when the last of them has ended.
+        self._channel = self._open()
+
+    def _open(self) -> grpc.Channel:
+        found = credentials.read(self._config)
+        tls = grpc.ssl_channel_credentials(
+            self._config.cluster.data("certificate-authority"), found.key, found.certificate)
+        channel = grpc.secure_channel(self._address, tls, self._options)
+        self.stub = BulkStub(channel)
+        self.metadata = credentials.impersonation(self._config.user)
+        if found.token:
+            self.metadata.append(("authorization", f"Bearer {found.token}"))
+        return channel
+
+
+def _destination(cluster: Section) -> tuple[str, list[tuple[str, int | str]]]:
+    """Returns the address and the options of a channel."""
+    cluster.reject("insecure-skip-tls-verify")
+    server = cluster.text("server")
+    problem = KubeconfigError(f"{cluster.file}: the server must be https://HOST or https://HOST:PORT, not {server!r}")
+    try:
+        url = urllib.parse.urlsplit(server if "://" in server else f"https://{server}")
+        address = url.netloc if url.port else f"{url.netloc}:443"
+    except ValueError:
+        raise problem from None
+    if url.scheme != "https" or not url.hostname or url.path.strip("/"):
+        raise problem
+    options = list(_OPTIONS)
+    if name := cluster.text("tls-server-name"):
+        options.append(("grpc.ssl_target_name_override", name))
+    if proxy := cluster.text("proxy-url"):
+        if not proxy.startswith("http://"):
+            raise KubeconfigError(f"{cluster.file}: the bulk client supports only a proxy-url with http://")
+        options.append(("grpc.http_proxy", proxy))
+    elif _is_loopback(url.hostname):
+        options.append(("grpc.enable_http_proxy", 0))
+    return address, options
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"

@@ -1,0 +1,29 @@
+"""What the client raises."""
+
+from martlet.bulk.operations import Outcome
+
+
+class BulkError(Exception):
+    """A call failed. `status` is the name of its gRPC status, such as `PERMISSION_DENIED`, or empty."""
+
+    def __init__(self, message: str, status: str = "") -> None:
+        super().__init__(message)
+        self.status = status
+
+
+class KubeconfigError(BulkError):
+    """A kubeconfig cannot be read, or has a setting that this client does not support."""
+
+
+class RejectedError(BulkError):
+    """The server rejected operations. `outcomes` has the outcomes of all operations, and `rejected` the failed ones."""
+
+    _SHOWN_MAX = 10
+
+    def __init__(self, outcomes: list[Outcome]) -> None:
+        self.outcomes = outcomes
+        self.rejected = [outcome for outcome in outcomes if not outcome.ok]
+        # In an atomic batch, the other operations have the code 424 and no reason of their own.
+        causes = [outcome for outcome in self.rejected if outcome.code != 424]
+        lines = [f"  operation {outcome.index}: {outcome.message}" for outcome in causes[:self._SHOWN_MAX]]
+        super().__init__("\n".join([f"{len(self.rejected)} of {len(outcomes)} operations were rejected:", *lines]))

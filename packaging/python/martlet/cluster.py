@@ -1,0 +1,140 @@
+"""A temporary cluster, which `martlet dev` runs."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import select
+import signal
+import subprocess
+import tempfile
+from collections.abc import Iterable
+from pathlib import Path
+from typing import IO, TYPE_CHECKING
+
+from martlet.files import BINARY
+
+if TYPE_CHECKING:
+    from martlet.bulk import Client
+
+FilePath = str | os.PathLike[str]
+
+# `martlet dev` exits with this command. The command also exits if this process is killed, which closes its input.
+_WAITING_COMMAND = ["/bin/sh", "-c", 'printf "%s\\n" "$KUBECONFIG"; read -r _; exit 0']
+
+
+class ClusterError(Exception):
+    """A cluster did not start, exited early, or rejected manifests. The message has Martlet's output."""
+
+
+class Cluster:
+    """An API server with controllers, a scheduler and simulated nodes, on a free port and in a temporary directory.
+
+    The constructor returns when the nodes are ready and the manifests are applied. Use the cluster in a `with`
+    statement, or call `stop`.
+
+    Args:
+        nodes: The number of simulated nodes.
+        strict: Whether pods that a kubelet would not start stay pending.
+        apply: Files and directories with manifests.
+        flags: Further flags of `martlet dev`, such as `["--node-cpu", "16"]`.
+        timeout: Seconds that the start and the stop may take.
+    """
+
+    #: The administrator's kubeconfig file.
+    kubeconfig: Path
+
+    def __init__(self, *, nodes: int = 3, strict: bool = False, apply: FilePath | Iterable[FilePath] = (),
+                 flags: Iterable[str] = (), timeout: float = 120) -> None:
+        if isinstance(flags, str):
+            raise TypeError(f"flags takes a list of arguments, such as {flags.split()!r}")
+        words = [f"--simulated-nodes={nodes}", *(["--simulated-strict"] if strict else []), *flags]
+        words += [f"--apply={os.path.abspath(path)}" for path in as_paths(apply)]
+        self._timeout = timeout
+        self._clients: list[Client] = []
+        self._log: IO[bytes] = tempfile.TemporaryFile("a+b")
+        # In its own session, Ctrl-C does not stop the cluster before the caller has cleaned up.
+        self._process = subprocess.Popen(
+            [BINARY, "dev", *words, "--", *_WAITING_COMMAND], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            stderr=self._log, bufsize=0, start_new_session=True)
+        try:
+            self.kubeconfig = self._wait_for_kubeconfig()
+        except BaseException:
+            self._process.terminate()
+            self._release()
+            raise
+
+    def __enter__(self) -> Cluster:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+    @property
+    def log(self) -> str:
+        """The warnings and errors that the control plane has logged."""
+        self._log.seek(0)
+        return self._log.read().decode(errors="replace")
+
+    def apply(self, *paths: FilePath, namespace: str | None = None) -> None:
+        """Applies the manifests in files and directories with server-side apply.
+
+        Raises:
+            ClusterError: An object was rejected. The message has its file and line.
+        """
+        words = ["martlet-wire", "submit", "--apply", "--kubeconfig", str(self.kubeconfig)]
+        words += ["--namespace", namespace] if namespace else []
+        done = subprocess.run([*words, "-f", *map(os.path.abspath, paths)], executable=BINARY,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace")
+        if done.returncode:
+            raise ClusterError(done.stderr.strip())
+
+    def bulk(self) -> Client:
+        """Returns an administrator's client of the bulk service, which is closed with the cluster."""
+        # Importing gRPC takes longer than starting a cluster.
+        from martlet.bulk import Client
+
+        self._clients.append(Client(self.kubeconfig))
+        return self._clients[-1]
+
+    def stop(self) -> None:
+        """Stops the cluster and removes its files. Does nothing if it is stopped.
+
+        Raises:
+            ClusterError: The control plane had exited early, or did not stop in time.
+        """
+        if self._log.closed:
+            return
+        for client in self._clients:
+            client.close()
+        log = self._release()
+        if self._process.returncode:
+            raise ClusterError(f"martlet dev exited with status {self._process.returncode}: {log}")
+
+    def _wait_for_kubeconfig(self) -> Path:
+        output = self._process.stdout
+        assert output is not None
+        poller = select.poll()
+        poller.register(output, select.POLLIN)
+        if not poller.poll(self._timeout * 1000):
+            raise ClusterError(f"the cluster was not ready after {self._timeout} seconds: {self.log.strip()}")
+        line = output.readline()
+        if not line:
+            raise ClusterError(f"the cluster did not start: {self.log.strip()}")
+        return Path(os.fsdecode(line.removesuffix(b"\n")))
+
+    def _release(self) -> str:
+        """Waits until the process has exited, and returns its log."""
+        try:
+            self._process.communicate(b"\n", self._timeout)
+        except subprocess.TimeoutExpired:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self._process.pid, signal.SIGKILL)
+            self._process.communicate()
+        with self._log:
+            return self.log.strip()
+
+
+def as_paths(paths: FilePath | Iterable[FilePath]) -> list[FilePath]:
+    """Returns one path or several as a list."""
+    return [paths] if isinstance(paths, str | os.PathLike) else list(paths)

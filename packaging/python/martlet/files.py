@@ -1,0 +1,14 @@
+"""Where the package keeps the binary and the other installed files."""
+
+from pathlib import Path
+
+_PREFIX = Path(__file__).resolve().parent / "prefix"
+
+#: Acts as martlet-wire or martlet-nodes if it is started with that name.
+BINARY = _PREFIX / "bin/martlet"
+#: A directory with the manifests of a small shop.
+DEMO = _PREFIX / "share/martlet/demo"
+#: The manual.
+DOCS = _PREFIX / "share/doc/martlet/docs"
+#: The definition of the bulk service.
+PROTO = _PREFIX / "share/martlet/bulk.proto"
