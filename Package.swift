@@ -152,6 +152,7 @@ targets += group(
     [
         cModule("CSchedulerABI"),
         cModule("CPluginTable", uses: "CSchedulerABI"),
+        cModule("CStrategyTemplates"),
         module("StrategyKit", uses: "CSchedulerABI", embedded),
     ])
 targets += group(
@@ -351,7 +352,7 @@ targets += directory(
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
             AuthorizationWebhooks Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
             KubeClient Kubernetes Logging Monitoring NodesProgram OpenIDConnect PKI Posix Registry Scheduler SchedulerEngine SimulatedNodes
-            Store StoreCore StrategyHost Transport Validation Wire WireProgram
+            CStrategyTemplates Store StoreCore StrategyHost Transport Validation Wire WireProgram
             """, onCallersExecutor, linker: standalone))
 
 // MARK: Test support and benchmarks
@@ -361,9 +362,12 @@ targets += group(
     [
         // A strategy that does everything wrong, for the tests of the host.
         cModule("CMisbehavingPlugin", uses: "CSchedulerABI", headers: "."),
-        // Strategies as they were built with versions 1.0 and 1.1 of the interface.
+        // Strategies as they were built with versions 1.0 to 1.2 of the interface.
         cModule("CReleasedPlugin", headers: "."),
         cModule("CReleasedPlugin11", headers: "."),
+        cModule("CReleasedPlugin12", headers: "."),
+        // A strategy that uses each part of version 1.3.
+        cModule("CCuriousPlugin", uses: "CSchedulerABI", headers: "."),
         module("CaseFiles"),
         module("Examples"),
         module("FakeAPI", uses: "APIClient APIErrors Kubernetes Wire"),
@@ -511,7 +515,8 @@ targets += group(
 /// The shared libraries that tests of strategies load, by the names of their files.
 let strategies: KeyValuePairs = [
     "spread": "Spread", "bin-packing": "BinPacking", "affinity": "Affinity", "misbehaving": "CMisbehavingPlugin",
-    "released-1-0": "CReleasedPlugin", "released-1-1": "CReleasedPlugin11",
+    "released-1-0": "CReleasedPlugin", "released-1-1": "CReleasedPlugin11", "released-1-2": "CReleasedPlugin12",
+    "curious": "CCuriousPlugin",
 ]
 
 var products: [Product] = strategies.map { .library(name: "martlet-\($0.key)", type: .dynamic, targets: [$0.value]) }

@@ -39,6 +39,14 @@ def test_a_pod_that_fits_nowhere_says_what_would_help(kubectl, namespace):
     assert "podplacements" in kubectl("api-resources", "--api-group", "scheduling.martlet.dev")
 
 
+def test_a_pod_of_another_scheduler_names_it(kubectl, namespace):
+    foreign = pod("foreign")
+    foreign["spec"]["schedulerName"] = "absent"
+    kubectl("-n", namespace, "create", "-f", "-", stdin=json.dumps(foreign))
+    status = kubectl.json("-n", namespace, "get", "podplacement", "foreign")["status"]
+    assert status["message"].startswith('the pod waits for the scheduler "absent"')
+
+
 def test_simulations_and_replays_write_nothing(kubectl, namespace, tmp_path):
     kubectl("-n", namespace, "create", "deployment", "web", "--image=registry.example/web:1", "--replicas=3")
     eventually(lambda: len(found := kubectl.json("-n", namespace, "get", "pods")["items"]) == 3

@@ -127,8 +127,8 @@ def plane_with_strategies(tmp_path):
 def test_strategies_are_exchanged_and_replaced_when_they_fail(plane_with_strategies):
     plane, kubectl = plane_with_strategies
 
-    def place(app):
-        kubectl("apply", "-f", "-", stdin=deployment(app, 6, {"cpu": "100m", "memory": "64Mi"}))
+    def place(app, cpu="100m"):
+        kubectl("apply", "-f", "-", stdin=deployment(app, 6, {"cpu": cpu, "memory": "64Mi"}))
         nodes = eventually(lambda: len(found := nodes_of(kubectl, "default", app)) == 6 and all(found) and found)
         kubectl("delete", "deployment", app, "--cascade=foreground")
         eventually(lambda: not kubectl.json("get", "pods", "-l", f"app={app}")["items"])
@@ -136,7 +136,7 @@ def test_strategies_are_exchanged_and_replaced_when_they_fail(plane_with_strateg
 
     assert place("spread") == 3
     use(kubectl, "bin-packing")
-    assert place("packed") == 1
+    assert place("packed") == 2, "no workload is left on one node"
 
     # One that crashes in a simulation, or when it is tried before it decides, ends a process of its own.
     simulation = {
@@ -144,20 +144,21 @@ def test_strategies_are_exchanged_and_replaced_when_they_fail(plane_with_strateg
         "spec": {"strategy": "misbehaving", "config": {"do": "crash"}, "pods": [{"template": json.loads(deployment("new", 1))["spec"]["template"]}]}}
     refused = kubectl.run("create", "-f", "-", stdin=json.dumps(simulation))
     assert refused.returncode != 0 and "strategy misbehaving crashes with signal 6" in refused.stderr
-    patch = {"spec": {"strategy": "misbehaving", "config": {"do": "crash"}}}
+    # This crash happens only on the nodes of the real cluster.
+    patch = {"spec": {"strategy": "misbehaving", "config": {"do": "crash-here"}}}
     kubectl("patch", "schedulingpolicy", "default", "--type", "merge", "-p", json.dumps(patch))
     eventually(lambda: "crashes with signal 6 when it is tried" in status(kubectl)["conditions"][0]["message"])
     assert status(kubectl)["active"]["id"] == "bin-packing"
     assert plane.process.poll() is None
 
     # One that hangs is left behind; pods are placed all the same.
-    use(kubectl, "misbehaving", {"do": "hang-here"})
-    place("patient")
+    use(kubectl, "misbehaving", {"do": "hang-later"})
+    place("patient", cpu="123m")
     assert refusal(kubectl).startswith("strategy misbehaving does not answer, so the built-in strategy has taken over")
 
     # One that crashes later ends the server twice, and is not used a third time.
-    use(kubectl, "misbehaving", {"do": "crash-here"})
-    kubectl.run("apply", "-f", "-", stdin=deployment("steady", 1))
+    use(kubectl, "misbehaving", {"do": "crash-later"})
+    kubectl.run("apply", "-f", "-", stdin=deployment("steady", 1, {"cpu": "123m"}))
     assert plane.process.wait(60) != 0
     plane.launch()
     assert plane.process.wait(60) != 0

@@ -36,7 +36,7 @@ struct StrategyWorkerTests {
     /// An engine with 100 nodes and a host whose clock stands still.
     func cluster(_ host: PluginHost) -> SchedulerEngine {
         var engine = SchedulerEngine(strategy: host)
-        for number in 0..<100 { engine.upsert(StrategyTrial.node(number)) }
+        for number in 0..<100 { engine.upsert(TrialScenario.node(number)) }
         return engine
     }
 
@@ -50,7 +50,7 @@ struct StrategyWorkerTests {
         #expect(host.shadow?.sha256 == host.active.sha256)
         var engine = cluster(host)
         for number in 0..<300 {
-            engine.upsert(StrategyTrial.pod(number), now: .zero)
+            engine.upsert(TrialScenario.pod(number), now: .zero)
             guard case .bind = engine.next(now: .zero) else {
                 Issue.record("pod \(number) found no node")
                 break
@@ -61,13 +61,22 @@ struct StrategyWorkerTests {
         #expect(host.shadowFailure == nil)
     }
 
+    @Test("gets labels, devices and the mix, and orders pods, as in this process")
+    func sameDecisions() throws {
+        defer { removeDirectory() }
+        let (worker, loader) = try start("curious")
+        let contained = StrategyTrial(worker) { .zero }.run()
+        #expect(contained.failure == nil)
+        #expect(contained.nodes == StrategyTrial(try loader.load("curious")) { .zero }.run().nodes)
+    }
+
     @Test("leaves this process alone when it crashes")
     func crash() throws {
         defer { removeDirectory() }
         let host = PluginHost(clock: { .zero }, wallSeconds: { 0 })
         host.activate(try start("misbehaving", config: #"{"do":"crash"}"#).worker)
         var engine = cluster(host)
-        engine.upsert(StrategyTrial.pod(1), now: .zero)
+        engine.upsert(TrialScenario.pod(1), now: .zero)
         guard case .bind = engine.next(now: .zero) else {
             Issue.record("the built-in strategy does not decide")
             return
@@ -86,7 +95,7 @@ struct StrategyWorkerTests {
         let counter = HostServices.Counter(strategy: "misbehaving", name: "answers")
         let before = HostServices.shared.counters[counter] ?? 0
         var engine = cluster(host)
-        engine.upsert(StrategyTrial.pod(1), now: .zero)
+        engine.upsert(TrialScenario.pod(1), now: .zero)
         guard case .bind(let placement) = engine.next(now: .zero) else {
             Issue.record("the pod found no node")
             return

@@ -97,6 +97,39 @@ import Testing
         #expect(host.failure == nil)
     }
 
+    @Test func explainsWhichNodesAStrategyRejects() throws {
+        let host = host(try PluginDirectory("misbehaving").load("misbehaving", config: "narrow"))
+        let answers = try Script.play(
+            ["node a cpu=1", "node b cpu=8", "pod default/one cpu=4", "placement default/one"], host: host)
+        #expect(
+            answers == [
+                "a NodeResourcesFit: Insufficient cpu",
+                "b Strategy: node(s) were turned down by the scheduling strategy",
+            ])
+    }
+
+    @Test func keepsTheOrderIfAStrategyNamesAPodTwice() throws {
+        let host = host(try PluginDirectory("curious").load("curious", config: "twice"))
+        let rounds = (0..<3).flatMap { ["pod default/small-\($0) cpu=1", "pod default/large-\($0) cpu=2", "run"] }
+        let answers = try Script.play(["node a cpu=10"] + rounds, host: host)
+        #expect(answers == (0..<3).flatMap { ["bind default/small-\($0) a", "bind default/large-\($0) a", "idle"] })
+        #expect(host.failure?.reason.contains("does not name each pod once") == true)
+    }
+
+    @Test func givesTheStrategyAndTheShadowTheirOwnLabels() throws {
+        let directory = try PluginDirectory("affinity", "curious")
+        let host = host(try directory.load("affinity"))
+        host.setShadow(try directory.load("curious"))
+        let team = (0..<200).map { "pod default/member-\($0) node=b label=team:red" }
+        let answers = try Script.play(
+            ["node a cpu=100 pods=300", "node b cpu=100 pods=300"] + team + [
+                "pod default/web node=a label=app.kubernetes.io/part-of:shop",
+                "pod default/db label=app.kubernetes.io/part-of:shop label=team:red", "run",
+            ], host: host)
+        #expect(answers == ["bind default/db a", "idle"])
+        #expect(host.shadow?.decisions == 1 && host.shadow?.otherNode == 1)
+    }
+
     @Test func comparesAShadowWithWhatIsDecided() throws {
         let directory = try PluginDirectory("spread", "bin-packing")
         let host = host(try directory.load("spread"))

@@ -10,7 +10,7 @@ import Testing
         let directory = try PluginDirectory(id)
         let strategy = try directory.load(id)
         #expect(strategy.id == id)
-        #expect(strategy.version == "1.0.0")
+        #expect(strategy.version == (id == "spread" ? "1.0.0" : "1.1.0"))
         #expect(strategy.sha256.count == 64)
         #expect(PluginLoader(directory: directory.path).available() == [id])
     }
@@ -31,6 +31,18 @@ import Testing
     func readsItsConfiguration(config: String, complaint: String?) throws {
         let expected = complaint.map { "strategy spread refuses its configuration: \($0)" }
         #expect(try PluginDirectory("spread").refusal("spread", config: config) == expected)
+    }
+
+    @Test(arguments: [
+        (#"{"priceLabel": "example.com/price", "fullness": 1, "shape": 2, "replicas": 3, "nodeAffinity": 4}"#, nil),
+        (#"{"priceLabel": 1}"#, "refuses its configuration: a label key is not a string"),
+        (#"{"priceLabel": ""}"#, #"selects "", which is not a label key"#),
+        (#"{"priceLabel": "a b"}"#, #"selects "a b", which is not a label key"#),
+        (#"{"applicationLabel": "app"}"#, "refuses its configuration: the configuration is not an object of whole numbers"),
+    ])
+    func readsALabelKey(config: String, complaint: String?) throws {
+        let refusal = try PluginDirectory("bin-packing").refusal("bin-packing", config: config)
+        #expect(refusal == complaint.map { "strategy bin-packing \($0)" })
     }
 
     @Test func refusesWhatIsNotThere() throws {
@@ -87,8 +99,8 @@ import Testing
             try changed(0, to: 0) == "strategy released-1-0 is no scheduling strategy: "
                 + "its magic number is wrong")
         let speaks = "strategy released-1-0 speaks version"
-        #expect(try changed(4, to: 2) == "\(speaks) 2.0 of the interface, the server 1.2")
-        #expect(try changed(6, to: 3) == "\(speaks) 1.3 of the interface, the server 1.2")
+        #expect(try changed(4, to: 2) == "\(speaks) 2.0 of the interface, the server 1.3")
+        #expect(try changed(6, to: 4) == "\(speaks) 1.4 of the interface, the server 1.3")
         #expect(
             try changed(-4, to: 64) == "strategy released-1-0 exports a constant of 64 bytes, "
                 + "which is too short")

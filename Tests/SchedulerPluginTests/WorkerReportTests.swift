@@ -8,6 +8,8 @@ import Testing
         var weights = ScoreWeights()
         (weights.leastAllocated, weights.taintToleration, weights.imageLocality) = (7, 9, 0)
         report.facts = WorkerReport.Facts(version: "1.0.0", sha256: "ab12", reads: 9, narrows: true, weights: weights)
+        report.facts?.orders = true
+        report.facts?.labelKeys = LabelKeys(ofNodes: ["example.com/price", "rack"], ofPods: ["team"])
         report.log = [WorkerReport.Line(level: .warning, text: "two words")]
         report.counters = ["answers": 3]
         #expect(WorkerReport(report.text) == report)

@@ -21,18 +21,21 @@ static int64_t cpu_left(const struct martlet_nodes *nodes, const struct martlet_
     return nodes->allocatable[node] - nodes->requested[node] - pod->requests[MARTLET_RESOURCE_CPU];
 }
 
-/* Called for each pod. Scores run from 0, the worst, to MARTLET_SCORE_MAX. */
+/* Scores run from 0, the worst, to MARTLET_SCORE_MAX. */
+static int32_t score_of(int64_t left) {
+    return left < 0 ? 0 : left < MARTLET_SCORE_MAX ? (int32_t)left : MARTLET_SCORE_MAX;
+}
+
+/* Called for each pod. The host adds the pod's soft rules, and keeps replicas apart. */
 static int32_t score(void *instance, const struct martlet_nodes *nodes, const struct martlet_pod *pod,
                      int32_t *scores) {
     (void)instance;
-    for (uint32_t node = 0; node < nodes->node_count; node++) {
-        int64_t left = pod->feasible[node] ? cpu_left(nodes, pod, node) : 0;
-        scores[node] = left < MARTLET_SCORE_MAX ? (int32_t)left : MARTLET_SCORE_MAX;
-    }
+    for (uint32_t node = 0; node < nodes->node_count; node++)
+        scores[node] = pod->feasible[node] ? score_of(cpu_left(nodes, pod, node)) : 0;
     return MARTLET_OK;
 }
 
-/* For people who ask why a node was chosen. */
+/* For people who ask why a node was chosen. The parts, weight times normalized, add up to the score. */
 static int32_t explain(void *instance, const struct martlet_nodes *nodes, const struct martlet_pod *pod,
                        uint32_t node, struct martlet_score_part *parts, uint32_t capacity, uint32_t *count) {
     (void)instance;
@@ -41,7 +44,7 @@ static int32_t explain(void *instance, const struct martlet_nodes *nodes, const 
         parts->weight = 1;
         parts->name = "FreeCPU";
         parts->raw = cpu_left(nodes, pod, node);
-        parts->normalized = nodes->allocatable[node] > 0 ? 100 * parts->raw / nodes->allocatable[node] : 0;
+        parts->normalized = score_of(parts->raw);
     }
     return MARTLET_OK;
 }

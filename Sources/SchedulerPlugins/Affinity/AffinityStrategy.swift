@@ -1,19 +1,38 @@
 import StrategyKit
 
-/// Places related pods on the same node, or else in the same zone.
+/// Places pods that talk to each other on the same node, or else in the same zone, and keeps replicas apart.
 ///
-/// Pods are related if they have the same controller or the same services. Free resources decide between
-/// otherwise equal nodes. Does not support the pods' own preferred affinity to other pods.
+/// Pods talk if they prefer each other with pod affinity, or belong to the same application. So do the pods of one
+/// Job. Replicas of a workload do not. Free resources decide between otherwise equal nodes.
 struct AffinityStrategy: Strategy {
-    var sameOwner: Int64 = 3
-    var sameGroup: Int64 = 3
+    var sameApplication: Int64 = 10
+    /// nil if not configured: they then do not apply to replicas.
+    var sameOwner: Int64?
+    var sameGroup: Int64?
     var sameZone: Int64 = 4
     var leastAllocated: Int64 = 1
-    var nodeAffinity: Int64 = 2
-    var taintToleration: Int64 = 3
+    var replicas: Int64 = 1
+    var rules = SoftRules(podTopologySpread: 30, interPodAffinity: 30, factor: 1)
+    /// The first one that a pod has names its application.
+    var podLabels = [Self.bytes("app.kubernetes.io/part-of"), Self.bytes("app.kubernetes.io/instance")]
+
+    /// The index of the pod's application label; nil if it has none.
+    private var application: Int?
+
+    private static var defaultWeight: Int64 { 3 }
+    /// Exceeds the sum of all other parts with their largest weights.
+    private static var replicasApart: Int64 { 1100 }
+
+    private static func bytes(_ text: StaticString) -> [UInt8] { text.withUTF8Buffer { unsafe Array($0) } }
+
+    static var labelSetting: StaticString? { "applicationLabel" }
+
+    mutating func select(label key: [UInt8]) { podLabels = [key] }
 
     mutating func set(_ name: ConfigName, to value: Int64) -> Bool {
-        if name.is("sameOwner") {
+        if name.is("sameApplication") {
+            sameApplication = value
+        } else if name.is("sameOwner") {
             sameOwner = value
         } else if name.is("sameGroup") {
             sameGroup = value
@@ -21,36 +40,56 @@ struct AffinityStrategy: Strategy {
             sameZone = value
         } else if name.is("leastAllocated") {
             leastAllocated = value
-        } else if name.is("nodeAffinity") {
-            nodeAffinity = value
-        } else if name.is("taintToleration") {
-            taintToleration = value
+        } else if name.is("replicas") {
+            replicas = value
         } else {
-            return false
+            return rules.set(name, to: value)
         }
         return true
     }
 
+    mutating func prepare(_ input: StrategyInput) {
+        application = input.firstPodLabel
+        let weight = input.isReplica ? 0 : Self.defaultWeight
+        sameOwner = input.hasOwner ? sameOwner ?? weight : 0
+        sameGroup = input.hasGroup ? sameGroup ?? weight : 0
+    }
+
     struct Overview {
+        var application = ScoreRange()
         var owner = ScoreRange()
         var group = ScoreRange()
         var zone = ScoreRange()
-        var preferences = NodePreferences()
+        /// Number of related pods by zone.
+        var podsInZone: [Int64] = []
     }
 
     @inline(__always)
     func overview(_ input: StrategyInput) -> Overview {
-        Overview()
+        var overview = Overview()
+        overview.podsInZone = Array(repeating: 0, count: input.zoneCount)
+        for node in input.nodes {
+            if let zone = input.zone(of: node) { overview.podsInZone[zone] += relatedPods(node, input) }
+        }
+        return overview
+    }
+
+    /// The pods on a node that count for its zone.
+    @inline(__always)
+    private func relatedPods(_ node: Int, _ input: StrategyInput) -> Int64 {
+        if let application { return input.pods(withLabel: application, node) }
+        if sameGroup != 0 { return input.groupPods(node) }
+        return sameOwner != 0 ? input.ownerPods(node) : 0
     }
 
     @inline(__always)
     func include(_ node: Int, _ input: StrategyInput, _ overview: inout Overview) -> Int32 {
-        let zoned = zonePods(node, input)
+        let zoned = input.zone(of: node).map { overview.podsInZone[$0] } ?? 0
+        if let application { overview.application.include(input.pods(withLabel: application, node)) }
         overview.owner.include(input.ownerPods(node))
         overview.group.include(input.groupPods(node))
-        overview.zone.include(Int64(zoned))
-        overview.preferences.include(node, input)
-        return zoned
+        overview.zone.include(zoned)
+        return Int32(clamping: zoned)
     }
 
     @inline(__always)
@@ -61,7 +100,7 @@ struct AffinityStrategy: Strategy {
 
     @inline(__always)
     func compares(_ input: StrategyInput) -> Bool {
-        input.hasOwner || input.hasGroup || input.prefersNodes || input.avoidsTaints
+        input.hasOwner || input.hasGroup || application != nil || input.hasSoftRules
     }
 
     @inline(__always)
@@ -69,38 +108,26 @@ struct AffinityStrategy: Strategy {
         _ node: Int, _ kept: Int32, _ input: StrategyInput,
         _ overview: Overview, _ body: (Part) -> Void
     ) {
-        let owned = input.ownerPods(node)
-        body(
-            Part(
-                "SameOwner", weight: sameOwner, raw: owned,
-                normalized: overview.owner.moreIsBetter(owned)))
-        let grouped = input.groupPods(node)
-        body(
-            Part(
-                "SameGroup", weight: sameGroup, raw: grouped,
-                normalized: overview.group.moreIsBetter(grouped)))
-        let zoned = Int64(kept)
-        body(
-            Part(
-                "SameZone", weight: sameZone, raw: zoned,
-                normalized: overview.zone.moreIsBetter(zoned)))
-        body(overview.preferences.nodeAffinity(node, input, weight: nodeAffinity))
-        body(overview.preferences.taintToleration(node, input, weight: taintToleration))
-    }
-
-    /// Number of pods of the group in the node's zone.
-    @inline(__always)
-    private func zonePods(_ node: Int, _ input: StrategyInput) -> Int32 {
-        for index in 0..<input.spreadCount {
-            let spread = input.spread(index)
-            if !spread.isByNode { return spread.pods(around: node) ?? 0 }
+        func attract(_ name: StaticString, _ weight: Int64?, _ pods: Int64, _ range: ScoreRange) {
+            guard let weight, weight > 0 else { return }
+            body(Part(name, weight: weight, raw: pods, normalized: range.moreIsBetter(pods)))
         }
-        return 0
+        if let application {
+            attract("SameApplication", sameApplication, input.pods(withLabel: application, node), overview.application)
+        }
+        attract("SameOwner", sameOwner, input.ownerPods(node), overview.owner)
+        attract("SameGroup", sameGroup, input.groupPods(node), overview.group)
+        attract("SameZone", sameZone, Int64(kept), overview.zone)
+        if input.isReplica {
+            let owned = input.ownerPods(node)
+            body(Part("Replicas", weight: replicas, raw: owned, normalized: overview.owner.lessIsBetter(owned)))
+        }
+        rules.forEachPart(node, input, replicasApart: replicas > 0 ? Self.replicasApart : 0, body)
     }
 
     /// First node: half full, with a pod of the same owner, 25 left. Second node: empty, 75 left.
     func selfTest() -> StaticString? {
-        Sample.scores(AffinityStrategy(), are: (300 + 300 + 25 + 300, 75 + 300))
+        Sample.scores(AffinityStrategy(), are: (300 + 300 + 25, 75))
             ? nil : "the scores of the sample are not what they should be"
     }
 }

@@ -1,16 +1,37 @@
 import StrategyKit
 
-/// Places pods on as few nodes as possible. An empty node is used only if no other node has enough free
-/// resources.
+/// Places pods on as few nodes as possible, and keeps scarce resources such as GPUs usable.
 ///
-/// Fullness alone would leave nodes with free cores but no free memory, so the proportion of the remaining
-/// resources counts too. Replicas of one workload are still spread over the nodes in use, if possible.
+/// The parts in the order of their influence: replicas on more than one node; the pod's rules about other pods, and
+/// resources that would be stranded; the cost of using another node; and all others.
 struct BinPackingStrategy: Strategy {
+    typealias Overview = Void
+
     var fullness: Int64 = 20
     var shape: Int64 = 3
     var replicas: Int64 = 6
-    var nodeAffinity: Int64 = 20
-    var taintToleration: Int64 = 30
+    var rules = SoftRules(podTopologySpread: 100, interPodAffinity: 100, factor: 10)
+    var nodeLabels: [[UInt8]] = []
+
+    private var scarcity = Scarcity()
+    /// The lowest price per size of all nodes; nil if none has a price.
+    private var priceMin: Double?
+
+    // With the largest weights, the sum of all parts is below MARTLET_SCORE_MAX.
+
+    /// Exceeds the sum of all other parts with their default weights.
+    private static var replicasApart: Int64 { 4800 }
+    /// Points for stranding nothing. They are 0 for stranding ``strandedMax``, and double for the opposite.
+    private static var strandingPoints: Double { 100_000 }
+    private static var strandedMax: Double { 0.25 }
+    /// Exceeds the sum of fullness, shape, replicas, node affinity and taints with their default weights.
+    private static var inUse: Int64 { 80 }
+    /// With ``inUse``, an empty node of the largest size costs as much as stranding 6 % of it.
+    private static var nodeCost: Int64 { 160 }
+
+    static var labelSetting: StaticString? { "priceLabel" }
+
+    mutating func select(label key: [UInt8]) { nodeLabels = [key] }
 
     mutating func set(_ name: ConfigName, to value: Int64) -> Bool {
         if name.is("fullness") {
@@ -19,72 +40,79 @@ struct BinPackingStrategy: Strategy {
             shape = value
         } else if name.is("replicas") {
             replicas = value
-        } else if name.is("nodeAffinity") {
-            nodeAffinity = value
-        } else if name.is("taintToleration") {
-            taintToleration = value
         } else {
-            return false
+            return rules.set(name, to: value)
         }
         return true
     }
 
-    struct Overview {
-        var preferences = NodePreferences()
+    mutating func prepare(_ input: StrategyInput) {
+        scarcity = Scarcity(input)
+        guard !nodeLabels.isEmpty else { return }
+        for node in input.nodes {
+            if let price = price(node, input) { priceMin = min(priceMin ?? price, price) }
+        }
+    }
+
+    /// The node's price per size; nil if it has no valid price.
+    private func price(_ node: Int, _ input: StrategyInput) -> Double? {
+        guard let price = input.number(ofLabel: 0, node), price >= 0 else { return nil }
+        let perSize = price / scarcity.size(of: node, input)
+        return perSize.isFinite ? perSize : nil
     }
 
     @inline(__always)
     func forEachOwnPart(_ node: Int, _ input: StrategyInput, _ body: (Part) -> Void) {
+        let effect = scarcity.effect(on: node, input)
+        if scarcity.canStrand {
+            let part = min(max(effect.stranded / Self.strandedMax, -1), 1)
+            let points = Int64(Self.strandingPoints * (1 - part))
+            body(Part("Stranding", weight: 1, raw: Int64(1000 * part * Self.strandedMax), normalized: points))
+        }
         // A node could be removed if no other pod needs it.
         let pods = input.podCount(node) - input.tiedPodCount(node)
         body(Part("InUse", weight: Self.inUse, raw: pods, normalized: pods > 0 ? 100 : 0))
-        let full = input.fullness(node)
+        let saving = pods > 0 ? 100 : Int64(100 * self.saving(node, input))
+        body(Part("NodeCost", weight: Self.nodeCost, raw: 100 - saving, normalized: saving))
+        // With prices, the fit of the first pod must not decide which node is used next.
+        let isPriced = pods <= 0 && priceMin != nil
+        let full = isPriced ? 0 : Int64(100 * max(1 - effect.left, 0))
         body(Part("Fullness", weight: fullness, raw: full, normalized: full))
-        let left = input.proportion(node)
+        let left = isPriced ? 0 : input.proportion(node)
         body(Part("Shape", weight: shape, raw: left, normalized: left))
         if input.hasOwner {
             let owned = input.ownerPods(node)
-            body(
-                Part(
-                    "Replicas", weight: replicas, raw: owned,
-                    normalized: 100 - 100 * min(owned, Self.replicasMax) / Self.replicasMax))
+            body(Part("Replicas", weight: replicas, raw: owned, normalized: 100 / (1 + max(owned, 0))))
         }
     }
 
-    /// Exceeds the sum of all other parts with their largest weights.
-    private static let inUse: Int64 = 1000
-
-    /// Number of replicas on a node above which the score does not decrease further.
-    private static let replicasMax: Int64 = 3
-
-    @inline(__always)
-    func compares(_ input: StrategyInput) -> Bool {
-        input.prefersNodes || input.avoidsTaints
+    /// How cheap an empty node is, from 0 to 1: by its price per size, or else by its size.
+    private func saving(_ node: Int, _ input: StrategyInput) -> Double {
+        guard let priceMin else { return max(1 - scarcity.size(of: node, input), 0) }
+        guard let price = price(node, input) else { return 0 }
+        return price > priceMin ? priceMin / price : 1
     }
 
     @inline(__always)
-    func overview(_ input: StrategyInput) -> Overview { Overview() }
-
-    @inline(__always)
-    func include(_ node: Int, _ input: StrategyInput, _ overview: inout Overview) -> Int32 {
-        overview.preferences.include(node, input)
-        return 0
-    }
+    func compares(_ input: StrategyInput) -> Bool { input.hasSoftRules }
 
     @inline(__always)
     func forEachComparedPart(
-        _ node: Int, _ kept: Int32, _ input: StrategyInput,
-        _ overview: Overview, _ body: (Part) -> Void
+        _ node: Int, _ kept: Int32, _ input: StrategyInput, _ overview: Void, _ body: (Part) -> Void
     ) {
-        if input.prefersNodes { body(overview.preferences.nodeAffinity(node, input, weight: nodeAffinity)) }
-        if input.avoidsTaints { body(overview.preferences.taintToleration(node, input, weight: taintToleration)) }
+        rules.forEachPart(node, input, replicasApart: replicas > 0 ? Self.replicasApart : 0, body)
     }
 
-    /// First node: a quarter of both resources left (1 - 1/16), in proportion, one replica. Second node: three
-    /// quarters left, no replica.
+    /// The least waste first, and then the fullest device.
+    func score(device: Int, on node: Int, _ input: StrategyInput) -> Int32 {
+        Int32(-1e9 * scarcity.loss(on: device, of: node, input)) - input.free(of: device) / 10
+    }
+
+    /// First node: in use, a quarter of both resources left, in proportion, one replica. Second node: empty and of
+    /// the largest size, three quarters left, no replica.
     func selfTest() -> StaticString? {
-        let (used, empty) = (100 * Int32(Self.inUse) + 20 * 93 + 300 + 6 * 67, 20 * 43 + 300 + 600)
-        return Sample.scores(BinPackingStrategy(), are: (used, Int32(empty)))
+        let used = 100 * Int32(Self.inUse + Self.nodeCost) + 20 * 75 + 300 + 6 * 50
+        return Sample.scores(BinPackingStrategy(), are: (used, 20 * 25 + 300 + 600))
             ? nil : "the scores of the sample are not what they should be"
     }
 }

@@ -23,3 +23,13 @@ _Static_assert(offsetof(struct martlet_scheduler_plugin, weights) == 128, "layou
 
 /* Layout of version 1.2. */
 _Static_assert(offsetof(struct martlet_nodes, tied_pods) == 64, "layout of 1.2");
+
+/* Layout of version 1.3. */
+_Static_assert(offsetof(struct martlet_nodes, label_count) == 96, "layout of 1.3");
+_Static_assert(offsetof(struct martlet_pod, label_count) == 168, "layout of 1.3");
+_Static_assert(offsetof(struct martlet_devices, free) == 32, "layout of 1.3");
+_Static_assert(offsetof(struct martlet_mix, device_counts) == 56, "layout of 1.3");
+_Static_assert(offsetof(struct martlet_node_label, value_of_node) == 24, "layout of 1.3");
+_Static_assert(offsetof(struct martlet_pod_label, pods_on_node) == 16, "layout of 1.3");
+_Static_assert(offsetof(struct martlet_label_keys, of_pods) == 16, "layout of 1.3");
+_Static_assert(offsetof(struct martlet_scheduler_plugin, score_devices) == 144, "layout of 1.3");

@@ -10,7 +10,7 @@
     }
 }
 
-/// Parses `{"name": 1, ...}`, the configuration format of this project's strategies.
+/// Parses `{"name": 1, "label": "text", ...}`, the configuration format of this project's strategies.
 @safe public struct ConfigReader {
     /// Largest weight. A larger one would make all other parts irrelevant.
     public static let valueMax: Int64 = 100
@@ -20,21 +20,29 @@
 
     public init(_ bytes: UnsafeBufferPointer<UInt8>) { unsafe self.bytes = bytes }
 
-    /// Calls `set` for every setting. - Returns: nil, or a sentence that describes the error.
-    public mutating func read(_ set: (ConfigName, Int64) -> Bool) -> StaticString? {
+    /// Applies every setting. - Returns: nil, or a sentence that describes the error.
+    public mutating func read<Settings: Strategy>(into strategy: inout Settings) -> StaticString? {
         guard take(0x7B) else { return "the configuration is not a JSON object" }
         if !take(0x7D) {
             repeat {
-                guard let name = name(), take(0x3A), let value = number() else {
-                    return "the configuration is not an object of whole numbers"
-                }
-                guard value <= Self.valueMax else { return "a setting is not between 0 and 100" }
-                guard set(name, value) else { return "the configuration has an unknown setting" }
+                if let problem = readSetting(into: &strategy) { return problem }
             } while take(0x2C)
             guard take(0x7D) else { return "the configuration is not an object of whole numbers" }
         }
         skipSpace()
         return unsafe position == bytes.count ? nil : "something follows the configuration"
+    }
+
+    private mutating func readSetting<Settings: Strategy>(into strategy: inout Settings) -> StaticString? {
+        guard let name = string(), take(0x3A) else { return "the configuration is not an object of whole numbers" }
+        if let setting = Settings.labelSetting, name.is(setting) {
+            guard let key = string() else { return "a label key is not a string" }
+            strategy.select(label: unsafe Array(key.bytes))
+            return nil
+        }
+        guard let value = number() else { return "the configuration is not an object of whole numbers" }
+        guard value <= Self.valueMax else { return "a setting is not between 0 and 100" }
+        return strategy.set(name, to: value) ? nil : "the configuration has an unknown setting"
     }
 
     private mutating func skipSpace() {
@@ -50,8 +58,8 @@
         return true
     }
 
-    /// Names of settings contain no escapes, so a name with one is unknown.
-    private mutating func name() -> ConfigName? {
+    /// Names of settings and label keys contain no escapes, so a string with one is refused later.
+    private mutating func string() -> ConfigName? {
         guard take(0x22) else { return nil }
         let start = position
         while unsafe position < bytes.count, unsafe bytes[position] != 0x22 { position += 1 }

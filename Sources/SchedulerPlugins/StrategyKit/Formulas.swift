@@ -8,12 +8,6 @@ extension StrategyInput {
         }
     }
 
-    /// The average percentage of cpu and memory that would be in use.
-    @inline(__always)
-    public func mostAllocated(_ node: Int) -> Int64 {
-        average(node) { capacity, total in Self.percent(min(total, capacity), of: capacity) }
-    }
-
     /// Scores how the pod changes the balance between cpu and memory on the node: 75 if it is unchanged, up to
     /// 100 if it improves, down to 50 if it gets worse. 0 for a pod without cpu and memory requests, which
     /// changes the balance of no node.
@@ -57,14 +51,6 @@ extension StrategyInput {
     public func proportion(_ node: Int) -> Int64 {
         let (cpu, memory) = (left(.cpu, node), left(.memory, node))
         return Int64((1 - (cpu > memory ? cpu - memory : memory - cpu)) * 100)
-    }
-
-    /// 100 if no cpu and memory is free, 0 if all is. The square makes one full node better than two half full
-    /// ones.
-    @inline(__always)
-    public func fullness(_ node: Int) -> Int64 {
-        let (cpu, memory) = (left(.cpu, node), left(.memory, node))
-        return Int64((1 - (cpu * cpu + memory * memory) / 2) * 100)
     }
 
     /// The fraction of a resource that would be free, from 0 to 1.

@@ -5,13 +5,19 @@ public import CSchedulerABI
     fileprivate let score: (StrategyInput, UnsafeMutablePointer<Int32>) -> Void
     fileprivate let rescore: (StrategyInput, UnsafeBufferPointer<UInt32>, UnsafeMutablePointer<Int32>) -> Void
     fileprivate let explain: (Int, StrategyInput, UnsafeMutablePointer<martlet_score_part>, Int) -> Int
+    fileprivate let scoreDevices: (Int, StrategyInput, UnsafeMutablePointer<Int32>) -> Void
+    fileprivate let nodeLabels: [CString]
+    fileprivate let podLabels: [CString]
     fileprivate let selfTest: () -> StaticString?
     fileprivate let weights: martlet_weights?
 
     private init(_ strategy: some Strategy) {
-        unsafe score = { unsafe strategy.scoreAll($0, $1) }
-        unsafe rescore = { unsafe strategy.scoreSome($0, $1, $2) }
-        unsafe explain = { unsafe strategy.explain($0, $1, $2, capacity: $3) }
+        unsafe score = { unsafe strategy.prepared(for: $0).scoreAll($0, $1) }
+        unsafe rescore = { unsafe strategy.prepared(for: $0).scoreSome($0, $1, $2) }
+        unsafe explain = { unsafe strategy.prepared(for: $1).explain($0, $1, $2, capacity: $3) }
+        unsafe scoreDevices = { unsafe strategy.prepared(for: $1).scoreDevices(on: $0, $1, $2) }
+        nodeLabels = strategy.nodeLabels.map { CString($0) }
+        podLabels = strategy.podLabels.map { CString($0) }
         selfTest = { strategy.selfTest() }
         weights = strategy.kubernetesWeights
     }
@@ -31,7 +37,7 @@ public import CSchedulerABI
         let bytes = unsafe UnsafeRawBufferPointer(start: config, count: Int(clamping: count))
         var strategy = strategy
         var reader = unsafe ConfigReader(bytes.assumingMemoryBound(to: UInt8.self))
-        if let problem = reader.read({ strategy.set($0, to: $1) }) {
+        if let problem = reader.read(into: &strategy) {
             return unsafe fail(problem, error, capacity)
         }
         let made = UnsafeMutablePointer<Instance>.allocate(capacity: 1)
@@ -43,6 +49,19 @@ public import CSchedulerABI
     fileprivate static func of(_ instance: UnsafeMutableRawPointer?) -> Instance? {
         unsafe instance?.assumingMemoryBound(to: Instance.self).pointee
     }
+}
+
+/// A NUL-terminated string at a fixed address.
+@safe private final class CString {
+    let start: UnsafeMutablePointer<CChar>
+
+    init(_ bytes: [UInt8]) {
+        unsafe start = .allocate(capacity: bytes.count + 1)
+        for index in bytes.indices { unsafe start[index] = CChar(bitPattern: bytes[index]) }
+        unsafe start[bytes.count] = 0
+    }
+
+    deinit { unsafe start.deallocate() }
 }
 
 @c(plugin_destroy)
@@ -114,6 +133,25 @@ public func weights(_ instance: UnsafeMutableRawPointer?, _ weights: UnsafeMutab
         unsafe weights.pointee.size >= MemoryLayout<martlet_weights>.size
     else { return MARTLET_FAILED }
     unsafe weights.pointee = known
+    return MARTLET_OK
+}
+
+@c(plugin_label_keys)
+public func labelKeys(_ instance: UnsafeMutableRawPointer?, _ keys: UnsafeMutablePointer<martlet_label_keys>?) {
+    guard let instance = unsafe Instance.of(instance), let keys = unsafe keys?.pointee else { return }
+    for (index, key) in instance.nodeLabels.enumerated() { unsafe keys.of_nodes[index] = UnsafePointer(key.start) }
+    for (index, key) in instance.podLabels.enumerated() { unsafe keys.of_pods[index] = UnsafePointer(key.start) }
+}
+
+@c(plugin_score_devices)
+public func scoreDevices(
+    _ instance: UnsafeMutableRawPointer?, _ nodes: UnsafePointer<martlet_nodes>?,
+    _ pod: UnsafePointer<martlet_pod>?, _ node: UInt32, _ scores: UnsafeMutablePointer<Int32>?
+) -> Int32 {
+    guard let instance = unsafe Instance.of(instance), let nodes = unsafe nodes,
+        let pod = unsafe pod, let scores = unsafe scores
+    else { return MARTLET_FAILED }
+    unsafe instance.scoreDevices(Int(node), StrategyInput(nodes, pod), scores)
     return MARTLET_OK
 }
 

@@ -46,7 +46,7 @@ public enum Sample {
             resource_count: 4, resource_names: nil, allocatable: allocatable.baseAddress,
             requested: requested.baseAddress, scoring_requested: requested.baseAddress,
             zone_of_node: zones.baseAddress, zone_count: 0, reserved: 0,
-            tied_pods: nil)
+            tied_pods: nil, devices: nil, mix: nil, labels: nil, label_count: 0)
         var spread = unsafe martlet_spread(
             size: UInt32(MemoryLayout<martlet_spread>.size), skew_max: 3, domain_count: 0,
             feasible_domain_count: 2, pod_weight: 1.3862943611198906, domain_of_node: nil,
@@ -61,7 +61,9 @@ public enum Sample {
                         feasible: feasible.baseAddress, feasible_count: 2, spread_count: 1,
                         spreads: spreads, preferred_affinity: nil, avoided_taints: nil,
                         owner_pods: owned.baseAddress, group_pods: owned.baseAddress,
-                        notes: notes.baseAddress)
+                        notes: notes.baseAddress, is_replica: 0, crowded_node: -1, spread_scores: nil,
+                        pod_affinity_scores: nil, node_affinity_scores: nil, taint_scores: nil, device_scores: nil,
+                        host_scores: nil, device_counts: nil, device_shares: nil, labels: nil, label_count: 0)
                     unsafe body(StrategyInput(&nodes, &pod))
                 }
             }
@@ -74,7 +76,7 @@ public enum Sample {
         withInput { input in
             unsafe withUnsafeTemporaryAllocation(of: Int32.self, capacity: 64) { scores in
                 guard let base = scores.baseAddress else { return }
-                unsafe strategy.scoreAll(input, base)
+                unsafe strategy.prepared(for: input).scoreAll(input, base)
                 isRight = unsafe (base[0], base[1]) == expected
             }
         }

@@ -5,7 +5,7 @@ public struct Part {
     public var name: StaticString
     public var weight: Int64
     public var raw: Int64
-    /// From 0 to 100.
+    /// Usually from 0 to 100.
     public var normalized: Int64
 
     public init(_ name: StaticString, weight: Int64, raw: Int64, normalized: Int64) {
@@ -31,6 +31,19 @@ public protocol Strategy {
     /// Sets a weight. - Returns: false if the name is unknown.
     mutating func set(_ name: ConfigName, to value: Int64) -> Bool
 
+    /// The name of the setting whose value is a label key; nil if there is none.
+    static var labelSetting: StaticString? { get }
+    /// Sets the value of ``labelSetting``.
+    mutating func select(label key: [UInt8])
+    /// The keys of the labels that it reads, in UTF-8.
+    var nodeLabels: [[UInt8]] { get }
+    var podLabels: [[UInt8]] { get }
+
+    /// Computes what all nodes share. Called on a copy, before each use of an input.
+    mutating func prepare(_ input: StrategyInput)
+    /// Scores a device of the selected node; higher is better.
+    func score(device: Int, on node: Int, _ input: StrategyInput) -> Int32
+
     /// Calls `body` with each part that depends only on the node.
     func forEachOwnPart(_ node: Int, _ input: StrategyInput, _ body: (Part) -> Void)
     /// Whether there are parts that compare nodes for this class of pods.
@@ -53,6 +66,24 @@ public protocol Strategy {
 
 extension Strategy {
     public var kubernetesWeights: martlet_weights? { nil }
+    public static var labelSetting: StaticString? { nil }
+    public var nodeLabels: [[UInt8]] { [] }
+    public var podLabels: [[UInt8]] { [] }
+
+    public mutating func select(label key: [UInt8]) {}
+    public mutating func prepare(_ input: StrategyInput) {}
+    public func score(device: Int, on node: Int, _ input: StrategyInput) -> Int32 { 0 }
+
+    func prepared(for input: StrategyInput) -> Self {
+        var copy = self
+        copy.prepare(input)
+        return copy
+    }
+
+    func scoreDevices(on node: Int, _ input: StrategyInput, _ scores: UnsafeMutablePointer<Int32>) {
+        let devices = input.devices(on: node)
+        for device in devices { unsafe scores[device - devices.lowerBound] = score(device: device, on: node, input) }
+    }
 
     public func scoreAll(_ input: StrategyInput, _ scores: UnsafeMutablePointer<Int32>) {
         for node in input.nodes where input.isFeasible(node) {
@@ -94,7 +125,7 @@ extension Strategy {
         }
     }
 
-    /// Weights and parts are at most 100, so the sum cannot overflow.
+    /// Strategies limit their parts, so that the sum is a valid score.
     @inline(__always)
     private func ownScore(_ node: Int, _ input: StrategyInput) -> Int32 {
         var sum: Int64 = 0
@@ -136,4 +167,13 @@ extension Strategy {
         forEachComparedPart(node, kept, input, overview, write)
         return count
     }
+}
+
+/// For strategies whose compared parts the host has normalized.
+extension Strategy where Overview == Void {
+    @inline(__always)
+    public func overview(_ input: StrategyInput) {}
+
+    @inline(__always)
+    public func include(_ node: Int, _ input: StrategyInput, _ overview: inout Void) -> Int32 { 0 }
 }

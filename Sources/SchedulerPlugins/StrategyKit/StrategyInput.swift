@@ -5,9 +5,9 @@ public import CSchedulerABI
 /// The host owns the arrays, which are valid until the call ends. Use only indices from ``nodes``, because the
 /// interface guarantees no other length.
 @safe public struct StrategyInput {
-    private let all: martlet_nodes
-    private let pod: martlet_pod
-    private let stride: Int
+    let all: martlet_nodes
+    let pod: martlet_pod
+    let stride: Int
 
     public init(_ nodes: UnsafePointer<martlet_nodes>, _ pod: UnsafePointer<martlet_pod>) {
         unsafe all = nodes.pointee

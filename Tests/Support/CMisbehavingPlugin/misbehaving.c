@@ -1,6 +1,7 @@
 /* A strategy that does wrong what its configuration names: "create", "self-test", "score",
- * "range", "filter", "narrow", "crash", "hang", "stall" (it hangs in its own test), "crash-here" and
- * "hang-here" (with less than 10 nodes, and so not when the server tries it). With any other
+ * "range", "filter", "narrow", "crash", "hang", "stall" (it hangs in its own test), "crash-here" (with less
+ * than 10 nodes, and so only in the real cluster), "crash-later" and "hang-later" (for a pod that
+ * requests 123m of cpu). With any other
  * configuration it gives every node the score 1, counts its answers, and logs each new instance. */
 #define _GNU_SOURCE
 #include "martlet_scheduler.h"
@@ -10,12 +11,14 @@
 #include <unistd.h>
 
 enum { WELL, CREATE, SELF_TEST, SCORE, RANGE, FILTER, NARROW, CRASH, HANG, STALL, CRASH_HERE,
-       HANG_HERE };
+       CRASH_LATER, HANG_LATER };
 static const char *const names[] = {
     "{}",    "create", "self-test", "score", "range",      "filter",
-    "narrow", "crash", "hang",      "stall", "crash-here", "hang-here"};
+    "narrow", "crash", "hang",      "stall", "crash-here", "crash-later",
+    "hang-later"};
 static int modes[] = {WELL,   CREATE, SELF_TEST, SCORE, RANGE,      FILTER,
-                      NARROW, CRASH,  HANG,      STALL, CRASH_HERE, HANG_HERE};
+                      NARROW, CRASH,  HANG,      STALL, CRASH_HERE, CRASH_LATER,
+                      HANG_LATER};
 
 static const struct martlet_host *host;
 
@@ -26,7 +29,7 @@ static int mode_of(void *instance) { return *(const int *)instance; }
 static int32_t create(const char *config, uint64_t config_count, void **instance, char *error,
                       uint64_t error_capacity) {
     *instance = &modes[WELL];
-    for (int mode = CREATE; mode <= HANG_HERE; mode++) {
+    for (int mode = CREATE; mode <= HANG_LATER; mode++) {
         if (memmem(config, config_count, names[mode], strlen(names[mode])))
             *instance = &modes[mode];
     }
@@ -47,15 +50,16 @@ static int32_t self_test(void *instance, char *error, uint64_t error_capacity) {
 
 static int32_t score(void *instance, const struct martlet_nodes *nodes,
                      const struct martlet_pod *pod, int32_t *scores) {
-    (void)pod;
     host->counter_add(host->context, "answers", 1);
     host->counter_add(host->context, "No name", 1);
     if (mode_of(instance) == SCORE)
         return MARTLET_FAILED;
     int is_here = nodes->node_count < 10;
-    if (mode_of(instance) == CRASH || (mode_of(instance) == CRASH_HERE && is_here))
+    int is_later = pod->requests[MARTLET_RESOURCE_CPU] == 123;
+    if (mode_of(instance) == CRASH || (mode_of(instance) == CRASH_HERE && is_here) ||
+        (mode_of(instance) == CRASH_LATER && is_later))
         abort();
-    while (mode_of(instance) == HANG || (mode_of(instance) == HANG_HERE && is_here))
+    while (mode_of(instance) == HANG || (mode_of(instance) == HANG_LATER && is_later))
         pause();
     for (uint32_t node = 0; node < nodes->node_count; node++)
         scores[node] = mode_of(instance) == RANGE ? (node % 2 ? INT32_MIN : INT32_MAX) : 1;

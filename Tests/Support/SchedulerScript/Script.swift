@@ -19,7 +19,7 @@ public import StrategyHost
 ///     group NAMESPACE/NAME [min=COUNT topology=LABEL priority=5 disruption=whole], remove group NAMESPACE/NAME
 ///     remove pod NAMESPACE/NAME, remove node NAME, remove namespace NAME, failed NAMESPACE/NAME
 ///     written NAMESPACE/NAME: the claims of a placed pod are written; for devices see `DeviceWords.swift`
-///     wait SECONDS, run, counts, explain NAMESPACE/NAME
+///     wait SECONDS, run, counts, explain NAMESPACE/NAME, placement NAMESPACE/NAME
 ///
 /// A TERM is conditions joined by `&`: `key:In:a,b`, `key:Exists`, `@name:In:n1`. A TOPOLOGY is
 /// `host`, `zone` or another label of nodes. NAMESPACES are names joined by `,`, or `?` and a TERM
@@ -85,6 +85,11 @@ public struct Script: ~Copyable {
                 "active \(counts.active), backing off \(counts.backingOff), "
                     + "unschedulable \(counts.unschedulable), gated \(counts.gated)")
         case "explain": explain(podName(words[1]))
+        case "placement":
+            for node in try required(engine.explain(podName(words[1]))).nodes {
+                let obstacles = node.obstacles.map { "\($0.filter): \($0.reason)" }.joined(separator: ", ")
+                answers.append(node.isFeasible ? Self.line(node.name, node.scores) : "\(node.name) \(obstacles)")
+            }
         default: throw Malformed(line: line)
         }
     }

@@ -18,7 +18,7 @@ export const builtIn = {
   },
   affinity: {
     about: "Places pods near those that they work with.",
-    weights: { sameOwner: 3, sameGroup: 3, sameZone: 4, leastAllocated: 1, nodeAffinity: 2, taintToleration: 3 },
+    weights: { sameOwner: 3, sameGroup: 3, sameZone: 4, leastAllocated: 1, nodeAffinity: 20, taintToleration: 30 },
   },
 };
 

@@ -22,6 +22,9 @@ int32_t plugin_explain(void *instance, const struct martlet_nodes *nodes,
                        struct martlet_score_part *parts, uint32_t capacity, uint32_t *count);
 
 int32_t plugin_weights(void *instance, struct martlet_weights *weights);
+void plugin_label_keys(void *instance, struct martlet_label_keys *keys);
+int32_t plugin_score_devices(void *instance, const struct martlet_nodes *nodes,
+                             const struct martlet_pod *pod, uint32_t node, int32_t *scores);
 
 #define MARTLET_PLUGIN_TABLE(ID, VERSION, CAPABILITIES)                                            \
     extern const struct martlet_scheduler_plugin martlet_scheduler_plugin;                         \
@@ -41,6 +44,8 @@ int32_t plugin_weights(void *instance, struct martlet_weights *weights);
         .rescore = plugin_rescore,                                                                 \
         .explain = plugin_explain,                                                                 \
         .weights = plugin_weights,                                                                 \
+        .label_keys = plugin_label_keys,                                                           \
+        .score_devices = plugin_score_devices,                                                     \
     }
 
 #endif

@@ -20,6 +20,11 @@
  * The host checks answers: scores are clamped, nodes that are not feasible are ignored. A strategy
  * that fails three times is replaced by the host's own until somebody chooses again.
  *
+ * Soft rules: pods have preferences, such as spreading over zones or avoiding a taint. The host adds
+ * those that a strategy does not read to its scores, with kube-scheduler's weights, where the range
+ * of the strategy's own scores has weight 1. It also avoids `crowded_node`, unless the strategy has
+ * MARTLET_READS_PEERS or MARTLET_READS_SOFT_RULES. Since 1.3, for libraries of all versions.
+ *
  * Growth: a library is accepted if its major version equals the host's and its minor version is
  * not newer. Structs grow by appending only, and begin with their size in bytes, as the side that
  * filled them in knows it: a field is there if it ends within `size`. A function that is absent is
@@ -34,7 +39,7 @@
 /* "MSCH" as it stands in memory on a little-endian machine. */
 #define MARTLET_SCHEDULER_MAGIC 0x4843534DU
 #define MARTLET_SCHEDULER_ABI_MAJOR 1
-#define MARTLET_SCHEDULER_ABI_MINOR 2
+#define MARTLET_SCHEDULER_ABI_MINOR 3
 
 /* Scores run from 0, the worst, to this. */
 #define MARTLET_SCORE_MAX 1000000
@@ -51,6 +56,17 @@
 #define MARTLET_READS_PREFERRED_AFFINITY 2ULL /* preferred_affinity */
 #define MARTLET_READS_TAINTS 4ULL             /* avoided_taints */
 #define MARTLET_READS_PEERS 8ULL              /* owner_pods, group_pods */
+/* Since 1.3: */
+#define MARTLET_READS_SOFT_RULES 16ULL  /* spread_scores to device_scores; the host adds nothing */
+#define MARTLET_READS_HOST_SCORES 32ULL /* host_scores */
+#define MARTLET_READS_DEVICES 64ULL     /* devices, device_counts, device_shares */
+#define MARTLET_READS_MIX 128ULL        /* mix */
+
+/* A whole device. Parts of a device are counted in millionths. Since 1.3. */
+#define MARTLET_DEVICE_WHOLE 1000000
+
+/* Largest number of node labels, and of pod labels, that a strategy can select. Since 1.3. */
+#define MARTLET_LABELS_MAX 8
 
 /* Rows of `allocatable`, `requested` and `requests`. Extended resources follow in rows of their
  * own, named by `resource_names`. */
@@ -58,6 +74,91 @@
 #define MARTLET_RESOURCE_MEMORY 1            /* bytes */
 #define MARTLET_RESOURCE_EPHEMERAL_STORAGE 2 /* bytes */
 #define MARTLET_RESOURCE_PODS 3              /* pods */
+
+/* The devices that ResourceSlices publish for single nodes. Devices that several nodes reach are not
+ * listed. Since 1.3. */
+struct martlet_devices {
+    /* sizeof this struct, as the host knows it. */
+    uint32_t size;
+    /* Number of drivers, at most 16. The devices of further drivers are not listed. */
+    uint32_t driver_count;
+    /* driver_count names, NUL-terminated: "gpu.example.com", ... */
+    const char *const *driver_names;
+    /* node_count + 1 elements. Node i has the devices from first_of_node[i] up to, but not including,
+     * first_of_node[i + 1]. */
+    const uint32_t *first_of_node;
+    /* The driver of each device, from 0 to driver_count - 1. */
+    const int32_t *driver;
+    /* How much of each device is free, from 0 to MARTLET_DEVICE_WHOLE. For a shared device with
+     * several capacities, the smallest fraction. */
+    const int32_t *free;
+};
+
+/* A summary of the cluster, from which a strategy can tell what later pods will probably request.
+ * The host updates it after a sixteenth of the pods has changed, and then calls `score`, not
+ * `rescore`. Its rows are those of `allocatable`, followed by one for each driver of `devices`, in
+ * whole devices. Since 1.3. */
+struct martlet_mix {
+    /* sizeof this struct, as the host knows it. */
+    uint32_t size;
+    /* resource_count, plus driver_count if the strategy reads devices. */
+    uint32_t row_count;
+    /* By row: the sum over all nodes, the amount of the node that has most, and the sum of the
+     * requests of all pods on nodes. */
+    const double *allocatable;
+    const double *largest;
+    const double *requested;
+    /* Number of shapes: the most frequent sets of requests of the pods on nodes, except tied_pods.
+     * At most 64 with extended resources or devices, and 64 without. */
+    uint32_t shape_count;
+    /* Zero. */
+    uint32_t reserved;
+    /* Number of pods of each shape. */
+    const int32_t *pods;
+    /* requests[shape * row_count + row]: what one such pod requests. */
+    const double *requests;
+    /* device_counts[shape * row_count + row]: over how many devices that request is divided; 0 in
+     * the rows of resources. */
+    const int32_t *device_counts;
+};
+
+/* A label of nodes that the strategy has selected with `label_keys`. Since 1.3. */
+struct martlet_node_label {
+    /* sizeof this struct, as the host knows it. */
+    uint32_t size;
+    /* Number of different values. */
+    uint32_t value_count;
+    /* The values, NUL-terminated. */
+    const char *const *values;
+    /* The values as decimal numbers; NaN for one that is not a number. */
+    const double *numbers;
+    /* The value of each node, from 0 to value_count - 1, or -1 if it lacks the label. */
+    const int32_t *value_of_node;
+};
+
+/* A label of pods that the strategy has selected with `label_keys`. Since 1.3. */
+struct martlet_pod_label {
+    /* sizeof this struct, as the host knows it. */
+    uint32_t size;
+    /* Zero. */
+    uint32_t reserved;
+    /* The pod's value, NUL-terminated. NULL if it lacks the label. */
+    const char *value;
+    /* Pods on each node that have this value and the pod's namespace. NULL if value is. */
+    const int32_t *pods_on_node;
+};
+
+/* The labels that a strategy reads. The keys are NUL-terminated, end at the first NULL, and live as
+ * long as the instance. Since 1.3. */
+struct martlet_label_keys {
+    /* sizeof this struct, as the host knows it. */
+    uint32_t size;
+    /* Zero. */
+    uint32_t reserved;
+    /* Arrays of MARTLET_LABELS_MAX elements, which the host has set to NULL. */
+    const char **of_nodes;
+    const char **of_pods;
+};
 
 /* All nodes, as they stand at the moment of the question. Node i is element i of every array over
  * nodes. A place without a node has nothing allocatable and is never feasible. */
@@ -88,6 +189,16 @@ struct martlet_nodes {
     /* How many of the pods on each node can run on no other, such as those of a DaemonSet. They
      * count in `requested`, too. NULL if there are none on any node. Since 1.2. */
     const int32_t *tied_pods;
+
+    /* Since 1.3: */
+
+    /* NULL if no node has a device. */
+    const struct martlet_devices *devices;
+    const struct martlet_mix *mix;
+    /* One for each key of martlet_label_keys.of_nodes, in that order. */
+    const struct martlet_node_label *const *labels;
+    /* Number of pointers in labels. */
+    uint64_t label_count;
 };
 
 /* Keep pods of one kind apart over the domains of a topology, as far as possible. */
@@ -142,6 +253,34 @@ struct martlet_pod {
      * `rescore` they hold what the strategy wrote with its last answer, at `score` anything. They
      * may be written to by both, and save work that need not be done again. Never NULL. */
     int32_t *notes;
+
+    /* Since 1.3: */
+
+    /* 1 if its controller is a ReplicaSet, StatefulSet or ReplicationController, otherwise 0. */
+    int32_t is_replica;
+    /* The node that would have more than two thirds of the workload's replicas with this pod, or -1.
+     * The first replica has none. */
+    int32_t crowded_node;
+    /* How well each feasible node satisfies a soft rule, from 0 to 100, as in kube-scheduler. NULL if
+     * the rule does not apply. The rules are: the pod's ScheduleAnyway constraints; preferred
+     * affinity and anti-affinity between pods; preferred node affinity; PreferNoSchedule taints; and
+     * the order of a claim's firstAvailable. */
+    const int32_t *spread_scores;
+    const int32_t *pod_affinity_scores;
+    const int32_t *node_affinity_scores;
+    const int32_t *taint_scores;
+    const int32_t *device_scores;
+    /* The score that the default strategy would give each feasible node, from 0 to 1,400. Includes
+     * the soft rules. */
+    const int32_t *host_scores;
+    /* [driver * node_stride + node], for feasible nodes: how many devices the pod would get there,
+     * and how much of each on average. NULL if it needs no new devices. */
+    const int32_t *device_counts;
+    const int32_t *device_shares;
+    /* One for each key of martlet_label_keys.of_pods, in that order. */
+    const struct martlet_pod_label *const *labels;
+    /* Number of pointers in labels. */
+    uint64_t label_count;
 };
 
 /* One part of a node's score, for people to read. */
@@ -152,7 +291,8 @@ struct martlet_score_part {
     int32_t weight;
     /* Its name, NUL-terminated. Lives as long as the library. */
     const char *name;
-    /* Before and after it was brought into the range 0 to 100. */
+    /* What was measured, and its score, usually from 0 to 100. The node's score is the sum of weight
+     * times normalized. */
     int64_t raw;
     int64_t normalized;
 };
@@ -242,7 +382,9 @@ struct martlet_scheduler_plugin {
     int32_t (*filter)(void *instance, const struct martlet_nodes *nodes,
                       const struct martlet_pod *pod, uint8_t *feasible);
     /* In which order to schedule a window of waiting pods of equal priority: writes each index
-     * from 0 to count - 1 once into order. May be NULL. Hosts up to minor version 2 do not ask. */
+     * from 0 to count - 1 once into order. A window has at most 256 pods. They have not been
+     * filtered yet: they have requests, priority and is_replica, and all nodes count as feasible.
+     * May be NULL. Hosts up to minor version 2 do not ask. */
     int32_t (*order)(void *instance, const struct martlet_nodes *nodes,
                      const struct martlet_pod *const *pods, uint32_t count, uint32_t *order);
     /* The parts whose weighted sum is the score of one feasible node: writes at most capacity
@@ -259,6 +401,15 @@ struct martlet_scheduler_plugin {
      * The host then computes it, which is faster, and does not ask `score`. Any answer but
      * MARTLET_OK: it is not. May be NULL. Since 1.1. */
     int32_t (*weights)(void *instance, struct martlet_weights *weights);
+
+    /* Selects labels of nodes and pods. Called once, after create. May be NULL. Since 1.3. */
+    void (*label_keys)(void *instance, struct martlet_label_keys *keys);
+    /* Called when a pod that needs devices has got its node. Writes a score for each of the node's
+     * devices, starting with scores[0]. Within each pool, the host tries devices with higher scores
+     * first, and takes those that satisfy the claims. Needs MARTLET_READS_DEVICES. May be NULL.
+     * Since 1.3. */
+    int32_t (*score_devices)(void *instance, const struct martlet_nodes *nodes,
+                             const struct martlet_pod *pod, uint32_t node, int32_t *scores);
 };
 
 #endif

@@ -201,7 +201,8 @@ extension EngineDriver {
         // The first policy after the start is the stored one, not a new choice of a user.
         let isChosenAnew = requested != nil
         (requested, isPreparing) = (wanted, true)
-        return StrategyPreparation.Request(requested: wanted, isChosenAnew: isChosenAnew)
+        let cluster = isChosenAnew && PluginLoader.needsTrial(wanted.strategy) ? engine.contents : nil
+        return StrategyPreparation.Request(requested: wanted, isChosenAnew: isChosenAnew, cluster: cluster)
     }
 
     /// Uses strategies from the next decision on.

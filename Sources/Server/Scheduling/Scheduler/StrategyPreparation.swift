@@ -1,5 +1,6 @@
 import APIClient
 import Kubernetes
+import SchedulerEngine
 import StrategyHost
 import Wire
 
@@ -32,6 +33,8 @@ struct StrategyPreparation: Sendable {
         var requested: RequestedStrategies
         /// Whether a user has chosen the strategies since the start.
         var isChosenAnew: Bool
+        /// The cluster on which the strategy is tried; nil if it needs no trial.
+        var cluster: ClusterContents?
     }
 
     let plugins: PluginLoader
@@ -64,7 +67,7 @@ struct StrategyPreparation: Sendable {
             }
             do throws(PluginRefusal) {
                 if role == .shadow { return .success(try plugins.loadContained(id, config: config, prepare: prepare)) }
-                if request.isChosenAnew { try plugins.tryContained(id, config: config) { time.uptime } }
+                if request.isChosenAnew { try plugins.tryContained(id, config: config, on: request.cluster) { time.uptime } }
                 return .success(try plugins.load(id, config: config, prepare: prepare))
             } catch { return .failure(error) }
         } unless: { [time] in

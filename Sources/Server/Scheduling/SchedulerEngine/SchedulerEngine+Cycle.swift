@@ -32,6 +32,7 @@ extension SchedulerEngine {
         queue.advance(now: now)
         retryAfterChanges(now: now)
         guard consultation == nil else { return .idle(until: nil) }
+        if strategyOrders { orderWaitingPods() }
         while let entry = queue.popNext() {
             entry.state = .ignored
             if entry.description.group == nil || !awaitsGroup(entry.description) {
@@ -99,30 +100,8 @@ extension SchedulerEngine {
             })
     }
 
-    /// Builds the strategy's input for a pod, without making a decision.
-    ///
-    /// - Parameter body: Called with the input and the name of the node at each index, which is nil if the node
-    ///   is infeasible or missing.
-    /// - Returns: false, without calling `body`, if the pod does not exist or no node is feasible.
-    @discardableResult
-    public mutating func input(
-        about pod: PodName,
-        _ body: (StrategyInput, [String?]) -> Void
-    ) -> Bool {
-        guard let podClass = pods[pod]?.podClass else { return false }
-        let cache = evaluate(podClass)
-        guard cache.feasibleCount > 0 else { return false }
-        let input = inputBuilder.input(podClass, cache, table, &counters, &interPod, reads: strategy.reads, dirty: nil)
-        body(
-            input,
-            table.nodes.indices.map { node in
-                cache.feasible[node] == 0 ? nil : table.nodes[node]?.description.name
-            })
-        return true
-    }
-
     /// Whether the strategy decides about a class. It replaces the scores of one profile only.
-    private func isUpToStrategy(_ podClass: PodClass) -> Bool {
+    func isUpToStrategy(_ podClass: PodClass) -> Bool {
         podClass.key.schedulerName == configuration.strategyProfile && !strategy.followsProfile
     }
 
@@ -141,7 +120,7 @@ extension SchedulerEngine {
             let filters =
                 isFree
                 ? nil : DomainFilters(podClass, against: against, cache.demand, table, &counters, &interPod)
-            let ofDevices = podClass.key.devices.map { deviceCaches.current(for: $0, deviceChanges, table) }
+            let ofDevices = podClass.key.devices.map { deviceCaches.current(for: $0, drivers: listedDriverCount, deviceChanges, table) }
             cache.apply(filters, ofDevices, in: devices, stamp, table)
         }
         if !nominations.isEmpty {
@@ -166,9 +145,10 @@ extension SchedulerEngine {
 
     func stamp(for podClass: PodClass) -> InterPodStamp {
         let version = interPod.version &+ nominations.version
+        // A new strategy may need more of the device cache.
         return InterPodStamp(
             position: table.changes.position,
-            version: podClass.key.devices == nil ? version : version &+ deviceChanges.version)
+            version: podClass.key.devices == nil ? version : version &+ deviceChanges.version &+ strategy.epoch)
     }
 
     mutating func schedulePod(_ entry: PodEntry, now: Duration) -> SchedulingStep {
@@ -204,9 +184,10 @@ extension SchedulerEngine {
     /// Puts a pod on a node, where it stays unless its binding fails.
     mutating func assume(_ entry: PodEntry, on node: Int) {
         guard let name = table.nodes[node]?.description.name else { preconditionFailure("a node is gone") }
+        let deviceScores = entry.podClass.key.devices == nil ? [:] : deviceScores(for: entry.podClass, on: node)
         entry.assumedNode = name
         add(entry, to: node)
-        allocateDevices(for: entry, on: node)
+        allocateDevices(for: entry, on: node, preferring: deviceScores)
     }
 
     /// The binding that makes an assumption true.
@@ -244,23 +225,6 @@ extension SchedulerEngine {
         return node
     }
 
-    /// Lets the strategy exclude nodes. Returns whether a feasible node is left.
-    mutating func narrow(_ pod: PodClass, _ cache: ClassCache) -> Bool {
-        let strategy = strategy
-        if cache.feasibleCount > 0, strategy.narrows, isUpToStrategy(pod) {
-            let input = inputBuilder.input(pod, cache, table, &counters, &interPod, reads: strategy.reads, dirty: nil)
-            unsafe strategy.narrow(input, feasible: cache.feasible.mutableBase)
-            cache.recountNarrowed(table)
-        }
-        return cache.feasibleCount > 0
-    }
-
-    /// Shows the strategy which node was selected.
-    private mutating func observe(_ node: Int, _ pod: PodClass, _ cache: ClassCache) {
-        let input = inputBuilder.input(pod, cache, table, &counters, &interPod, reads: strategy.reads, dirty: nil)
-        strategy.didSelect(node, input)
-    }
-
     /// Finds the best node without looking at all; nil if no node is feasible, or the class has rules that need that.
     private mutating func bestOfRanking(_ pod: PodClass) -> Int? {
         guard let weights = weights(for: pod), !(strategy.narrows && isUpToStrategy(pod)),
@@ -290,27 +254,14 @@ extension SchedulerEngine {
 
     /// Returns the scores of all nodes.
     mutating func totals(_ pod: PodClass, _ cache: ClassCache) -> Column<Int32>? {
-        kubernetesTotals(pod, cache, weights(for: pod)) ?? strategyScores(pod, cache, strategy)
+        kubernetesTotals(pod, cache, weights(for: pod)) ?? strategyTotals(pod, cache)
     }
 
-    private mutating func kubernetesTotals(
+    mutating func kubernetesTotals(
         _ pod: PodClass, _ cache: ClassCache, _ weights: ScoreWeights?
     ) -> Column<Int32>? {
         guard let weights else { return nil }
         return kubernetesScores.totals(pod, cache, weights, table, &counters, &interPod)
-    }
-
-    private mutating func strategyScores(
-        _ pod: PodClass, _ cache: ClassCache, _ strategy: any SchedulingStrategy
-    ) -> Column<Int32>? {
-        let strategyScores = cache.strategyScores(table)
-        let isKnown = strategyScores.epoch == strategy.epoch && !strategy.narrows
-        let input = inputBuilder.input(
-            pod, cache, table, &counters, &interPod, reads: strategy.reads,
-            dirty: isKnown ? strategyScores.dirty.nodes : nil)
-        guard strategy.score(input) else { return kubernetesTotals(pod, cache, ScoreWeights()) }
-        strategyScores.markCurrent(epoch: strategy.epoch)
-        return strategyScores.scores
     }
 
     private mutating func reject(_ entry: PodEntry, _ cache: ClassCache, now: Duration) -> SchedulingStep {

@@ -6,6 +6,7 @@ extension SchedulerEngine {
     mutating func retryAfterChanges(now: Duration) {
         if strategy.epoch != lastEpoch {
             lastEpoch = strategy.epoch
+            adoptStrategy()
             for podClass in queue.waitingClasses { queue.retry(podClass, now: now, because: .forceActivate) }
         }
         let areNodesChanged: Bool = table.descriptionChanges.position != nodesPosition

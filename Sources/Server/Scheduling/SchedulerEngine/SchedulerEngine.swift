@@ -43,6 +43,11 @@ public struct SchedulerEngine: ~Copyable {
     var caches = ClassCaches()
     var rankings = NodeRankings()
     var inputBuilder = StrategyInputBuilder()
+    var clusterInputs = ClusterInputs()
+    var softRules = SoftRuleScores()
+    /// The strategy's ``SchedulingStrategy/epoch`` when its label keys and ``strategyOrders`` were read.
+    var adoptedEpoch: UInt64?
+    var strategyOrders = false
     var hostSelector: HostSelector
     var lastEpoch: UInt64
     var pods: [PodName: PodEntry] = [:]
@@ -79,6 +84,7 @@ public struct SchedulerEngine: ~Copyable {
         devices = DeviceTable(configuration.deviceSelectors)
         hostSelector = HostSelector(seed: configuration.seed)
         lastEpoch = strategy.epoch
+        adoptStrategy()
     }
 
     /// Number of waiting pods in each state.
@@ -358,7 +364,7 @@ extension SchedulerEngine {
     }
 
     /// Compares pods by further labels, which a selector reads.
-    private mutating func addRelevantLabels(_ keys: some Collection<String>) {
+    mutating func addRelevantLabels(_ keys: some Collection<String>) {
         guard relevantLabels.add(keys) else { return }
         for entry in pods.values {
             let key = PodClassKey(entry.description, relevantLabels)

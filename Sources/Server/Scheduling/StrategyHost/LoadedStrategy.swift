@@ -40,6 +40,10 @@ public import SchedulerEngine
         }
         unsafe self.instance = unsafe instance
         weights = unsafe Self.weights(table, instance)
+        labelKeys = unsafe Self.labelKeys(table, instance)
+        if let key = (labelKeys.ofNodes + labelKeys.ofPods).first(where: { !Self.isLabelKey($0) }) {
+            throw PluginRefusal(id: image.id, reason: "strategy \(image.id) selects \"\(key)\", which is not a label key")
+        }
         guard let selfTest = unsafe table.self_test else { return }
         let tested = unsafe selfTest(instance, &error, UInt64(error.count - 1))
         guard tested == MARTLET_OK else {
@@ -71,15 +75,47 @@ public import SchedulerEngine
         return weights
     }
 
+    private static func labelKeys(_ table: martlet_scheduler_plugin, _ instance: UnsafeMutableRawPointer?) -> LabelKeys {
+        guard let ask = unsafe table.label_keys else { return LabelKeys() }
+        let count = Int(MARTLET_LABELS_MAX)
+        let slots = UnsafeMutablePointer<UnsafePointer<CChar>?>.allocate(capacity: 2 * count)
+        defer { unsafe slots.deallocate() }
+        unsafe slots.initialize(repeating: nil, count: 2 * count)
+        var keys = unsafe martlet_label_keys(
+            size: UInt32(MemoryLayout<martlet_label_keys>.size), reserved: 0, of_nodes: slots, of_pods: slots + count)
+        unsafe ask(instance, &keys)
+        func texts(from start: Int) -> [String] {
+            var texts: [String] = []
+            while texts.count < count, let key = unsafe slots[start + texts.count] {
+                texts.append(unsafe String(cString: key))
+            }
+            return texts
+        }
+        return LabelKeys(ofNodes: texts(from: 0), ofPods: texts(from: count))
+    }
+
+    /// Checks the length and the characters only.
+    private static func isLabelKey(_ key: String) -> Bool {
+        (1...317).contains(key.utf8.count)
+            && key.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./".contains($0)) }
+    }
+
     private static func sentence(_ error: [CChar]) -> String {
         let bytes = error.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }
         return bytes.isEmpty ? "it gives no reason" : String(decoding: bytes, as: UTF8.self)
     }
 
     public let weights: ScoreWeights?
+    public let labelKeys: LabelKeys
 
-    public var reads: UInt64 { unsafe image.table.capabilities }
+    /// Bits that the library's version of the interface does not define are ignored.
+    public var reads: UInt64 {
+        unsafe image.table.capabilities & (image.table.abi_minor < 3 ? MARTLET_READS_SOFT_RULES - 1 : .max)
+    }
+
     public var narrows: Bool { unsafe image.table.filter != nil }
+    public var orders: Bool { unsafe image.table.order != nil }
+    public var scoresDevices: Bool { unsafe image.table.score_devices != nil && reads & MARTLET_READS_DEVICES != 0 }
 
     public func narrow(_ input: StrategyInput, _ feasible: UnsafeMutablePointer<UInt8>) -> Bool {
         guard let filter = unsafe image.table.filter else { return true }
@@ -106,6 +142,16 @@ public import SchedulerEngine
         unsafe pod.notes = unsafe notes
         return unsafe image.table.score(instance, input.nodes, &pod, scores)
             == MARTLET_OK
+    }
+
+    public func order(_ pods: WaitingPods, into order: UnsafeMutablePointer<UInt32>) -> Bool {
+        unsafe image.table.order?(instance, pods.nodes, pods.pods, UInt32(pods.count), order) == MARTLET_OK
+    }
+
+    public func scoreDevices(
+        on node: Int, count: Int, _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>
+    ) -> Bool {
+        unsafe image.table.score_devices?(instance, input.nodes, input.pod, UInt32(node), scores) == MARTLET_OK
     }
 
     public func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]? {

@@ -104,7 +104,9 @@ extension PluginHost {
     ///
     /// - Parameter faultlessSinceSeconds: When it began to work without a fault, if that was before now.
     public func setShadow(_ shadow: (any PluginStrategy)?, faultlessSinceSeconds: Int64? = nil) {
+        let keys = labelKeys
         shadowStrategy = shadow
+        if labelKeys != keys { epoch += 1 }
         shadowFailures = FailureCount()
         shadowFailure = nil
         self.shadow = shadow.map {
@@ -131,6 +133,18 @@ extension PluginHost {
 
     public var reads: UInt64 { (strategy?.reads ?? 0) | (shadowStrategy?.reads ?? 0) }
 
+    public var decidesWith: UInt64 { strategy?.reads ?? 0 }
+
+    /// Those of the shadow follow those of the active strategy.
+    public var labelKeys: LabelKeys {
+        let keys = [strategy, shadowStrategy].compactMap { $0?.labelKeys }
+        return LabelKeys(ofNodes: keys.flatMap(\.ofNodes), ofPods: keys.flatMap(\.ofPods))
+    }
+
+    public var orders: Bool { strategy?.orders ?? false }
+
+    public var scoresDevices: Bool { strategy?.scoresDevices ?? false }
+
     public var observes: Bool { shadowStrategy != nil }
 
     public var narrows: Bool { strategy?.narrows ?? false }
@@ -138,8 +152,8 @@ extension PluginHost {
     public func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) {
         guard let strategy else { return }
         let start = clock()
-        let isSuccess = call(strategy, .active) { unsafe strategy.narrow(input, feasible) }
-        guard let problem = problem(isSuccess, of: strategy, since: start, isFilter: true) else { return }
+        let isSuccess = call(strategy, .active) { Self.withLabels(of: strategy, in: input) { unsafe strategy.narrow($0, feasible) } }
+        guard let problem = problem(isSuccess, of: strategy, since: start, point: .filter) else { return }
         // Discards what the strategy wrote. The engine excludes infeasible nodes itself.
         for node in 0..<input.nodeCount { unsafe feasible[node] = 1 }
         recordFailure(problem)
@@ -148,7 +162,7 @@ extension PluginHost {
     public func score(_ input: StrategyInput) -> Bool {
         guard let strategy else { return false }
         let start = clock()
-        let isSuccess = call(strategy, .active) { strategy.score(input) }
+        let isSuccess = call(strategy, .active) { Self.withLabels(of: strategy, in: input, strategy.score) }
         let isInRange = unsafe clamp(input.scores, input)
         guard
             let problem = problem(isSuccess, of: strategy, since: start)
@@ -161,9 +175,47 @@ extension PluginHost {
         return isSuccess
     }
 
+    public func order(_ pods: WaitingPods) -> [Int]? {
+        guard let strategy else { return nil }
+        var order = [UInt32](repeating: .max, count: pods.count)
+        let start = clock()
+        // The labels of the shadow follow those of the strategy.
+        var nodes = unsafe pods.nodes.pointee
+        unsafe nodes.label_count = UInt64(strategy.labelKeys.ofNodes.count)
+        let isSuccess = call(strategy, .active) {
+            unsafe withUnsafePointer(to: &nodes) {
+                unsafe strategy.order(WaitingPods(nodes: $0, pods: pods.pods, count: pods.count), into: &order)
+            }
+        }
+        let isValid = order.sorted().elementsEqual(0..<UInt32(pods.count))
+        let problem = problem(isSuccess, of: strategy, since: start, point: nil)
+        guard let problem = problem ?? (isValid ? nil : "does not name each pod once when it orders them") else {
+            return order.map(Int.init)
+        }
+        recordFailure(problem)
+        return nil
+    }
+
+    public func scoreDevices(on node: Int, count: Int, _ input: StrategyInput) -> [Int32]? {
+        guard let strategy else { return nil }
+        var scores = [Int32](repeating: 0, count: count)
+        let start = clock()
+        let isSuccess = call(strategy, .active) {
+            Self.withLabels(of: strategy, in: input) {
+                unsafe strategy.scoreDevices(on: node, count: count, $0, into: &scores)
+            }
+        }
+        guard let problem = problem(isSuccess, of: strategy, since: start, point: nil) else { return scores }
+        recordFailure(problem)
+        return nil
+    }
+
     /// Returns the parts of a node's score; nil if the strategy does not provide them.
     public func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]? {
-        strategy.flatMap { strategy in Activity.run(strategy: strategy.id) { strategy.explain(node, input) } }
+        guard let strategy else { return nil }
+        return Activity.run(strategy: strategy.id) {
+            Self.withLabels(of: strategy, in: input) { strategy.explain(node, $0) }
+        }
     }
 
     public func didSelect(_ node: Int, _ input: StrategyInput) {
@@ -174,7 +226,9 @@ extension PluginHost {
         }
         let start = clock()
         let isSuccess = call(shadowStrategy, .shadow) {
-            unsafe shadowStrategy.score(input, into: shadowScores.base, notes: shadowNotes.base)
+            Self.withLabels(of: shadowStrategy, after: strategy, in: input) {
+                unsafe shadowStrategy.score($0, into: shadowScores.base, notes: shadowNotes.base)
+            }
         }
         if let problem = problem(isSuccess, of: shadowStrategy, since: start) {
             shadow?.faultlessSinceSeconds = wallSeconds()
@@ -186,6 +240,7 @@ extension PluginHost {
             return
         }
         shadowFailures.recordSuccess()
+        if shadowStrategy.weights == nil { addRules(toScoresOf: shadowStrategy, input) }
         var best = node
         for other in 0..<input.nodeCount
         where unsafe input.pod.pointee.feasible[other] != 0 && shadowScores.base[other] > shadowScores.base[best] {
@@ -196,6 +251,39 @@ extension PluginHost {
         shadow?.otherNode = best == node ? nil : best
     }
 
+    /// Adds the soft rules that the engine would add if the shadow decided.
+    private func addRules(toScoresOf shadow: any PluginStrategy, _ input: StrategyInput) {
+        let scores = unsafe shadowScores.base
+        let own = unsafe StrategyInput(nodes: input.nodes, pod: input.pod, nodeCount: input.nodeCount, scores: scores)
+        guard let added = AddedRules(to: own, reads: shadow.reads) else { return }
+        _ = unsafe clamp(scores, input)
+        for node in 0..<input.nodeCount { unsafe scores[node] += added.score(of: node) }
+    }
+
+    /// Calls `body` with an input that has only the labels of one strategy.
+    ///
+    /// - Parameter first: The strategy whose labels precede them.
+    private static func withLabels<Result>(
+        of strategy: any PluginStrategy, after first: (any PluginStrategy)? = nil, in input: StrategyInput,
+        _ body: (StrategyInput) -> Result
+    ) -> Result {
+        var nodes = unsafe input.nodes.pointee
+        var pod = unsafe input.pod.pointee
+        let keys = strategy.labelKeys
+        let skipped = first?.labelKeys ?? LabelKeys()
+        unsafe nodes.labels = unsafe keys.ofNodes.isEmpty ? nil : nodes.labels?.advanced(by: skipped.ofNodes.count)
+        unsafe nodes.label_count = UInt64(keys.ofNodes.count)
+        unsafe pod.labels = unsafe keys.ofPods.isEmpty ? nil : pod.labels?.advanced(by: skipped.ofPods.count)
+        unsafe pod.label_count = UInt64(keys.ofPods.count)
+        return unsafe withUnsafePointer(to: &nodes) { nodes in
+            unsafe withUnsafePointer(to: &pod) { pod in
+                unsafe body(
+                    StrategyInput(
+                        nodes: nodes, pod: pod, nodeCount: input.nodeCount, scores: input.scores, dirty: input.dirty))
+            }
+        }
+    }
+
     /// Calls a strategy. Other threads can detect a call that does not return.
     private func call(_ strategy: any PluginStrategy, _ role: StrategyCalls.Role, _ body: () -> Bool) -> Bool {
         if strategy.isContained { return body() }
@@ -204,11 +292,16 @@ extension PluginHost {
         return Activity.run(strategy: strategy.id, body)
     }
 
+    private enum ExtensionPoint { case filter, score }
+
+    /// - Parameter point: nil for a call that has no metric.
     private func problem(
-        _ isSuccess: Bool, of strategy: any PluginStrategy, since start: Duration, isFilter: Bool = false
+        _ isSuccess: Bool, of strategy: any PluginStrategy, since start: Duration, point: ExtensionPoint? = .score
     ) -> String? {
         let duration = clock() - start
-        observer?(Call(strategy: strategy.id, isFilter: isFilter, isSuccess: isSuccess, duration: duration))
+        if let point {
+            observer?(Call(strategy: strategy.id, isFilter: point == .filter, isSuccess: isSuccess, duration: duration))
+        }
         if let fault = strategy.fault { return fault }
         if !isSuccess { return "fails to answer" }
         return duration > callDurationMax ? "takes longer than \(callDurationMax) to answer" : nil

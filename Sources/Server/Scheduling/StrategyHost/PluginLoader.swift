@@ -1,5 +1,6 @@
 import Crashes
 internal import Glibc
+public import SchedulerEngine
 
 /// Finds strategies in a directory. The file of strategy ID is `libmartlet-ID.so`.
 public struct PluginLoader: Sendable {
@@ -44,21 +45,27 @@ public struct PluginLoader: Sendable {
         }.get()
     }
 
-    /// Runs a strategy on a simulated cluster in a process of its own, if it did not come with Martlet.
+    /// Whether ``tryContained(_:config:on:clock:)`` runs a strategy.
+    public static func needsTrial(_ id: String) -> Bool { !included.contains(id) }
+
+    /// Runs a strategy in a process of its own, if it did not come with Martlet: on generated clusters, and on a copy
+    /// of the real one.
     ///
     /// - Parameter clock: Time since any fixed moment.
     /// - Throws: If it crashes or does not answer. Other faults are those of ``load(_:config:prepare:)``.
-    public func tryContained(_ id: String, config: [UInt8]? = nil, clock: @escaping () -> Duration)
-        throws(PluginRefusal)
-    {
-        guard worker != nil, !Self.included.contains(id) else { return }
+    public func tryContained(
+        _ id: String, config: [UInt8]? = nil, on cluster: ClusterContents? = nil, clock: @escaping () -> Duration
+    ) throws(PluginRefusal) {
+        guard worker != nil, Self.needsTrial(id) else { return }
         let strategy = try loadContained(id, config: config)
-        _ = StrategyTrial(strategy, clock: clock).run()
+        let trial = StrategyTrial(strategy, clock: clock)
+        if let cluster { trial.run(on: cluster) }
+        _ = trial.run()
         if let fault = strategy.fault {
             throw PluginRefusal(
                 id: id,
                 reason: "strategy \(id) \(fault) when it is tried, so it is not used; "
-                    + "choose another strategy, or mend its library and choose it again")
+                    + "choose another strategy, or fix its library and choose it again")
         }
     }
 
@@ -98,7 +105,8 @@ public struct PluginLoader: Sendable {
         return ids.sorted()
     }
 
-    private static func isValid(_ id: String) -> Bool {
+    /// Whether a strategy may have this name.
+    public static func isValid(_ id: String) -> Bool {
         let allowed = Set("abcdefghijklmnopqrstuvwxyz0123456789-")
         return (1...63).contains(id.utf8.count) && id.allSatisfy(allowed.contains)
             && !id.hasPrefix("-") && !id.hasSuffix("-")

@@ -14,7 +14,11 @@ public protocol PluginStrategy: AnyObject, Sendable {
     var weights: ScoreWeights? { get }
     /// Bit set of MARTLET_READS_...
     var reads: UInt64 { get }
+    var labelKeys: LabelKeys { get }
+    /// Which of the optional functions it has.
     var narrows: Bool { get }
+    var orders: Bool { get }
+    var scoresDevices: Bool { get }
     /// Whether it runs in a process of its own, which can neither hang this one nor end it.
     var isContained: Bool { get }
     /// Why it cannot be called any more, such as `crashes`; nil if it can.
@@ -28,6 +32,10 @@ public protocol PluginStrategy: AnyObject, Sendable {
     func score(
         _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>, notes: UnsafeMutablePointer<Int32>
     ) -> Bool
+    /// Writes `pods.count` indices. - Returns: Whether the strategy succeeded.
+    func order(_ pods: WaitingPods, into order: UnsafeMutablePointer<UInt32>) -> Bool
+    /// Writes a score for each of the node's `count` devices. - Returns: Whether the strategy succeeded.
+    func scoreDevices(on node: Int, count: Int, _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>) -> Bool
     /// Returns the parts of one feasible node's score; nil if the strategy does not provide them.
     func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]?
 }

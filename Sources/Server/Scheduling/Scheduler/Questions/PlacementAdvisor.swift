@@ -38,6 +38,7 @@ public final class PlacementAdvisor: Sendable {
 
     private let time: any TimeSource
     private let plugins: PluginLoader
+    private let schedulerNames: Set<String>
     private let simulations: SimulationQueue
     private let logger: Logger
     private let state = Mutex(State())
@@ -47,7 +48,12 @@ public final class PlacementAdvisor: Sendable {
     /// - Parameters:
     ///   - pluginDirectory: Directory of the strategies' libraries.
     ///   - worker: Runs the strategies of simulations that did not come with Martlet; nil to run them in this process.
-    public init(time: any TimeSource, pluginDirectory: String, worker: WorkerProgram? = nil, logger: Logger) {
+    ///   - configuration: The scheduler's.
+    public init(
+        time: any TimeSource, pluginDirectory: String, worker: WorkerProgram? = nil,
+        configuration: SchedulerConfiguration = SchedulerConfiguration(), logger: Logger
+    ) {
+        schedulerNames = Set(configuration.profiles.keys)
         (self.time, self.logger) = (time, logger)
         plugins = PluginLoader(directory: pluginDirectory, worker: worker)
         simulations = SimulationQueue(SimulatedStrategies(plugins: plugins, time: time))
@@ -63,6 +69,11 @@ public final class PlacementAdvisor: Sendable {
         return MartletSchedulingV1.PodPlacement {
             ($0.metadata.name, $0.metadata.namespace) = (name.name, name.namespace)
             $0.status = MartletSchedulingV1.PodPlacementStatus(unchecked: status)
+            let scheduler = pod.spec.schedulerName
+            guard pod.spec.nodeName.isEmpty, !scheduler.isEmpty, !schedulerNames.contains(scheduler) else { return }
+            $0.status.message =
+                "the pod waits for the scheduler \"\(scheduler)\", which is not a profile of this scheduler; "
+                + "start that scheduler, or correct spec.schedulerName"
         }
     }
 

@@ -88,6 +88,7 @@ extension PlacementChange {
         case .otherVolumes: return "other volumes"
         case .moreDevices(let classes): return "free devices of class \(classes.joined(separator: ", "))"
         case .otherClaims: return "other claims for devices"
+        case .otherStrategy: return "a strategy that accepts the node"
         case .declare(let features): return "a node with the features \(features.joined(separator: ", "))"
         }
     }

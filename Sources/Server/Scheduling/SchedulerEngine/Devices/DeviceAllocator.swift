@@ -392,7 +392,7 @@ struct DeviceFailure: Error, Hashable {
 }
 
 /// What the devices of a pool left of its counters.
-private struct AvailableCounters {
+struct AvailableCounters {
     private var left: [String: [String: DeviceAmount]]
 
     init(_ pool: DevicePool, _ usage: DeviceUsage) {

@@ -6,6 +6,8 @@ final class DeviceCache {
     private static let unknown = UInt8.max
     /// The scores of nodes with devices; nil if all are equal.
     let preferences: Column<Int32>?
+    /// What the pod would get on each node; nil if no strategy reads that.
+    let shares: DeviceShares?
     /// Why the last evaluation failed. The pod is then not placed at all.
     private(set) var failure: DeviceFailure?
 
@@ -14,7 +16,8 @@ final class DeviceCache {
     private var position = DeviceChanges.Position()
     fileprivate(set) var lastUse: UInt64 = 0
 
-    fileprivate init(_ demand: DeviceDemand, _ table: borrowing NodeTable) {
+    fileprivate init(_ demand: DeviceDemand, drivers: Int, _ table: borrowing NodeTable) {
+        shares = drivers > 0 ? DeviceShares(drivers: drivers, stride: table.stride) : nil
         self.demand = demand
         shape = table.shape
         statuses = Column(count: table.stride)
@@ -22,7 +25,9 @@ final class DeviceCache {
         preferences = demand.isPrioritized ? Column(count: table.stride) : nil
     }
 
-    fileprivate func fits(_ table: borrowing NodeTable) -> Bool { shape == table.shape }
+    fileprivate func fits(drivers: Int, _ table: borrowing NodeTable) -> Bool {
+        shape == table.shape && shares?.drivers ?? 0 == drivers
+    }
 
     fileprivate func synchronize(_ changes: DeviceChanges, _ table: borrowing NodeTable) {
         let current = DeviceChanges.Position(changes, table)
@@ -45,6 +50,7 @@ final class DeviceCache {
         let result = devices.evaluate(demand, on: description)
         statuses[node] = result.status.rawValue
         preferences?[node] = result.preference
+        shares?.set(devices.portions(of: result.allocations), on: node)
         failure = failure ?? result.failure
         return result.status
     }
@@ -69,9 +75,9 @@ struct DeviceChanges {
         fileprivate var ofNodes: UInt64 = 0
         fileprivate var generation: UInt64 = 0
 
-        fileprivate init() {}
+        init() {}
 
-        fileprivate init(_ changes: DeviceChanges, _ table: borrowing NodeTable) {
+        init(_ changes: DeviceChanges, _ table: borrowing NodeTable) {
             (ofDevices, generation) = (changes.log.position, changes.generation)
             ofNodes = table.descriptionChanges.position
         }
@@ -93,7 +99,7 @@ struct DeviceChanges {
     }
 
     /// Returns nil if all nodes must be evaluated.
-    fileprivate func nodes(since position: Position) -> [Int]? {
+    func nodes(since position: Position) -> [Int]? {
         guard position.generation == generation else { return nil }
         return log.positions(since: position.ofDevices)?.map { log[$0] }
     }
@@ -108,21 +114,23 @@ struct DeviceCaches {
     private var uses: UInt64 = 0
 
     /// Returns the cache of a demand, in which changed nodes are marked.
+    ///
+    /// - Parameter drivers: Number of drivers for which ``DeviceCache/shares`` are needed.
     mutating func current(
-        for demand: DeviceDemand, _ changes: DeviceChanges, _ table: borrowing NodeTable
+        for demand: DeviceDemand, drivers: Int, _ changes: DeviceChanges, _ table: borrowing NodeTable
     ) -> DeviceCache {
-        let cache = byDemand[demand].flatMap { $0.fits(table) ? $0 : nil } ?? make(demand, table)
+        let cache = byDemand[demand].flatMap { $0.fits(drivers: drivers, table) ? $0 : nil } ?? make(demand, drivers: drivers, table)
         uses += 1
         cache.lastUse = uses
         cache.synchronize(changes, table)
         return cache
     }
 
-    private mutating func make(_ demand: DeviceDemand, _ table: borrowing NodeTable) -> DeviceCache {
+    private mutating func make(_ demand: DeviceDemand, drivers: Int, _ table: borrowing NodeTable) -> DeviceCache {
         if byDemand.count >= Self.cachesMax, let oldest = byDemand.values.min(by: { $0.lastUse < $1.lastUse }) {
             byDemand[oldest.demand] = nil
         }
-        let cache = DeviceCache(demand, table)
+        let cache = DeviceCache(demand, drivers: drivers, table)
         byDemand[demand] = cache
         return cache
     }

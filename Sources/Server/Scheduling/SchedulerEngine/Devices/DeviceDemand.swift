@@ -31,6 +31,9 @@ final class DeviceDemand: Hashable, Sendable {
         claims.compactMap { claim in if case .missing(let spec) = claim { spec } else { nil } }
     }
 
+    /// Whether the pod may need devices that it does not have yet.
+    var needsNewDevices: Bool { extended != nil || !missing.isEmpty }
+
     /// Resources that devices provide on nodes that do not have them.
     var delegatedResources: Set<String> { extended.map { Set($0.classes.keys) } ?? [] }
 

@@ -66,6 +66,8 @@ final class PoolSlice {
 
     var pool: PoolID { PoolID(driver: description.driver, pool: description.pool) }
 
+    func device(named name: String) -> PoolDevice? { devices.first { $0.id.device == name } }
+
     /// Whether it has only what devices in other slices share.
     var hasOnlyCounters: Bool { devices.isEmpty && !description.counterSets.isEmpty }
 
@@ -131,6 +133,13 @@ struct DevicePool {
             return
         }
         devices = own.flatMap(\.devices).filter { $0.nodes.contains(node) }
+    }
+
+    /// Returns the pool with the devices in the order of their scores, highest first.
+    func preferring(_ scores: [DeviceID: Int32]) -> DevicePool {
+        var pool = self
+        pool.devices.sort { scores[$0.id] ?? .min > scores[$1.id] ?? .min }
+        return pool
     }
 
     /// Claims get devices that can be bound at once before these.

@@ -53,7 +53,9 @@ struct DeviceTable {
     private var users: [PodName: Set<PodName>] = [:]
     /// Claims whose allocation is being written, by UID.
     private var pending: [String: PendingAllocation] = [:]
-    private var usage = DeviceUsage()
+    private(set) var usage = DeviceUsage()
+    /// The drivers whose devices strategies see, in the order in which they first published a slice.
+    private(set) var drivers: [String] = []
     private let poolCache = PoolCache()
 
     init(_ selectors: any DeviceSelecting) { self.selectors = selectors }
@@ -76,6 +78,7 @@ extension DeviceTable {
         if let old { change.add(self.change(PoolID(driver: old.driver, pool: old.pool)) { $0[name] = nil }) }
         slices[name] = slice
         if let slice {
+            if drivers.count < Self.driversMax, !drivers.contains(slice.driver) { drivers.append(slice.driver) }
             let new = PoolSlice(name, slice)
             change.add(self.change(new.pool) { $0[name] = new })
         }
@@ -112,13 +115,20 @@ extension DeviceTable {
     func forget(node: String) { poolCache.forget(.nodes([node])) }
 
     /// The pools that a node reaches, in the order in which claims get their devices.
-    private func pools(of node: NodeDescription) -> [DevicePool] {
+    func pools(of node: NodeDescription) -> [DevicePool] {
         if let known = poolCache.pools[node.name] { return known }
         let ids = sharedPools.union(poolsOfNode[node.name] ?? []).sorted()
         let all = ids.compactMap { id in DevicePool(id, Array((pools[id]?.slices ?? [:]).values), on: node) }
         let sorted = all.filter { !$0.hasBindingConditions } + all.filter(\.hasBindingConditions)
         poolCache.pools[node.name] = sorted
         return sorted
+    }
+
+    /// Returns nil if no slice has the device.
+    func device(_ id: DeviceID) -> PoolDevice? {
+        let slices = pools[PoolID(driver: id.driver, pool: id.pool)]?.slices.values
+        let versions = slices?.compactMap { slice in slice.device(named: id.device).map { (slice: slice, device: $0) } }
+        return versions?.max { $0.slice.description.generation < $1.slice.description.generation }?.device
     }
 
     /// The nodes for which the devices of an allocation matter.
@@ -146,7 +156,7 @@ private final class PoolCache {
 
 extension DeviceTable {
     /// The devices that a claim has or is getting.
-    private func allocation(of claim: DeviceClaimDescription?) -> DeviceAllocation? {
+    func allocation(of claim: DeviceClaimDescription?) -> DeviceAllocation? {
         claim.flatMap { $0.allocation ?? pending[$0.uid]?.allocation }
     }
 
@@ -297,12 +307,16 @@ extension DeviceTable {
         var failure: DeviceFailure?
     }
 
-    func evaluate(_ demand: DeviceDemand, on node: NodeDescription) -> NodeResult {
+    /// - Parameter scores: Within a pool, devices with higher scores are tried first.
+    func evaluate(
+        _ demand: DeviceDemand, on node: NodeDescription, preferring scores: [DeviceID: Int32] = [:]
+    ) -> NodeResult {
         var result = NodeResult()
         result.extended = demand.extended?.claim(on: node)
         let missing = demand.missing + (result.extended.map { [$0.spec] } ?? [])
         if !missing.isEmpty {
-            switch DeviceAllocator.allocate(missing, on: node.name, pools(of: node), usage, classes, selectors) {
+            let pools = scores.isEmpty ? pools(of: node) : pools(of: node).map { $0.preferring(scores) }
+            switch DeviceAllocator.allocate(missing, on: node.name, pools, usage, classes, selectors) {
             case .found(let allocations): result.allocations = allocations
             case .nothing: result.status = .devices
             case .invalidPools: result.status = .invalidPools

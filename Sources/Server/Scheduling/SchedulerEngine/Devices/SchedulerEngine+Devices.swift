@@ -71,11 +71,12 @@ extension SchedulerEngine {
 
 extension SchedulerEngine {
     /// Takes the devices for a pod that gets this node.
-    mutating func allocateDevices(for entry: PodEntry, on node: Int) {
+    mutating func allocateDevices(for entry: PodEntry, on node: Int, preferring scores: [DeviceID: Int32]) {
         guard let demand = entry.podClass.key.devices, let description = table.nodes[node]?.description else { return }
-        let (placed, change) = devices.place(
-            entry.description, of: groups[of: entry.description]?.description, devices.evaluate(demand, on: description)
-        )
+        var result = devices.evaluate(demand, on: description, preferring: scores)
+        // The search may exceed its limit in another order.
+        if result.status != .feasible, !scores.isEmpty { result = devices.evaluate(demand, on: description) }
+        let (placed, change) = devices.place(entry.description, of: groups[of: entry.description]?.description, result)
         record(change)
         entry.placedClaims = placed
         for claim in placed where claim.allocation != nil { refreshUsers(of: claim.name, now: entry.lastAttemptAt) }

@@ -61,7 +61,10 @@ struct NodeExplainer {
                 for change in changes(for: status, topologyKey, on: node, table) { found.changes.add(change) }
             }
         }
-        if found.obstacles.isEmpty {
+        if found.obstacles.isEmpty, cache.status(of: node) == .feasible {
+            found.obstacles = [.init(filter: "Strategy", reason: RejectionText.narrowed)]
+            found.changes.add(.otherStrategy)
+        } else if found.obstacles.isEmpty {
             found.add(cache.status(of: node), "room is reserved for more important pods")
             found.changes.add(.addNode(like: name))
         }

@@ -25,6 +25,8 @@ public enum PlacementChange: Hashable, Sendable {
     case moreDevices(classes: [String])
     /// The pod has other claims, or theirs have other devices.
     case otherClaims
+    /// The cluster uses a strategy whose filter accepts the node.
+    case otherStrategy
 
     /// How large the change is, for comparisons. Changes of the pod cost less than those of the cluster.
     fileprivate var cost: Double {
@@ -34,7 +36,7 @@ public enum PlacementChange: Hashable, Sendable {
         case .label, .acceptNode, .uncordon: 1.2
         case .removePod: 1.5
         case .addPeer, .addNode, .addNodeIn, .moreDevices: 2
-        case .otherVolumes, .otherClaims, .declare: 3
+        case .otherVolumes, .otherClaims, .declare, .otherStrategy: 3
         }
     }
 }

@@ -41,9 +41,11 @@ extension SchedulerEngine {
     ///
     /// Room that is reserved for more important pods counts as taken.
     public mutating func explain(_ name: PodName) -> PlacementExplanation? {
+        adoptStrategy()
         guard let podClass = pods[name]?.podClass else { return nil }
         var explanation = PlacementExplanation()
         let cache = evaluate(podClass)
+        _ = narrow(podClass, cache)
         let explainer = NodeExplainer(podClass, cache, table)
         for node in 0..<table.slotCount where cache.feasible[node] == 0 {
             if let excluded = explainer.exclusion(of: node, table, devices) { explanation.nodes.append(excluded) }
@@ -63,13 +65,20 @@ extension SchedulerEngine {
                 (table.nodes[node]?.description.name).map { PlacementExplanation.Node(name: $0, scores: parts) }
             }
         }
-        let input = inputBuilder.input(podClass, cache, table, &counters, &interPod, reads: strategy.reads, dirty: nil)
+        let input = strategyInput(podClass, cache)
         let isScored = strategy.score(input)
+        let added = isScored ? AddedRules(to: input, reads: strategy.decidesWith) : nil
         return (0..<table.slotCount).compactMap { node in
             guard cache.feasible[node] != 0, let name = table.nodes[node]?.description.name else { return nil }
-            let parts = strategy.explain(node, input) ?? []
-            var explained = PlacementExplanation.Node(name: name, scores: parts)
+            var explained = PlacementExplanation.Node(name: name, scores: strategy.explain(node, input) ?? [])
             if isScored { explained.score = Int(cache.strategyScores(table).scores[node]) }
+            guard let added else { return explained }
+            if explained.scores.isEmpty {
+                let own = explained.score
+                explained.scores = [ScorePart(name: "Strategy", weight: 1, raw: own, normalized: own)]
+            }
+            explained.scores += added.parts(of: node)
+            explained.score += Int(added.score(of: node))
             return explained
         }
     }

@@ -259,11 +259,21 @@ private struct ReservedNodes {
 
 /// The scores of a strategy for one class of pods.
 final class StrategyScores {
+    /// If this changes, all nodes must be scored again.
+    struct Basis: Equatable {
+        /// ``SchedulingStrategy/epoch``.
+        var epoch: UInt64
+        /// ``ClusterInputs/version``.
+        var inputs: UInt64
+    }
+
     let scores: Column<Int32>
     /// The strategy's notes for its last scores.
     let notes: Column<Int32>
-    /// ``SchedulingStrategy/epoch`` of the last scores; nil if there are none.
-    private(set) var epoch: UInt64?
+    /// What the last scores were computed for; nil if there are none.
+    private var basis: Basis?
+    /// The state of the devices at that time.
+    private var devices = DeviceChanges.Position()
     /// Nodes evaluated again since the last scores.
     fileprivate(set) var dirty: NodeSet
 
@@ -273,9 +283,17 @@ final class StrategyScores {
         dirty = NodeSet(count: count)
     }
 
+    /// Returns the nodes that must be scored again; nil for all.
+    func outdatedNodes(_ basis: Basis, _ changes: DeviceChanges) -> [UInt32]? {
+        guard basis == self.basis, let changed = changes.nodes(since: devices) else { return nil }
+        for node in changed { dirty.insert(node) }
+        return dirty.nodes
+    }
+
     /// Call after the strategy has computed the scores.
-    func markCurrent(epoch: UInt64) {
-        self.epoch = epoch
+    func markCurrent(_ basis: Basis, _ devices: DeviceChanges.Position) {
+        self.basis = basis
+        self.devices = devices
         dirty.removeAll()
     }
 }

@@ -30,7 +30,7 @@ struct SchedulingQueue {
     static let unschedulableMax = Duration.seconds(300)
 
     /// Order: highest priority, then longest time in the queue, then oldest pod.
-    private struct ActiveKey: Comparable {
+    fileprivate struct ActiveKey: Comparable {
         var priority: Int32
         var queuedAt: Duration
         var createdAtSeconds: Int64
@@ -122,6 +122,38 @@ struct SchedulingQueue {
     /// Removes and returns the next pod to schedule.
     mutating func popNext() -> PodEntry? { active.popFirst() ?? backingOff.popFirst() }
 
+    /// The pod that ``popNext()`` returns, if it is active.
+    var firstActive: PodEntry? { active.first?.entry }
+
+    /// Active pods that are out of the queue while a strategy orders them.
+    struct Window {
+        fileprivate(set) var entries: [PodEntry] = []
+        fileprivate var keys: [ActiveKey] = []
+    }
+
+    /// Takes the next active pods that have the same priority and have not been ordered yet.
+    mutating func takeWindow(countMax: Int, while isIncluded: (PodEntry) -> Bool) -> Window {
+        var window = Window()
+        while window.keys.count < countMax, let (key, entry) = active.first, !entry.isOrdered, isIncluded(entry),
+            key.priority == window.keys.first?.priority ?? key.priority
+        {
+            active.remove(entry)
+            entry.isOrdered = true
+            window.keys.append(key)
+            window.entries.append(entry)
+        }
+        return window
+    }
+
+    /// Returns pods to the queue. They exchange their places, so no later pod overtakes them.
+    ///
+    /// - Parameter order: Each index of the window once; nil to keep the order.
+    mutating func putBack(_ window: Window, in order: [Int]?) {
+        for (key, index) in zip(window.keys, order ?? Array(window.entries.indices)) {
+            active.insert(window.entries[index], key)
+        }
+    }
+
     /// Removes a pod, if it is in the queue.
     mutating func remove(_ entry: PodEntry) {
         switch entry.state {
@@ -177,6 +209,7 @@ struct SchedulingQueue {
     private mutating func activate(_ entry: PodEntry, _ event: QueueArrival.Event) {
         record(.active, event)
         entry.state = .active
+        entry.isOrdered = false
         let pod = entry.description
         active.insert(
             entry,

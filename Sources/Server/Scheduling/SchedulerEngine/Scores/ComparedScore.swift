@@ -39,7 +39,7 @@ struct ComparedScore {
         }
     }
 
-    let name: String
+    let rule: SoftRule
     let weight: Int32
     let scale: Scale
     /// Valid for feasible nodes. ``ignored`` for a node whose score is 0.
@@ -49,9 +49,9 @@ struct ComparedScore {
     static let ignored = Int32.min
 
     init(
-        _ name: String, _ weight: Int32, _ scale: Scale, _ numbers: Column<Int32>, _ feasible: Column<UInt8>, count: Int
+        _ rule: SoftRule, _ weight: Int32, _ scale: Scale, _ numbers: Column<Int32>, _ feasible: Column<UInt8>, count: Int
     ) {
-        (self.name, self.weight, self.scale, self.numbers) = (name, weight, scale, numbers)
+        (self.rule, self.weight, self.scale, self.numbers) = (rule, weight, scale, numbers)
         precondition(count <= numbers.count && count <= feasible.count)
         var range = Range()
         for node in 0..<count {

@@ -4,32 +4,34 @@ struct KubernetesScores {
     private var numbers: [Column<Int32>] = []
 
     /// Returns the scores that compare feasible nodes. Valid until the next call.
-    private mutating func compared(
+    ///
+    /// - Parameter spreadsByDefault: Whether pods without constraints of their own are spread.
+    mutating func compared(
         _ pod: PodClass, _ cache: ClassCache, _ weights: ScoreWeights, _ table: borrowing NodeTable,
-        _ counters: inout PodCounters, _ index: inout InterPodIndex
+        _ counters: inout PodCounters, _ index: inout InterPodIndex, spreadsByDefault: Bool = true
     ) -> [ComparedScore] {
         if numbers.first?.count != table.stride { numbers = (0..<2).map { _ in Column(count: table.stride) } }
         let (count, feasible) = (table.slotCount, cache.feasible)
         var scores: [ComparedScore] = []
-        func add(_ name: String, _ weight: Int32, _ scale: ComparedScore.Scale, _ numbers: Column<Int32>) {
-            scores.append(ComparedScore(name, weight, scale, numbers, feasible, count: count))
+        func add(_ rule: SoftRule, _ scale: ComparedScore.Scale, _ numbers: Column<Int32>) {
+            scores.append(ComparedScore(rule, rule.weight(weights), scale, numbers, feasible, count: count))
         }
-        if let spread = PodTopologySpreadScore(pod, cache, table, &counters, &index) {
+        if spreadsByDefault || !pod.isSpreadByDefault, let spread = PodTopologySpreadScore(pod, cache, table, &counters, &index) {
             spread.write(to: numbers[0], count: count)
-            add("PodTopologySpread", weights.podTopologySpread, .leastIsBest, numbers[0])
+            add(.spread, .leastIsBest, numbers[0])
         }
         if let preferences = cache.demand?.preferences {
-            add("NodeAffinity", weights.nodeAffinity, .moreIsBetter, preferences)
+            add(.nodeAffinity, .moreIsBetter, preferences)
         }
         if let taints = cache.demand?.avoidedTaints {
-            add("TaintToleration", weights.taintToleration, .lessIsBetter, taints)
+            add(.taints, .lessIsBetter, taints)
         }
         if let affinity = InterPodAffinityScore(pod, weights, table, &counters, &index) {
             affinity.write(to: numbers[1], count: count)
-            add("InterPodAffinity", weights.interPodAffinity, .fullRange, numbers[1])
+            add(.podAffinity, .fullRange, numbers[1])
         }
         if let preferences = cache.devices?.preferences {
-            add(FilterPlugin.dynamicResources.name, weights.dynamicResources, .moreIsBetter, preferences)
+            add(.devices, .moreIsBetter, preferences)
         }
         return scores
     }
@@ -75,7 +77,7 @@ struct KubernetesScores {
                 let number = score.numbers[node]
                 parts.append(
                     ScorePart(
-                        score.name, score.weight, number == ComparedScore.ignored ? 0 : number, score.normalized(number)
+                        score.rule.name, score.weight, number == ComparedScore.ignored ? 0 : number, score.normalized(number)
                     ))
             }
             all.append((node, parts))

@@ -1,108 +1,170 @@
 internal import CSchedulerABI
 internal import Glibc
-internal import SchedulerEngine
 
 // Copies the C structs of a call with all their arrays, and restores their pointers in the other process.
 
 extension SharedMemory {
-    /// Writes the input of a call.
+    /// Writes a call.
     ///
-    /// - Parameter elementBytes: Size of one element of the output, an array over nodes.
+    /// - Parameters:
+    ///   - call: Points to the engine's memory.
+    ///   - outputBytes: Size of the array for the result.
     /// - Returns: The offset of the output, or nil if the cluster is too large.
-    func write(_ function: Call.Function, about input: StrategyInput, elementBytes: Int) -> Int? {
+    func write(_ call: Call, outputBytes: Int) -> Int? {
         clear()
-        var call = Call()
-        call.function = function.rawValue
-        call.dataCount = input.nodeCount
-        let nodes = unsafe input.nodes.pointee
-        let (stride, rows) = unsafe (Int(nodes.node_stride), Int(nodes.resource_count))
-        unsafe call.nodes = copied(nodes, stride: stride, rows: rows)
-        unsafe call.pod = copied(input.pod.pointee, stride: stride, rows: rows)
-        guard let notes = reserve(bytes: stride * MemoryLayout<Int32>.stride),
-            let output = reserve(bytes: stride * elementBytes), !isFull
-        else { return nil }
-        unsafe call.pod.notes = UnsafeMutablePointer(bitPattern: notes)
+        var call = call
+        guard let output = reserve(bytes: outputBytes) else { return nil }
         call.data = output
+        unsafe Relocation(memory: self, isCopying: true).move(&call)
         self.call = call
-        return output
+        return isFull ? nil : output
     }
 
-    @unsafe private func copied(_ original: martlet_nodes, stride: Int, rows: Int) -> martlet_nodes {
-        var nodes = unsafe original
-        let names = unsafe (0..<rows).map { row in
-            let name = unsafe original.resource_names[row]
-            return unsafe copy(name, name.map { unsafe strlen($0) + 1 } ?? 0)
-        }
-        unsafe nodes.resource_names = unsafe names.withUnsafeBufferPointer { unsafe copy($0.baseAddress, rows) }
-        unsafe nodes.allocatable = unsafe copy(original.allocatable, rows * stride)
-        unsafe nodes.requested = unsafe copy(original.requested, rows * stride)
-        unsafe nodes.scoring_requested = unsafe copy(original.scoring_requested, 2 * stride)
-        unsafe nodes.zone_of_node = unsafe copy(original.zone_of_node, stride)
-        unsafe nodes.tied_pods = unsafe copy(original.tied_pods, stride)
-        return unsafe nodes
+    /// Returns the call that the server has written, with valid pointers. Call it once.
+    func readCall() -> Call {
+        var call = self.call
+        unsafe Relocation(memory: self, isCopying: false).move(&call)
+        return call
     }
+}
 
-    @unsafe private func copied(_ original: martlet_pod, stride: Int, rows: Int) -> martlet_pod {
-        var pod = unsafe original
-        unsafe pod.requests = unsafe copy(original.requests, rows)
-        unsafe pod.scoring_requests = unsafe copy(original.scoring_requests, 2)
-        unsafe pod.feasible = unsafe copy(original.feasible, stride)
-        let spreads = unsafe (0..<Int(original.spread_count)).map { index in
-            guard var spread = unsafe original.spreads[index]?.pointee else {
-                return unsafe nil as UnsafePointer<martlet_spread>?
-            }
-            let domains = unsafe spread.domain_of_node == nil ? stride : Int(spread.domain_count)
-            unsafe spread.pods_in_domain = unsafe copy(spread.pods_in_domain, domains)
-            unsafe spread.domain_of_node = unsafe copy(spread.domain_of_node, stride)
-            return unsafe copy(&spread, 1)
-        }
-        unsafe pod.spreads =
-            spreads.isEmpty
-            ? nil : unsafe spreads.withUnsafeBufferPointer { unsafe copy($0.baseAddress, spreads.count) }
-        unsafe pod.preferred_affinity = unsafe copy(original.preferred_affinity, stride)
-        unsafe pod.avoided_taints = unsafe copy(original.avoided_taints, stride)
-        unsafe pod.owner_pods = unsafe copy(original.owner_pods, stride)
-        unsafe pod.group_pods = unsafe copy(original.group_pods, stride)
-        return unsafe pod
-    }
+/// The lengths of arrays that pods share with the nodes.
+private struct Sizes {
+    var stride = 0
+    var rows = 0
+    var drivers = 0
+}
 
-    /// Calls `body` with the input that the server has written.
-    func withInput<Result>(_ body: (StrategyInput) -> Result) -> Result {
-        let call = self.call
-        var nodes = unsafe call.nodes
-        var pod = unsafe call.pod
-        unsafe nodes.resource_names = unsafe located(nodes.resource_names)
-        for row in 0..<Int(unsafe nodes.resource_count) {
-            let name = unsafe UnsafeMutablePointer(mutating: nodes.resource_names) + row
-            unsafe name.pointee = unsafe located(name.pointee)
-        }
-        unsafe nodes.allocatable = unsafe located(nodes.allocatable)
-        unsafe nodes.requested = unsafe located(nodes.requested)
-        unsafe nodes.scoring_requested = unsafe located(nodes.scoring_requested)
-        unsafe nodes.zone_of_node = unsafe located(nodes.zone_of_node)
-        unsafe nodes.tied_pods = unsafe located(nodes.tied_pods)
-        unsafe pod.requests = unsafe located(pod.requests)
-        unsafe pod.scoring_requests = unsafe located(pod.scoring_requests)
-        unsafe pod.feasible = unsafe located(pod.feasible)
-        unsafe pod.spreads = unsafe located(pod.spreads)
-        for index in 0..<Int(unsafe pod.spread_count) {
-            let pointer = unsafe UnsafeMutablePointer(mutating: pod.spreads) + index
-            guard let spread = unsafe located(pointer.pointee) else { continue }
-            let written = unsafe UnsafeMutablePointer(mutating: spread)
-            unsafe written.pointee.pods_in_domain = unsafe located(spread.pointee.pods_in_domain)
-            unsafe written.pointee.domain_of_node = unsafe located(spread.pointee.domain_of_node)
-            unsafe pointer.pointee = unsafe spread
-        }
-        unsafe pod.preferred_affinity = unsafe located(pod.preferred_affinity)
-        unsafe pod.avoided_taints = unsafe located(pod.avoided_taints)
-        unsafe pod.owner_pods = unsafe located(pod.owner_pods)
-        unsafe pod.group_pods = unsafe located(pod.group_pods)
-        unsafe pod.notes = unsafe array(at: Int(bitPattern: pod.notes))
-        return unsafe withUnsafePointer(to: &nodes) { nodes in
-            unsafe withUnsafePointer(to: &pod) { pod in
-                unsafe body(
-                    StrategyInput(nodes: nodes, pod: pod, nodeCount: call.dataCount, scores: array(at: call.data)))
+/// Visits each pointer of a call. The server copies what it points to and replaces it by an offset. The worker
+/// replaces the offset by an address.
+@unsafe private struct Relocation {
+    let memory: SharedMemory
+    let isCopying: Bool
+
+    func move(_ call: inout SharedMemory.Call) {
+        var sizes = Sizes()
+        let podCount = call.podCount
+        unsafe array(&call.nodes, 1) { sizes = unsafe move(&$0) }
+        // The pods of a window share their arrays over nodes.
+        var first: martlet_pod?
+        unsafe array(&call.pods, podCount) { pointer in
+            unsafe array(&pointer, 1) { pod in
+                unsafe move(&pod, sizes, sharing: first)
+                unsafe first = unsafe first ?? pod
             }
         }
+    }
+
+    private func move(_ nodes: inout martlet_nodes) -> Sizes {
+        var sizes = unsafe Sizes(stride: Int(nodes.node_stride), rows: Int(nodes.resource_count))
+        let stride = sizes.stride
+        let nodeCount = unsafe Int(nodes.node_count)
+        let labelCount = unsafe Int(nodes.label_count)
+        unsafe strings(&nodes.resource_names, sizes.rows)
+        unsafe array(&nodes.allocatable, sizes.rows * stride)
+        unsafe array(&nodes.requested, sizes.rows * stride)
+        unsafe array(&nodes.scoring_requested, 2 * stride)
+        unsafe array(&nodes.zone_of_node, stride)
+        unsafe array(&nodes.tied_pods, stride)
+        unsafe array(&nodes.devices, 1) { devices in
+            sizes.drivers = unsafe Int(devices.driver_count)
+            let count = unsafe isCopying ? Int(devices.first_of_node[nodeCount]) : 0
+            unsafe strings(&devices.driver_names, sizes.drivers)
+            unsafe array(&devices.first_of_node, nodeCount + 1)
+            unsafe array(&devices.driver, count)
+            unsafe array(&devices.free, count)
+        }
+        unsafe array(&nodes.mix, 1) { mix in
+            let rows = unsafe Int(mix.row_count)
+            let shapes = unsafe Int(mix.shape_count)
+            unsafe array(&mix.allocatable, rows)
+            unsafe array(&mix.largest, rows)
+            unsafe array(&mix.requested, rows)
+            unsafe array(&mix.pods, shapes)
+            unsafe array(&mix.requests, shapes * rows)
+            unsafe array(&mix.device_counts, shapes * rows)
+        }
+        unsafe array(&nodes.labels, labelCount) { pointer in
+            unsafe array(&pointer, 1) { label in
+                let count = unsafe Int(label.value_count)
+                unsafe strings(&label.values, count)
+                unsafe array(&label.numbers, count)
+                unsafe array(&label.value_of_node, stride)
+            }
+        }
+        return sizes
+    }
+
+    private func move(_ pod: inout martlet_pod, _ sizes: Sizes, sharing first: martlet_pod?) {
+        let stride = sizes.stride
+        let spreadCount = unsafe Int(pod.spread_count)
+        let labelCount = unsafe Int(pod.label_count)
+        unsafe array(&pod.requests, sizes.rows)
+        unsafe array(&pod.scoring_requests, 2)
+        if let first = unsafe first {
+            unsafe pod.feasible = first.feasible
+            unsafe pod.notes = first.notes
+            return
+        }
+        var notes = unsafe UnsafePointer(pod.notes)
+        unsafe array(&notes, stride)
+        unsafe pod.notes = unsafe UnsafeMutablePointer(mutating: notes)
+        unsafe array(&pod.feasible, stride)
+        unsafe array(&pod.spreads, spreadCount) { pointer in
+            unsafe array(&pointer, 1) { spread in
+                let domains = unsafe spread.domain_of_node == nil ? stride : Int(spread.domain_count)
+                unsafe array(&spread.pods_in_domain, domains)
+                unsafe array(&spread.domain_of_node, stride)
+            }
+        }
+        unsafe array(&pod.preferred_affinity, stride)
+        unsafe array(&pod.avoided_taints, stride)
+        unsafe array(&pod.owner_pods, stride)
+        unsafe array(&pod.group_pods, stride)
+        unsafe array(&pod.spread_scores, stride)
+        unsafe array(&pod.pod_affinity_scores, stride)
+        unsafe array(&pod.node_affinity_scores, stride)
+        unsafe array(&pod.taint_scores, stride)
+        unsafe array(&pod.device_scores, stride)
+        unsafe array(&pod.host_scores, stride)
+        unsafe array(&pod.device_counts, sizes.drivers * stride)
+        unsafe array(&pod.device_shares, sizes.drivers * stride)
+        unsafe array(&pod.labels, labelCount) { pointer in
+            unsafe array(&pointer, 1) { label in
+                unsafe string(&label.value)
+                unsafe array(&label.pods_on_node, stride)
+            }
+        }
+    }
+
+    private func strings(_ field: inout UnsafePointer<UnsafePointer<CChar>?>?, _ count: Int) {
+        unsafe array(&field, count) { unsafe string(&$0) }
+    }
+
+    private func string(_ field: inout UnsafePointer<CChar>?) {
+        let count = unsafe isCopying ? field.map { unsafe strlen($0) + 1 } ?? 0 : 0
+        unsafe array(&field, count)
+    }
+
+    /// - Parameter element: Moves the pointers within each element.
+    private func array<Element>(
+        _ field: inout UnsafePointer<Element>?, _ count: Int, _ element: (inout Element) -> Void
+    ) {
+        guard let moved = unsafe array(&field, count) else { return }
+        for index in 0..<count { unsafe element(&moved[index]) }
+    }
+
+    /// - Returns: The array in the shared memory; nil if there is none, or the memory is full.
+    @discardableResult
+    private func array<Element>(_ field: inout UnsafePointer<Element>?, _ count: Int) -> UnsafeMutablePointer<Element>? {
+        guard let old = unsafe field else { return nil }
+        guard unsafe isCopying else {
+            let located: UnsafeMutablePointer<Element> = unsafe memory.array(at: Int(bitPattern: old))
+            unsafe field = UnsafePointer(located)
+            return unsafe located
+        }
+        guard let copy = unsafe memory.copy(old, count) else { return nil }
+        unsafe field = UnsafePointer(bitPattern: memory.offset(of: copy))
+        return unsafe copy
     }
 }

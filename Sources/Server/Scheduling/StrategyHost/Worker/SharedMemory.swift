@@ -12,12 +12,15 @@ internal import Glibc
 
     /// A call of the strategy. Pointers are offsets from the beginning of the memory.
     @safe struct Call {
-        enum Function: Int32 { case create, score, narrow }
+        enum Function: Int32 { case create, score, narrow, order, scoreDevices }
 
         var function = Function.create.rawValue
-        var nodes = unsafe martlet_nodes()
-        var pod = unsafe martlet_pod()
-        /// An array over nodes for the output, or the configuration.
+        var nodes: UnsafePointer<martlet_nodes>?
+        var pods: UnsafePointer<UnsafePointer<martlet_pod>?>?
+        var podCount = 0
+        /// The node whose devices are scored.
+        var node = 0
+        /// The array for the output, or the configuration.
         var data = 0
         var dataCount = 0
     }
@@ -94,19 +97,15 @@ internal import Glibc
         return start
     }
 
-    /// Copies an array. - Returns: Its offset as a pointer, or nil for no array and if the memory is full.
-    @unsafe func copy<Element>(_ array: UnsafePointer<Element>?, _ count: Int) -> UnsafePointer<Element>? {
-        guard let array = unsafe array, let start = reserve(bytes: count * MemoryLayout<Element>.stride) else {
-            return nil
-        }
+    /// Copies an array. - Returns: Its address here, or nil if the memory is full.
+    @unsafe func copy<Element>(_ array: UnsafePointer<Element>, _ count: Int) -> UnsafeMutablePointer<Element>? {
+        guard let start = reserve(bytes: count * MemoryLayout<Element>.stride) else { return nil }
         unsafe (base + start).copyMemory(from: array, byteCount: count * MemoryLayout<Element>.stride)
-        return unsafe UnsafePointer(bitPattern: start)
+        return unsafe self.array(at: start)
     }
 
-    /// The array at an offset that the other process has written.
-    @unsafe func located<Element>(_ offset: UnsafePointer<Element>?) -> UnsafePointer<Element>? {
-        unsafe offset.map { unsafe UnsafePointer(array(at: Int(bitPattern: $0))) }
-    }
+    /// The offset of an address in this memory.
+    @unsafe func offset(of address: UnsafeRawPointer) -> Int { unsafe address - UnsafeRawPointer(base) }
 
     /// - Parameter offset: One that ``reserve(bytes:)`` returned here or in the other process.
     @unsafe func array<Element>(at offset: Int) -> UnsafeMutablePointer<Element> {

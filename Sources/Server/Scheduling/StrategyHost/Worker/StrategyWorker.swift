@@ -54,19 +54,32 @@ public struct StrategyWorker {
                 let loaded = try PluginLoader(directory: directory).load(id, config: unsafe Array(bytes))
                 report.facts = WorkerReport.Facts(
                     version: loaded.version, sha256: loaded.sha256, reads: loaded.reads, narrows: loaded.narrows,
-                    weights: loaded.weights)
+                    orders: loaded.orders, scoresDevices: loaded.scoresDevices, weights: loaded.weights, labelKeys: loaded.labelKeys)
                 strategy = loaded
                 return true
             } catch {
                 report.refusal = error.reason
                 return false
             }
-        case .score: return memory.withInput { input in strategy?.score(input) ?? false }
-        case .narrow:
-            return memory.withInput { input in
-                unsafe strategy?.narrow(input, memory.array(at: memory.call.data)) ?? false
-            }
+        case .score, .narrow, .order, .scoreDevices: return decide(function, memory.readCall())
         case nil: return false
+        }
+    }
+
+    private func decide(_ function: SharedMemory.Call.Function?, _ call: SharedMemory.Call) -> Bool {
+        guard let strategy, let nodes = unsafe call.nodes, let pods = unsafe call.pods, let pod = unsafe pods.pointee
+        else { return false }
+        let input = unsafe StrategyInput(
+            nodes: nodes, pod: pod, nodeCount: Int(nodes.pointee.node_count), scores: memory.array(at: call.data))
+        switch function {
+        case .score: return strategy.score(input)
+        case .narrow: return unsafe strategy.narrow(input, memory.array(at: call.data))
+        case .order:
+            let waiting = unsafe WaitingPods(nodes: nodes, pods: pods, count: call.podCount)
+            return unsafe strategy.order(waiting, into: memory.array(at: call.data))
+        case .scoreDevices:
+            return unsafe strategy.scoreDevices(on: call.node, count: call.dataCount, input, into: input.scores)
+        case .create, nil: return false
         }
     }
 }

@@ -16,7 +16,10 @@ struct WorkerReport: Equatable {
         var sha256 = ""
         var reads: UInt64 = 0
         var narrows = false
+        var orders = false
+        var scoresDevices = false
         var weights: ScoreWeights?
+        var labelKeys = LabelKeys()
     }
 
     var facts: Facts?
@@ -31,6 +34,9 @@ struct WorkerReport: Equatable {
         var lines: [String] = []
         if let facts {
             lines.append("strategy \(facts.version) \(facts.sha256) \(facts.reads) \(facts.narrows)")
+            lines.append("functions \(facts.orders) \(facts.scoresDevices)")
+            lines += facts.labelKeys.ofNodes.map { "node-label \($0)" }
+            lines += facts.labelKeys.ofPods.map { "pod-label \($0)" }
             if let weights = facts.weights {
                 lines.append("weights \(weights.numbers.map(String.init).joined(separator: " "))")
             }
@@ -51,6 +57,11 @@ struct WorkerReport: Equatable {
             case "strategy" where parts.count == 4:
                 facts = Facts(
                     version: parts[0], sha256: parts[1], reads: UInt64(parts[2]) ?? 0, narrows: parts[3] == "true")
+            case "functions" where parts.count == 2:
+                facts?.orders = parts[0] == "true"
+                facts?.scoresDevices = parts[1] == "true"
+            case "node-label": facts?.labelKeys.ofNodes.append(words[1])
+            case "pod-label": facts?.labelKeys.ofPods.append(words[1])
             case "weights": facts?.weights = ScoreWeights(numbers: parts.compactMap { Int32($0) })
             case "refused": refusal = words[1]
             case "log":

@@ -53,6 +53,9 @@ public struct WorkerProgram: Sendable {
     var weights: ScoreWeights? { facts.weights }
     var reads: UInt64 { facts.reads }
     var narrows: Bool { facts.narrows }
+    var orders: Bool { facts.orders }
+    var scoresDevices: Bool { facts.scoresDevices }
+    var labelKeys: LabelKeys { facts.labelKeys }
 
     /// Starts the process, which loads the library, creates an instance and runs its self-test.
     init(
@@ -101,25 +104,52 @@ public struct WorkerProgram: Sendable {
 
     func score(
         _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>, notes: UnsafeMutablePointer<Int32>
-    ) -> Bool { unsafe compute(.score, about: input, into: scores) }
+    ) -> Bool { unsafe compute(.score, about: input, into: scores, count: input.nodeCount) }
 
     func narrow(_ input: StrategyInput, _ feasible: UnsafeMutablePointer<UInt8>) -> Bool {
-        unsafe compute(.narrow, about: input, into: feasible)
+        unsafe compute(.narrow, about: input, into: feasible, count: input.nodeCount)
+    }
+
+    func scoreDevices(
+        on node: Int, count: Int, _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>
+    ) -> Bool { unsafe compute(.scoreDevices, about: input, node: node, into: scores, count: count) }
+
+    func order(_ pods: WaitingPods, into order: UnsafeMutablePointer<UInt32>) -> Bool {
+        let call = unsafe SharedMemory.Call(nodes: pods.nodes, pods: pods.pods, podCount: pods.count)
+        return unsafe compute(.order, call, into: order, count: pods.count)
     }
 
     /// Explanations name the parts of a score only for strategies in this process.
     func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]? { nil }
 
     private func compute<Element: BitwiseCopyable>(
-        _ function: SharedMemory.Call.Function, about input: StrategyInput, into result: UnsafeMutablePointer<Element>
+        _ function: SharedMemory.Call.Function, about input: StrategyInput, node: Int = 0,
+        into result: UnsafeMutablePointer<Element>, count: Int
     ) -> Bool {
-        let size = MemoryLayout<Element>.stride
-        guard fault == nil, let offset = memory.write(function, about: input, elementBytes: size) else { return false }
+        var pod: UnsafePointer<martlet_pod>? = unsafe input.pod
+        return unsafe withUnsafePointer(to: &pod) { pods in
+            let call = unsafe SharedMemory.Call(nodes: input.nodes, pods: pods, podCount: 1, node: node)
+            return unsafe compute(function, call, into: result, count: count)
+        }
+    }
+
+    private func compute<Element: BitwiseCopyable>(
+        _ function: SharedMemory.Call.Function, _ call: SharedMemory.Call, into result: UnsafeMutablePointer<Element>,
+        count: Int
+    ) -> Bool {
+        var call = call
+        call.function = function.rawValue
+        call.dataCount = count
+        // Arrays over nodes have room for the stride.
+        let capacity = max(count, Int(unsafe call.nodes?.pointee.node_stride ?? 0))
+        guard fault == nil, let offset = memory.write(call, outputBytes: capacity * MemoryLayout<Element>.stride) else {
+            return false
+        }
         let output: UnsafeMutablePointer<Element> = unsafe memory.array(at: offset)
-        // `filter` may change what it finds there.
-        if function == .narrow { unsafe output.update(from: result, count: input.nodeCount) }
+        // The strategy may change only some elements.
+        unsafe output.update(from: result, count: count)
         guard perform(function, within: Self.callDurationMax) else { return false }
-        unsafe result.update(from: output, count: input.nodeCount)
+        unsafe result.update(from: output, count: count)
         return true
     }
 
@@ -156,7 +186,8 @@ public struct WorkerProgram: Sendable {
     }
 
     private func apply(_ report: WorkerReport) {
-        facts = report.facts ?? facts
+        // The engine relies on facts that never change.
+        if facts.sha256.isEmpty { facts = report.facts ?? facts }
         refusal = report.refusal
         for line in report.log { HostServices.shared.log(line.level, line.text, id) }
         for (name, amount) in report.counters {

@@ -23,6 +23,32 @@ public import CSchedulerABI
     }
 }
 
+/// The labels that a strategy reads.
+public struct LabelKeys: Equatable, Sendable {
+    public var ofNodes: [String]
+    public var ofPods: [String]
+
+    public init(ofNodes: [String] = [], ofPods: [String] = []) {
+        self.ofNodes = ofNodes
+        self.ofPods = ofPods
+    }
+}
+
+/// Waiting pods of equal priority, for a strategy to order. The pointers are valid only during the call.
+@safe public struct WaitingPods {
+    @unsafe public let nodes: UnsafePointer<martlet_nodes>
+    @unsafe public let pods: UnsafePointer<UnsafePointer<martlet_pod>?>
+    public let count: Int
+
+    @unsafe public init(
+        nodes: UnsafePointer<martlet_nodes>, pods: UnsafePointer<UnsafePointer<martlet_pod>?>, count: Int
+    ) {
+        unsafe self.nodes = unsafe nodes
+        unsafe self.pods = unsafe pods
+        self.count = count
+    }
+}
+
 /// Scores the feasible nodes. The edge implements it with a plugin.
 ///
 /// An implementation may be replaced only between two decisions, and must then increase ``epoch``.
@@ -35,6 +61,14 @@ public protocol SchedulingStrategy: AnyObject {
     var weights: ScoreWeights? { get }
     /// Bit set of MARTLET_READS_...: the expensive inputs that the strategy needs.
     var reads: UInt64 { get }
+    /// The part of ``reads`` that decisions use. The engine adds the soft rules that it does not cover.
+    var decidesWith: UInt64 { get }
+    /// Changes only together with ``epoch``.
+    var labelKeys: LabelKeys { get }
+    /// Whether the engine must call ``order(_:)``. Changes only together with ``epoch``.
+    var orders: Bool { get }
+    /// Whether the engine must call ``scoreDevices(on:count:_:)``.
+    var scoresDevices: Bool { get }
     /// Whether the engine must call ``narrow(_:feasible:)``.
     var narrows: Bool { get }
     /// Whether the engine must call ``didSelect(_:_:)``.
@@ -47,6 +81,12 @@ public protocol SchedulingStrategy: AnyObject {
     /// scores for this decision.
     func score(_ input: StrategyInput) -> Bool
 
+    /// Returns each index of `pods` once, in the order in which to schedule them; nil to keep the order.
+    func order(_ pods: WaitingPods) -> [Int]?
+
+    /// Returns a score for each of the `count` devices of the selected node; nil to keep their order.
+    func scoreDevices(on node: Int, count: Int, _ input: StrategyInput) -> [Int32]?
+
     /// Called with the selected node.
     func didSelect(_ node: Int, _ input: StrategyInput)
 
@@ -55,6 +95,13 @@ public protocol SchedulingStrategy: AnyObject {
 }
 
 extension SchedulingStrategy {
+    public var decidesWith: UInt64 { reads }
+    public var labelKeys: LabelKeys { LabelKeys() }
+    public var orders: Bool { false }
+    public var scoresDevices: Bool { false }
+
+    public func order(_ pods: WaitingPods) -> [Int]? { nil }
+    public func scoreDevices(on node: Int, count: Int, _ input: StrategyInput) -> [Int32]? { nil }
     public func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]? { nil }
 }
 

@@ -1,14 +1,11 @@
 internal import CSchedulerABI
 
 /// Builds the input of a strategy. Reuses its memory for each decision.
-///
-/// Only this file fills in the C structs of the strategy interface.
 struct StrategyInputBuilder {
     private let structs = StrategyInputStructs()
-    private var names = ResourceNames([])
+    private var names = CStrings([])
     private var namesShape = -1
-    private var requests = Column<Int64>(count: NodeTable.podsRow + 1)
-    private let scoringRequests = Column<Int64>(count: 2)
+    private var requests = RequestColumns(rows: NodeTable.podsRow + 1)
     private var podsInZone = Column<Int32>(count: 0)
     private var isZoneFeasible = Column<UInt8>(count: 0)
     /// The input contains pointers to the memory of these.
@@ -17,16 +14,29 @@ struct StrategyInputBuilder {
     private var spreadCounters: [PodCounter] = []
     private var spreadColumns: [Column<Int32>] = []
 
-    /// Returns the input for a class of pods whose cache is up to date.
-    ///
-    /// - Returns: An input that is valid until the next one is built, or the table, the cache or the counters
-    ///   change.
-    mutating func input(
+    /// Returns an input that is valid until the next one is built, or the table, the cache or the counters change.
+    func input(_ nodes: martlet_nodes, _ pod: martlet_pod, scores: Column<Int32>, dirty: [UInt32]?) -> StrategyInput {
+        unsafe structs.nodes.pointee = nodes
+        unsafe structs.pod.pointee = pod
+        return unsafe StrategyInput(
+            nodes: UnsafePointer(structs.nodes), pod: UnsafePointer(structs.pod), nodeCount: Int(nodes.node_count),
+            scores: scores.mutableBase, dirty: dirty)
+    }
+
+    /// Describes a class of pods whose cache is up to date, without its labels, devices and soft rules.
+    mutating func pod(
         _ pod: PodClass, _ cache: ClassCache, _ table: borrowing NodeTable,
-        _ counters: inout PodCounters, _ index: inout InterPodIndex, reads: UInt64,
-        dirty: [UInt32]?
-    ) -> StrategyInput {
-        prepare(pod, table)
+        _ counters: inout PodCounters, _ index: inout InterPodIndex, reads: UInt64
+    ) -> martlet_pod {
+        if requests.exact.count != table.rowCount { requests = RequestColumns(rows: table.rowCount) }
+        var result = unsafe requests.describe(pod, table)
+        unsafe result.feasible = cache.feasible.base
+        unsafe result.feasible_count = UInt32(cache.feasibleCount)
+        unsafe result.notes = cache.strategyScores(table).notes.mutableBase
+        if reads & MARTLET_READS_PREFERRED_AFFINITY != 0 {
+            unsafe result.preferred_affinity = cache.demand?.preferences?.base
+        }
+        if reads & MARTLET_READS_TAINTS != 0 { unsafe result.avoided_taints = cache.demand?.avoidedTaints?.base }
         let (peers, spread) = (reads & MARTLET_READS_PEERS != 0, reads & MARTLET_READS_SPREAD != 0)
         owner =
             peers
@@ -36,12 +46,9 @@ struct StrategyInputBuilder {
         group =
             peers || spread
             ? index.group(of: pod).map { counters.counter($0, table) } : nil
-        let strategyScores = cache.strategyScores(table)
-        unsafe structs.nodes.pointee = nodes(table)
-        unsafe structs.pod.pointee = self.pod(pod, cache, strategyScores, reads)
         if peers {
-            unsafe structs.pod.pointee.owner_pods = owner.map { unsafe $0.onNode.base }
-            unsafe structs.pod.pointee.group_pods = group.map { unsafe $0.onNode.base }
+            unsafe result.owner_pods = owner.map { unsafe $0.onNode.base }
+            unsafe result.group_pods = group.map { unsafe $0.onNode.base }
         }
         let constraints = spread ? pod.rules.preferredSpread.prefix(StrategyInputStructs.spreadsMax) : []
         var spreadCount = 0
@@ -59,57 +66,31 @@ struct StrategyInputBuilder {
             spreadCount += 1
         }
         if spreadCount > 0 {
-            unsafe structs.pod.pointee.spreads = UnsafePointer(structs.spreadPointers)
-            unsafe structs.pod.pointee.spread_count = UInt32(spreadCount)
+            unsafe result.spreads = UnsafePointer(structs.spreadPointers)
+            unsafe result.spread_count = UInt32(spreadCount)
         }
-        return unsafe StrategyInput(
-            nodes: UnsafePointer(structs.nodes), pod: UnsafePointer(structs.pod),
-            nodeCount: table.slotCount, scores: strategyScores.scores.mutableBase, dirty: dirty)
+        return unsafe result
     }
 
-    private mutating func prepare(_ pod: PodClass, _ table: borrowing NodeTable) {
+    /// Returns the nodes without the parts that came with version 1.3.
+    mutating func nodes(_ table: borrowing NodeTable) -> martlet_nodes {
         if namesShape != table.shape {
-            names = ResourceNames(table.resourceNames)
+            names = CStrings(table.resourceNames)
             namesShape = table.shape
         }
-        if requests.count != table.rowCount { requests = Column(count: table.rowCount) }
-        requests.fill(with: 0)
-        let exact = pod.key.requests.exact
-        requests[NodeTable.cpuRow] = exact.milliCPU
-        requests[NodeTable.memoryRow] = exact.memoryBytes
-        requests[NodeTable.ephemeralStorageRow] = exact.ephemeralStorageBytes
-        requests[NodeTable.podsRow] = 1
-        for resource in exact.extended {
-            if let row = table.row(of: resource.name) { requests[row] = resource.amount }
-        }
-        scoringRequests[NodeTable.cpuRow] = pod.key.requests.scoringMilliCPU
-        scoringRequests[NodeTable.memoryRow] = pod.key.requests.scoringMemoryBytes
-    }
-
-    private func nodes(_ table: borrowing NodeTable) -> martlet_nodes {
-        unsafe martlet_nodes(
-            size: UInt32(MemoryLayout<martlet_nodes>.size), node_count: UInt32(table.slotCount),
-            node_stride: UInt32(table.stride), resource_count: UInt32(table.rowCount),
-            resource_names: names.base, allocatable: table.allocatable.base,
-            requested: table.requested.base, scoring_requested: table.scoringRequested.base,
-            zone_of_node: table.zoneOfNode.base, zone_count: UInt32(table.zoneCount), reserved: 0,
-            tied_pods: table.tiedPods.base)
-    }
-
-    private func pod(
-        _ pod: PodClass, _ cache: ClassCache, _ strategyScores: StrategyScores, _ reads: UInt64
-    ) -> martlet_pod {
-        let preferences =
-            reads & MARTLET_READS_PREFERRED_AFFINITY == 0
-            ? nil : cache.demand?.preferences
-        let avoidedTaints = reads & MARTLET_READS_TAINTS == 0 ? nil : cache.demand?.avoidedTaints
-        return unsafe martlet_pod(
-            size: UInt32(MemoryLayout<martlet_pod>.size), priority: pod.key.priority,
-            requests: requests.base, scoring_requests: scoringRequests.base,
-            feasible: cache.feasible.base, feasible_count: UInt32(cache.feasibleCount),
-            spread_count: 0, spreads: nil, preferred_affinity: preferences.map { unsafe $0.base },
-            avoided_taints: avoidedTaints.map { unsafe $0.base }, owner_pods: nil, group_pods: nil,
-            notes: strategyScores.notes.mutableBase)
+        var nodes = unsafe martlet_nodes()
+        unsafe nodes.size = UInt32(MemoryLayout<martlet_nodes>.size)
+        unsafe nodes.node_count = UInt32(table.slotCount)
+        unsafe nodes.node_stride = UInt32(table.stride)
+        unsafe nodes.resource_count = UInt32(table.rowCount)
+        unsafe nodes.resource_names = names.base
+        unsafe nodes.allocatable = table.allocatable.base
+        unsafe nodes.requested = table.requested.base
+        unsafe nodes.scoring_requested = table.scoringRequested.base
+        unsafe nodes.zone_of_node = table.zoneOfNode.base
+        unsafe nodes.zone_count = UInt32(table.zoneCount)
+        unsafe nodes.tied_pods = table.tiedPods.base
+        return unsafe nodes
     }
 
     /// A constraint of the pod itself, which only affects scores.
@@ -214,28 +195,4 @@ struct StrategyInputBuilder {
         unsafe spreads.deallocate()
         unsafe spreadPointers.deallocate()
     }
-}
-
-/// Names of resources as C strings. Owns the memory.
-@safe private final class ResourceNames {
-    private let pointers: UnsafeMutablePointer<UnsafePointer<CChar>?>
-    private let count: Int
-
-    init(_ names: [String]) {
-        count = names.count
-        unsafe pointers = .allocate(capacity: max(count, 1))
-        for (index, name) in names.enumerated() {
-            let bytes = name.utf8CString
-            let copy = UnsafeMutablePointer<CChar>.allocate(capacity: bytes.count)
-            for (index, byte) in bytes.enumerated() { unsafe copy[index] = byte }
-            unsafe (pointers + index).initialize(to: unsafe UnsafePointer(copy))
-        }
-    }
-
-    deinit {
-        for index in 0..<count { unsafe pointers[index]?.deallocate() }
-        unsafe pointers.deallocate()
-    }
-
-    @unsafe var base: UnsafePointer<UnsafePointer<CChar>?> { unsafe UnsafePointer(pointers) }
 }

@@ -1,0 +1,86 @@
+import ArgumentParser
+import CStrategyTemplates
+import Glibc
+import Posix
+import StrategyHost
+
+extension SchedulerCommand {
+    /// `martlet scheduler new`: creates a directory with the source of a working strategy.
+    struct New: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Create a working strategy to start from.",
+            discussion: """
+                Creates the directory NAME with a source file, the interface's header and a Makefile. Building needs \
+                make and a C or Rust compiler.
+
+                    martlet scheduler new most-cpu
+                    cd most-cpu && make test
+                """)
+
+        enum Language: String, CaseIterable, ExpressibleByArgument { case c, rust }
+
+        enum Example: String, CaseIterable, ExpressibleByArgument {
+            case minimal
+            case gpuSharing = "gpu-sharing"
+        }
+
+        @Argument(help: "Name of the strategy: lower-case letters, digits and hyphens.") var name: String
+        @Option(help: "Language of the source file.") var language = Language.c
+        @Option(help: "What to start from: minimal prefers free CPU, gpu-sharing (C only) packs parts of GPUs.")
+        var example = Example.minimal
+
+        func validate() throws {
+            guard PluginLoader.isValid(name) else {
+                throw ValidationError("a strategy's name has at most 63 lower-case letters, digits and inner hyphens")
+            }
+            guard PluginLoader.needsTrial(name), name != PluginHost.builtInID else {
+                throw ValidationError("\(name) is one of Martlet's own strategies; choose another name")
+            }
+            if language == .rust, example != .minimal {
+                throw ValidationError("the example \(example.rawValue) exists only in C; omit --language")
+            }
+        }
+
+        func run() throws {
+            let source = language == .c ? "\(name).c" : "\(name).rs"
+            let template = language == .rust ? strategy_rust : example == .minimal ? strategy_c : strategy_gpu_sharing
+            guard unsafe mkdir(name, 0o777) == 0 else {
+                guard errno == EEXIST else { throw FileError("create the directory", name) }
+                throw StoreCommandError(description: "\(name) already exists; choose another name or remove it")
+            }
+            let text = unsafe String(cString: strategy_template(template))
+            try write(text.split(separator: "\"example\"").joined(separator: "\"\(name)\""), to: source)
+            try write(unsafe String(cString: strategy_template(strategy_header)), to: "martlet_scheduler.h")
+            try write(makefile(source), to: "Makefile")
+            print("Created \(name)/\(source). Edit it, then run `make test` in \(name).")
+        }
+
+        private func makefile(_ source: String) -> String {
+            let library = "libmartlet-\(name).so"
+            let build =
+                switch language {
+                case .c: "$(CC) -std=c11 -O2 -Wall -shared -fPIC $< -o $@"
+                case .rust: "rustc --edition 2021 -O --crate-type cdylib --crate-name strategy $< -o $@"
+                }
+            return """
+                MARTLET ?= martlet
+
+                # Martlet rejects a library that others can write to.
+                \(library): \(source) martlet_scheduler.h
+                \t\(build)
+                \tchmod go-w $@
+
+                .PHONY: test
+                test: \(library)
+                \t$(MARTLET) scheduler test \(library)
+
+                """
+        }
+
+        private func write(_ text: String, to file: String) throws(FileError) {
+            let path = "\(name)/\(file)"
+            try Files.write(Array(text.utf8), to: path)
+            guard unsafe chmod(path, 0o644) == 0 else { throw FileError("set the mode of", path) }
+        }
+    }
+}

@@ -1,0 +1,155 @@
+internal import CSchedulerABI
+
+// All calls of the strategy.
+
+extension SchedulerEngine {
+    /// Largest number of waiting pods that a strategy orders at a time.
+    static var orderedPodsMax: Int { 256 }
+
+    /// Reads the needs of a new strategy. May change the classes of pods.
+    mutating func adoptStrategy() {
+        guard adoptedEpoch != strategy.epoch else { return }
+        adoptedEpoch = strategy.epoch
+        strategyOrders = strategy.orders
+        clusterInputs.labelKeys = strategy.labelKeys
+        addRelevantLabels(clusterInputs.labelKeys.ofPods)
+    }
+
+    /// Number of drivers whose devices the strategy reads.
+    var listedDriverCount: Int { strategy.reads & MARTLET_READS_DEVICES == 0 ? 0 : devices.drivers.count }
+
+    /// Builds the strategy's input for a pod, without making a decision.
+    ///
+    /// - Parameter body: Called with the input and the name of the node at each index, which is nil if the node
+    ///   is infeasible or missing.
+    /// - Returns: false, without calling `body`, if the pod does not exist or no node is feasible.
+    @discardableResult
+    public mutating func input(about pod: PodName, _ body: (StrategyInput, [String?]) -> Void) -> Bool {
+        adoptStrategy()
+        guard let podClass = pods[pod]?.podClass else { return false }
+        let cache = evaluate(podClass)
+        guard cache.feasibleCount > 0 else { return false }
+        body(
+            strategyInput(podClass, cache),
+            table.nodes.indices.map { node in cache.feasible[node] == 0 ? nil : table.nodes[node]?.description.name })
+        return true
+    }
+
+    // MARK: Input
+
+    /// Returns the input for a class of pods whose cache is up to date. It is valid until the next one is built, or
+    /// the cluster changes.
+    ///
+    /// - Parameter isIncremental: Whether the strategy may keep the scores of unchanged nodes.
+    mutating func strategyInput(_ pod: PodClass, _ cache: ClassCache, isIncremental: Bool = false) -> StrategyInput {
+        let reads = strategy.reads
+        let nodes = unsafe strategyNodes(reads: reads)
+        var description = unsafe inputBuilder.pod(pod, cache, table, &counters, &interPod, reads: reads)
+        unsafe clusterInputs.describeLabels(of: pod, in: &description, table, &counters)
+        let rules = kubernetesScores.compared(
+            pod, cache, SoftRuleScores.weights, table, &counters, &interPod, spreadsByDefault: false)
+        unsafe softRules.describe(rules, in: &description, cache, table)
+        if pod.key.isReplica, let owner = pod.key.owner {
+            let replicas = counters.counter(.owner(owner, namespace: pod.key.namespace), table)
+            unsafe description.crowded_node = Int32(SoftRuleScores.crowdedNode(replicas) ?? -1)
+        }
+        if reads & MARTLET_READS_HOST_SCORES != 0 {
+            unsafe description.host_scores = kubernetesTotals(pod, cache, ScoreWeights())?.base
+        }
+        if unsafe nodes.devices != nil, pod.key.devices?.needsNewDevices == true, let shares = cache.devices?.shares {
+            unsafe description.device_counts = shares.counts.base
+            unsafe description.device_shares = shares.shares.base
+        }
+        let scores = cache.strategyScores(table)
+        let dirty = isIncremental ? scores.outdatedNodes(scoresBasis, deviceChanges) : nil
+        return unsafe inputBuilder.input(nodes, description, scores: scores.scores, dirty: dirty)
+    }
+
+    private mutating func strategyNodes(reads: UInt64) -> martlet_nodes {
+        // A strategy that fails is replaced in the middle of a decision.
+        if adoptedEpoch != strategy.epoch { clusterInputs.labelKeys = strategy.labelKeys }
+        var nodes = unsafe inputBuilder.nodes(table)
+        unsafe clusterInputs.describe(in: &nodes, reads: reads, table, devices, deviceChanges)
+        return unsafe nodes
+    }
+
+    private var scoresBasis: StrategyScores.Basis { .init(epoch: strategy.epoch, inputs: clusterInputs.version) }
+
+    // MARK: Nodes
+
+    /// Lets the strategy exclude nodes. Returns whether a feasible node is left.
+    mutating func narrow(_ pod: PodClass, _ cache: ClassCache) -> Bool {
+        let strategy = strategy
+        if cache.feasibleCount > 0, strategy.narrows, isUpToStrategy(pod) {
+            unsafe strategy.narrow(strategyInput(pod, cache), feasible: cache.feasible.mutableBase)
+            cache.recountNarrowed(table)
+        }
+        return cache.feasibleCount > 0
+    }
+
+    /// Returns the strategy's scores with the soft rules that it leaves to the engine.
+    mutating func strategyTotals(_ pod: PodClass, _ cache: ClassCache) -> Column<Int32>? {
+        let strategy = strategy
+        let input = strategyInput(pod, cache, isIncremental: !strategy.narrows)
+        guard strategy.score(input) else { return kubernetesTotals(pod, cache, ScoreWeights()) }
+        let own = cache.strategyScores(table)
+        own.markCurrent(scoresBasis, DeviceChanges.Position(deviceChanges, table))
+        guard let added = AddedRules(to: input, reads: strategy.decidesWith) else { return own.scores }
+        let totals = softRules.totals
+        for node in 0..<table.slotCount where cache.feasible[node] != 0 {
+            totals[node] = own.scores[node] &+ added.score(of: node)
+        }
+        return totals
+    }
+
+    /// Shows the strategy which node was selected.
+    mutating func observe(_ node: Int, _ pod: PodClass, _ cache: ClassCache) {
+        let input = strategyInput(pod, cache)
+        strategy.didSelect(node, input)
+    }
+
+    // MARK: Devices
+
+    /// Returns the strategy's scores for the devices of the node that a pod gets; none if it has no preference.
+    mutating func deviceScores(for pod: PodClass, on node: Int) -> [DeviceID: Int32] {
+        guard strategy.scoresDevices, isUpToStrategy(pod), pod.key.devices?.needsNewDevices == true,
+            let description = table.nodes[node]?.description
+        else { return [:] }
+        let listed = devices.listedDevices(on: description)
+        let cache = evaluate(pod)
+        guard listed.count > 1, cache.feasible[node] != 0 else { return [:] }
+        let input = strategyInput(pod, cache)
+        let scores = strategy.scoreDevices(on: node, count: listed.count, input) ?? []
+        return Dictionary(zip(listed.map(\.id), scores), uniquingKeysWith: max)
+    }
+
+    // MARK: The queue
+
+    /// Lets the strategy order the next waiting pods, unless it has done so.
+    mutating func orderWaitingPods() {
+        guard queue.activeCount > 1, queue.firstActive?.isOrdered == false, table.nodeCount > 0 else { return }
+        let strategy = strategy
+        let profile = configuration.strategyProfile
+        let nodes = unsafe CArray([strategyNodes(reads: strategy.reads)])
+        let feasible = Column<UInt8>(count: table.stride)
+        let notes = Column<Int32>(count: table.stride)
+        for node in table.indexByName.values { feasible[node] = 1 }
+        let window = queue.takeWindow(countMax: Self.orderedPodsMax) { $0.description.schedulerName == profile }
+        var requests: [RequestColumns] = []
+        var descriptions: [martlet_pod] = unsafe []
+        for entry in window.entries {
+            let columns = RequestColumns(rows: table.rowCount)
+            var description = unsafe columns.describe(entry.podClass, table)
+            unsafe description.feasible = feasible.base
+            unsafe description.feasible_count = UInt32(table.nodeCount)
+            unsafe description.notes = notes.mutableBase
+            requests.append(columns)
+            unsafe descriptions.append(description)
+        }
+        let pods = unsafe CPointers(descriptions)
+        let waiting = unsafe WaitingPods(nodes: nodes.base, pods: pods.base, count: pods.count)
+        queue.putBack(window, in: waiting.count > 1 ? strategy.order(waiting) : nil)
+        // The C structs point to the memory of these.
+        unsafe withExtendedLifetime((nodes, pods, requests, feasible, notes)) {}
+    }
+}

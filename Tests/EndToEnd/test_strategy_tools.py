@@ -1,0 +1,51 @@
+"""Writing a strategy with nothing but the binary: `martlet scheduler new` and `martlet scheduler test`."""
+import json
+import subprocess
+from pathlib import Path
+
+from plane import BIN
+
+
+def scheduler(directory: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+    command = [str(BIN / "martlet"), "scheduler", *arguments]
+    return subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
+
+
+def build_and_test(directory: Path, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+    library = f"libmartlet-{name}.so"
+    command = ["clang", "-std=c11", "-O2", "-Wall", "-Werror", "-shared", "-fPIC", f"{name}.c", "-o", library]
+    subprocess.run(command, cwd=directory / name, check=True, umask=0o022)
+    return scheduler(directory, "test", f"{name}/{library}", *arguments)
+
+
+def test_a_new_strategy_is_built_and_tested(tmp_path: Path) -> None:
+    assert scheduler(tmp_path, "new", "most-cpu").returncode == 0
+    tested = build_and_test(tmp_path, "most-cpu")
+    assert tested.returncode == 0, tested.stderr
+    assert "MOST-CPU" in tested.stdout
+    assert "FreeCPU" in tested.stdout
+    assert "warning" not in tested.stdout
+
+    # This one crashes only in a cluster with GPUs.
+    source = tmp_path / "most-cpu" / "most-cpu.c"
+    crashing = source.read_text().replace("/* Row 0", "if (nodes->resource_count > 4) __builtin_trap();\n/* Row 0")
+    source.write_text(crashing)
+    assert "already exists" in scheduler(tmp_path, "new", "most-cpu").stderr
+    assert source.read_text() == crashing
+    tested = build_and_test(tmp_path, "most-cpu")
+    assert tested.returncode != 0
+    assert "strategy most-cpu crashes with signal" in tested.stderr
+
+
+def test_the_example_for_shared_gpus_is_better_than_spreading(tmp_path: Path) -> None:
+    assert scheduler(tmp_path, "new", "sharing", "--example", "gpu-sharing").returncode == 0
+    tested = build_and_test(tmp_path, "sharing", "--json")
+    figures = {line["strategy"]: line for line in map(json.loads, tested.stdout.splitlines())}
+    assert figures["sharing"]["sharedGPUAllocationPercent"] > figures["spread"]["sharedGPUAllocationPercent"]
+    assert figures["sharing"]["workloadsOnOneNode"] == 0
+
+
+def test_invalid_names_create_nothing(tmp_path: Path) -> None:
+    for name in ["../up", "Upper", "spread"]:
+        assert scheduler(tmp_path, "new", name).returncode == 64
+    assert not list(tmp_path.iterdir())

@@ -1,0 +1,48 @@
+import Foundation
+import SchedulerScript
+import StrategyHost
+import Testing
+
+@Suite struct TheQualityOfStrategies {
+    @Test func binPackingStrandsFewGPUsAndKeepsReplicasApart() throws {
+        let report = StrategyTrial(try PluginDirectory("bin-packing").load("bin-packing")) { .zero }.run()
+        let packed = report.quality
+        #expect(report.failure == nil)
+        #expect(packed.gpusAllocated >= 99.5)
+        #expect(packed.sharedGPUsAllocated >= 95.4)
+        #expect(packed.workloadsOnOneNode == 0 && packed.servicePodsPending == 0)
+    }
+
+    /// The node of each pod of ten shops with 11 services of three replicas, by shop and service.
+    private func shops(_ id: String, nodes: Int, cores: Int, config: String? = nil, _ words: (Int) -> String) throws
+        -> [[[Substring]]]
+    {
+        var lines = (0..<nodes).map { "node n\($0) cpu=\(cores) memory=64Gi zone=z\($0 % 3)" }
+        for pod in 0..<330 {
+            let requests = "cpu=\(100 + pod / 3 % 4 * 100)m memory=256Mi"
+            lines.append("pod default/p\(pod) \(requests) owner=o\(pod / 3) replica \(words(pod / 33))")
+        }
+        let answers = try Script.play(lines + ["run"], host: host(try PluginDirectory(id).load(id, config: config)))
+        let nodes = answers.filter { $0.hasPrefix("bind") }.map { $0.split(separator: " ")[2] }
+        try #require(nodes.count == 330)
+        return (0..<10).map { shop in (0..<11).map { Array(nodes[(33 * shop + 3 * $0)...].prefix(3)) } }
+    }
+
+    @Test func keepingReplicasApartTakesFewNodes() throws {
+        let apart = try shops("bin-packing", nodes: 100, cores: 1) { _ in "" }.joined()
+        let together = try shops("bin-packing", nodes: 100, cores: 1, config: #"{"replicas": 0}"#) { _ in "" }.joined()
+        #expect(apart.allSatisfy { Set($0).count > 1 })
+        #expect(Double(Set(apart.joined()).count) <= 1.02 * Double(Set(together.joined()).count))
+    }
+
+    @Test(arguments: ["label=app.kubernetes.io/part-of:SHOP", "label=shop:SHOP prefers-pods=100*host/shop:In:SHOP"])
+    func affinityKeepsMostCallsOnTheirNode(words: String) throws {
+        let shops = try shops("affinity", nodes: 30, cores: 8) { words.replacingOccurrences(of: "SHOP", with: "s\($0)") }
+        #expect(shops.joined().allSatisfy { Set($0).count > 1 })
+        // Each replica of a service calls each replica of the next one.
+        let calls = shops.flatMap { zip($0, $0.dropFirst()) }.flatMap { callers, callees in
+            callers.flatMap { caller in callees.map { $0 != caller } }
+        }
+        #expect(Double(calls.count { $0 }) <= 0.45 * Double(calls.count))
+    }
+}
