@@ -33,6 +33,13 @@ spec:
                 type: string
                 pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'
                 description: Time without a fault after which the shadow becomes the strategy.
+              rebalance:
+                type: object
+                description: Whether running pods are moved to free nodes.
+                properties:
+                  mode: {type: string, enum: ["Off", Plan, Apply]}
+                  maxEvictionsPerHour: {type: integer, format: int32, minimum: 0}
+                  maxEvictionsPerNode: {type: integer, format: int32, minimum: 0}
           status: {type: object, x-kubernetes-preserve-unknown-fields: true}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -42,6 +49,7 @@ metadata:
 rules:
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [update, patch]}
+- {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -5,23 +5,22 @@ import ControlPlane
 import Kubernetes
 import Posix
 import Scheduler
-import Store
-import StoreCore
 import Wire
 
 extension SchedulerCommand {
     /// `martlet scheduler replay`: compares strategies on the pods of a backup.
     struct Replay: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Schedule the pods of a snapshot again with other strategies, and compare the results.",
+            abstract: "Schedule the pods of a snapshot or a dump again with other strategies, and compare the results.",
             discussion: """
-                Does not need a server, and changes nothing. All pods except those of DaemonSets are scheduled again, in
-                order of priority.
+                Does not need a server, and changes nothing. All pods are scheduled again, in order of priority, except
+                static pods and those of DaemonSets and other schedulers.
 
                     martlet store snapshot monday.snap
                     martlet scheduler replay --from monday.snap --strategy bin-packing --strategy spread
                 """)
-        @Option(help: "Snapshot file, or data directory of a stopped member.") var from: String
+        @Option(help: "Snapshot file, data directory of a stopped member, or output of kubectl get -o yaml or -o json.")
+        var from: String
         @Option(help: "Name of a strategy. May be repeated.") var strategy: [String]
         @Option(help: "Configuration of the strategies as JSON, as in spec.config of a SchedulingPolicy.")
         var config: String?
@@ -36,33 +35,23 @@ extension SchedulerCommand {
             let cluster = StoredCluster(
                 time: SystemTime(),
                 pluginDirectory: pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory))
-            try read(into: cluster)
+            let read = try ClusterObjects(from: [from])
+            if read.isDump { try read.checkNotEmpty() }
+            for object in read.objects { cluster.add(object) }
+            for gap in read.gaps { LogOutput.writeLine(gap) }
             var results: [MartletSchedulingV1.SchedulingSimulationStatus] = []
             for strategy in strategy {
-                do throws(APIError) {
-                    results.append(try cluster.replay(strategy: strategy, config: config.map { Array($0.utf8) }))
-                } catch { throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message) }
+                let spec = MartletSchedulingV1.SchedulingSimulationSpec {
+                    $0.strategy = strategy
+                    $0.config = config.map { RawJSON(bytes: Array($0.utf8)) }
+                    $0.replaceRunning = true
+                }
+                do throws(APIError) { results.append(try cluster.simulate(spec)) } catch { throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message) }
             }
             var output = LineOutput()
             let lines = json ? zip(strategy, results).map { Self.json($0, $1) } : TextTable.lines(rows(results))
             for line in lines { try output.line(line) }
             try output.flush()
-        }
-
-        private func read(into cluster: StoredCluster) throws {
-            let contents = try OfflineLog.open(from).contents()
-            for type in StoredCluster.kinds {
-                guard let resource = type.resource else { continue }
-                let group = type.group.isEmpty ? "core" : type.group
-                let keys = KeyRange.prefix(Array("/registry/default/\(group)/\(resource.name)/".utf8))
-                var damage: String?
-                try contents.forEachEntry(in: keys, at: nil) { key, value, _ in
-                    do throws(ProtobufError) { cluster.add(try ObjectCodec.message([UInt8](value), as: type)) } catch {
-                        damage = damage ?? "\(from): \(key.text) cannot be read: \(error)"
-                    }
-                }
-                if let damage { throw StoreCommandError(description: damage) }
-            }
         }
 
         private func rows(_ results: [MartletSchedulingV1.SchedulingSimulationStatus]) -> [[String]] {
@@ -71,13 +60,16 @@ extension SchedulerCommand {
             func row(_ name: String, _ value: (MartletSchedulingV1.ClusterUse) -> String) -> [String] {
                 [name, value(before)] + summaries.map { value($0.after) }
             }
+            let gpus: [[String]] = before.gpus > 0 ? [row("GPUs of the nodes in use") { "\($0.gpusOfNodesInUse)" }] : []
             return [
                 ["", "BACKUP"] + strategy.map { $0.uppercased() }, row("nodes") { "\($0.nodes)" },
                 row("nodes in use") { "\($0.nodesInUse)" }, row("cpu requested of them") { "\($0.cpuUtilization) %" },
                 row("memory requested of them") { "\($0.memoryUtilization) %" },
                 ["pods moved", "-"] + summaries.map { "\($0.moved)" },
                 ["pods that fit nowhere", "-"] + summaries.map { "\($0.unschedulable)" },
-            ]
+                row("workloads on one node") { "\($0.workloadsOnOneNode)" },
+                row("workloads in one zone") { "\($0.workloadsInOneZone)" },
+            ] + gpus
         }
 
         private static func json(
@@ -85,13 +77,9 @@ extension SchedulerCommand {
         ) -> String {
             var fields = JSONFields()
             fields.add("strategy", strategy)
-            fields.add("summary", json: text(result.summary.tree))
-            fields.add("pods", json: JSONFields.list(result.pods.map { text($0.tree) }))
+            fields.add("summary", json: result.summary.tree.jsonText)
+            fields.add("pods", json: JSONFields.list(result.pods.map(\.tree.jsonText)))
             return fields.object
-        }
-
-        private static func text(_ message: Message) -> String {
-            String(decoding: Value.message(message).json, as: UTF8.self)
         }
     }
 }

@@ -8,7 +8,7 @@ public struct ReplicaSetController: Controller {
     public static let name = "replicaset-controller"
     private let loop: ReplicaLoop<AppsV1.ReplicaSet>
 
-    public init(_ context: ControllerContext) { loop = ReplicaLoop(context) }
+    public init(_ context: ControllerContext) { loop = ReplicaLoop(context, freeing: NodeFreeing(context.informers)) }
     public func run() async { await loop.run() }
 }
 
@@ -27,9 +27,11 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
     private let loop: ControllerLoop
     private let writer: Writer
     private let pods: ControlledObjects<Owner, CoreV1.Pod>
+    private let freeing: NodeFreeing?
 
-    init(_ context: ControllerContext) {
+    init(_ context: ControllerContext, freeing: NodeFreeing? = nil) {
         self.context = context
+        self.freeing = freeing
         loop = ControllerLoop(context)
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
@@ -38,13 +40,16 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
     }
 
     func run() async {
+        async let following: Void? = freeing?.run()
         await loop.run { key throws(APIError) in try await reconcile(key) }
+        await following
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         guard var observed = try observe(key) else { return nil }
         if observed.wanted > 0, observed.pods.count(where: \.isActive) > observed.wanted {
             observed.relatives = relatives(of: observed.owner)
+            observed.nodesToFree = freeing?.nodesToFree(observed.pods.filter(\.isActive).map(\.pod), wanted: observed.wanted) ?? []
         }
         let plan = observed.plan()
         let writes = plan.writes

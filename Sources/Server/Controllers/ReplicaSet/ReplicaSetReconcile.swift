@@ -13,6 +13,8 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
     var orphans: [PodDigest]
     /// Pods of the sets that have the same controller. Used to choose the pods to delete.
     var relatives: [CoreV1.Pod] = []
+    /// Nodes that are free once their pods of this set are deleted.
+    var nodesToFree: Set<String> = []
     var now: Timestamp
 
     /// Maximum number of pods created in one round.
@@ -37,7 +39,7 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         } else if lacking < 0 {
             let pods = active.map(\.pod)
             let count = PodRanking.burst(surplus: -lacking)
-            let surplus = wanted == 0 ? pods : PodRanking(active: pods, relatives: relatives, now: now).first(count)
+            let surplus = wanted == 0 ? pods : PodRanking(active: pods, relatives: relatives, nodesToFree: nodesToFree, now: now).first(count)
             let deletions = surplus.prefix(count).map { pod in
                 Write.delete(pod.tree, DeleteOptions(), .podDeletion(by: owner.tree))
             }

@@ -9,13 +9,14 @@ struct PodRanking {
     /// - Parameters:
     ///   - active: The pods to choose from.
     ///   - relatives: Pods of the same owner. Pods on nodes with many of them are deleted first.
-    init(active: [CoreV1.Pod], relatives: [CoreV1.Pod], now: Timestamp) {
+    ///   - nodesToFree: Pods on these nodes are deleted before those.
+    init(active: [CoreV1.Pod], relatives: [CoreV1.Pod], nodesToFree: Set<String> = [], now: Timestamp) {
         var countByNode: [String: Int] = [:]
         for pod in relatives where pod.isActive {
             countByNode[pod.spec.nodeName, default: 0] += 1
         }
         ranks = active.map { pod in
-            Rank(pod, neighbors: countByNode[pod.spec.nodeName] ?? 0, now: now)
+            Rank(pod, freesNode: nodesToFree.contains(pod.spec.nodeName), neighbors: countByNode[pod.spec.nodeName] ?? 0, now: now)
         }
         ranks.sort()
     }
@@ -42,7 +43,7 @@ private struct Rank: Comparable {
     private let order: [Int64]
     private let uid: String
 
-    init(_ pod: CoreV1.Pod, neighbors: Int, now: Timestamp) {
+    init(_ pod: CoreV1.Pod, freesNode: Bool, neighbors: Int, now: Timestamp) {
         self.pod = pod
         uid = pod.metadata.uid
         order = [
@@ -50,6 +51,7 @@ private struct Rank: Comparable {
             pod.phaseRank,
             pod.isReady ? 1 : 0,
             Int64(pod.deletionCost),
+            freesNode ? 0 : 1,
             Int64(-neighbors),
             pod.isReady ? Rank.magnitude(since: pod.readySince, now) : 0,
             Int64(-pod.restartsMax),

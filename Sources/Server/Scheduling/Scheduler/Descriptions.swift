@@ -20,6 +20,7 @@ extension NodeDescription {
         images = node.status.images.flatMap { image in
             image.names.map { NodeImage(ImageNames.shared.unique($0), sizeBytes: Int64(image.sizeBytes)) }
         }
+        isOptedOut = node.isOptedOutOfMoves
     }
 }
 
@@ -81,6 +82,7 @@ extension PodDescription {
         group = spec.schedulingGroup?.podGroupName
         deviceClaims = PodDeviceClaims(pod)
         containerDevices = ContainerDeviceRequests(spec)
+        mobility = PodMobility(pod, owner: owner, volumes: volumes, self)
     }
 }
 

@@ -34,6 +34,8 @@ final class EngineDriver {
         var strategies: PreparedStrategies?
         /// The result of ``Output/consultation``.
         var advice: ExtenderAdvice?
+        /// Rebalancing's use of the engine, after the changes and before the decisions.
+        var errand: EngineLink.Errand?
         /// How many pods may be bound now; nil until all objects have been listed.
         var placementsMax: Int?
     }
@@ -127,6 +129,7 @@ final class EngineDriver {
         for preemption in input.failedPreemptions { engine.failPreemption(preemption, now: now) }
         engine.apply(input, now: now)
         engine.finishAllocation(of: input.writtenClaims, now: now)
+        input.errand?(&engine)
         for pod in input.pods { unschedulable.update(pod.name, pod.description) }
         var output = Output()
         if let policy = input.policy { output.request = strategyRequest(for: policy.description) }

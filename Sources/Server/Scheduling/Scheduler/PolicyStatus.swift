@@ -1,10 +1,12 @@
 import Kubernetes
+import SchedulerEngine
 import StrategyHost
 import Wire
 
 /// The result of applying the policy's spec.
 struct PolicyStatus: Equatable, Sendable {
     static let policyName = "default"
+    static let objectName = PodName("", policyName)
     static let defaultStrategy = "spread"
 
     var generation: Int

@@ -71,6 +71,8 @@ public final class SchedulerMetrics: Sendable {
     /// Decisions about groups of pods, by their result and profile.
     private let groups = HistogramTable<[String]>(SchedulerMetrics.buckets)
 
+    let rebalancing = RebalanceMetrics()
+
     public init() {}
 
     /// - Parameter duration: Time of the decision about all of the group's pods.
@@ -195,7 +197,7 @@ public final class SchedulerMetrics: Sendable {
                 "Time of the decision about a group of pods.", groups.durations { _ in [] }),
             MetricFamily(
                 "martlet_strategy_counter_total", .counter, "Counters of scheduling strategies.", strategyCounters),
-        ]
+        ] + rebalancing.families
     }
 
     private static func groupLabels(_ group: [String]) -> HistogramTable<[String]>.Labels {

@@ -23,6 +23,8 @@ final class SchedulingSession: Sendable {
     private let writer: SchedulingWriter
     private let logger: Logger
     private let metrics: SchedulerMetrics
+    private let rebalancing = EngineLink()
+    private let plannedStrategies: SimulatedStrategies
     /// Results of the session's own tasks, at most one for each.
     private let completions = Mutex<[Completion]>([])
 
@@ -43,6 +45,7 @@ final class SchedulingSession: Sendable {
             extenders: Extenders(configuration.rules.extenders, client: client, time: time, logger: logger),
             time: time, logger: logger)
         preparation = StrategyPreparation(plugins: plugins, record: record, time: time, hung: hung)
+        plannedStrategies = SimulatedStrategies(plugins: plugins, time: time)
         let calls = StrategyCalls()
         self.calls = calls
         thread = WatchedThread {
@@ -69,6 +72,12 @@ final class SchedulingSession: Sendable {
             group.addTask { [self] in await feeds.run(client, time, logger, notify: notify) }
             group.addTask { [writer] in await writer.events.run() }
             group.addTask { [writer] in await writer.extenders.run() }
+            rebalancing.connect(notify)
+            group.addTask { [self] in
+                var rebalancer = Rebalancer(
+                    link: rebalancing, strategies: plannedStrategies, writer: writer, metrics: metrics.rebalancing)
+                await rebalancer.run()
+            }
             defer { group.cancelAll() }
             var progress = SchedulingProgress(profiles: profiles)
             for await _ in notifications {
@@ -96,6 +105,7 @@ final class SchedulingSession: Sendable {
         let isComplete = feeds.isComplete
         var input = feeds.drain(&progress.volumes)
         progress.complete(&input, isListed: isComplete, now: time.uptime)
+        rebalancing.exchange(&input, isListed: isComplete, volumes: progress.volumes)
         return await thread.perform { [input] in
             $0.advance(input)
         } unless: { [calls, time] in

@@ -120,22 +120,18 @@ struct SchedulingWriter: Sendable {
 
     /// Writes the policy's status, and an event if a strategy is not used.
     func publish(_ report: PolicyStatus) async {
-        let address = ResourceAddress(
-            MartletSchedulingV1.SchedulingPolicy.messageType, name: PolicyStatus.policyName,
-            subresource: "status")
         do throws(APIError) {
-            guard var policy = MartletSchedulingV1.SchedulingPolicy(try await client.get(address.withoutSubresource))
-            else { return }
-            let before = policy.status
-            report.write(into: &policy, now: Timestamp(seconds: time.now.seconds))
-            guard policy.status != before else { return }
-            let regarding = CoreV1.ObjectReference(to: policy.tree)
-            for refusal in [report.refusal, report.shadowRefusal].compactMap({ $0 }) {
-                events.record(
-                    EventNote(
-                        .warning, about: regarding, "StrategyNotUsed", refusal.reason))
+            var changed: CoreV1.ObjectReference?
+            try await changeStatus(of: PolicyStatus.objectName) { (policy: inout MartletSchedulingV1.SchedulingPolicy) in
+                let before = policy.status
+                report.write(into: &policy, now: Timestamp(seconds: time.now.seconds))
+                changed = policy.status == before ? nil : CoreV1.ObjectReference(to: policy.tree)
+                return changed != nil
             }
-            _ = try await client.update(policy.tree, at: address, WriteOptions())
+            guard let changed else { return }
+            for refusal in [report.refusal, report.shadowRefusal].compactMap({ $0 }) {
+                events.record(EventNote(.warning, about: changed, "StrategyNotUsed", refusal.reason))
+            }
         } catch  where error.isNotFound {
             // The policy was deleted.
         } catch {

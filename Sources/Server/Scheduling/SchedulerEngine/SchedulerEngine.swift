@@ -67,6 +67,7 @@ public struct SchedulerEngine: ~Copyable {
     var relevantLabels = RelevantLabels()
     var kubernetesScores = KubernetesScores()
     var nominations = Nominations()
+    var reservations = Reservations()
     var preemptionDryRuns = PreemptionDryRuns()
     /// By namespace and name.
     var budgets: [PodName: DisruptionBudget] = [:]

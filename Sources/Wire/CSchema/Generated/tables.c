@@ -4945,6 +4945,13 @@ static const martlet_field martlet__scheduling__v1__scheduling_policy_spec_field
   {"config", 0, 0, 2, 1, 0, 0, "Configuration of the strategy. The built-in strategies take weights from 0 to 100."},
   {"shadow", 0, 0, 3, 0, 0, 0, "Name of a second strategy, whose decisions are compared with those of the first and not executed."},
   {"promoteAfter", 0, 0, 4, 1, 0, 0, "Time without a fault after which the shadow replaces the strategy, such as 24h. If absent, it never does."},
+  {"rebalance", 0, 0, 5, 1, 0, 0, "Whether running pods are moved to free nodes. If absent, they are not."},
+};
+
+static const martlet_field martlet__scheduling__v1__rebalance_spec_fields[] = {
+  {"mode", 0, 0, 1, 0, 0, 0, "Off, Plan to only report the moves in the status, or Apply to evict the pods. Defaults to Off. In YAML, Off needs quotes."},
+  {"maxEvictionsPerHour", 0, 0, 2, 1, 0, 0, "Maximum number of evictions in any hour. Defaults to 60."},
+  {"maxEvictionsPerNode", 0, 0, 3, 1, 0, 0, "Maximum number of evictions that freeing one node may take. If absent, there is no limit."},
 };
 
 static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fields[] = {
@@ -4952,6 +4959,40 @@ static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fie
   {"conditions", 0, "type", 2, 0, 3, 0, "Whether the strategy is loaded, and why not."},
   {"shadow", 0, 0, 3, 1, 0, 0, "Comparison of the strategy with the shadow."},
   {"observedGeneration", 0, 0, 4, 0, 0, 0, "The generation of the spec that this status describes."},
+  {"rebalance", 0, 0, 5, 1, 0, 0, "Progress of rebalancing. Absent until it is switched on."},
+};
+
+static const martlet_field martlet__scheduling__v1__rebalance_status_fields[] = {
+  {"phase", 0, 0, 1, 0, 0, 0, "Off, Balanced if there is nothing to move, Planned in mode Plan, Moving, or Waiting."},
+  {"message", 0, 0, 2, 0, 0, 0, "What is happening, or what rebalancing waits for."},
+  {"planTime", 0, 0, 3, 0, 0, 0, "Time at which the current plan was made."},
+  {"nodesInUse", 0, 0, 4, 2, 0, 0, "Number of nodes in use at that time."},
+  {"nodesToFree", 0, 0, 5, 2, 0, 0, "Number of nodes that the plan frees."},
+  {"plannedMoves", 0, 0, 6, 2, 0, 0, "Number of moves in the plan."},
+  {"completedMoves", 0, 0, 7, 2, 0, 0, "Number of those moves that are complete."},
+  {"moves", 0, 0, 8, 0, 1, 0, "The moves in progress, then the next ones. At most 100."},
+  {"evictions", 0, 0, 9, 2, 0, 0, "Total number of evictions."},
+  {"freedNodes", 0, 0, 10, 2, 0, 0, "Total number of nodes that were freed."},
+  {"evictionsLastHour", 0, 0, 11, 2, 0, 0, "Number of evictions that count against maxEvictionsPerHour."},
+  {"recentEvictions", 0, 0, 12, 0, 1, 0, "Those evictions, by minute."},
+};
+
+static const martlet_field martlet__scheduling__v1__eviction_count_fields[] = {
+  {"time", 0, 0, 1, 0, 0, 0, "Time of the last of these evictions."},
+  {"count", 0, 0, 2, 2, 0, 0, "Number of evictions."},
+};
+
+static const martlet_field martlet__scheduling__v1__pod_move_fields[] = {
+  {"namespace", 0, 0, 1, 2, 0, 0, "Namespace of the pod."},
+  {"name", 0, 0, 2, 2, 0, 0, "Name of the pod."},
+  {"uid", 0, 0, 3, 0, 0, 0, "UID of the pod."},
+  {"from", 0, 0, 4, 2, 0, 0, "The node that the pod runs on."},
+  {"to", 0, 0, 5, 2, 0, 0, "The node for its replacement."},
+  {"makesRoomFor", 0, 0, 6, 0, 0, 0, "Namespace and name of the pending pod that the move makes room for. Empty if the move helps to free a node."},
+  {"phase", 0, 0, 7, 0, 0, 0, "In a SchedulingPolicy: Planned, Evicting, or Starting if the replacement has a node and is not ready yet."},
+  {"startTime", 0, 0, 8, 0, 0, 0, "Time at which the move began."},
+  {"controllerUID", 0, 0, 9, 0, 0, 0, "UID of the pod's controller, once the move has begun."},
+  {"replacement", 0, 0, 10, 0, 0, 0, "Name of the replacement, once it has a node."},
 };
 
 static const martlet_field martlet__scheduling__v1__active_strategy_fields[] = {
@@ -5024,11 +5065,17 @@ static const martlet_resource martlet__scheduling__v1__scheduling_simulation_res
 
 static const martlet_field martlet__scheduling__v1__scheduling_simulation_spec_fields[] = {
   {"pods", 0, 0, 1, 0, 1, 0, "Pods to create."},
-  {"drain", 0, 0, 2, 0, 1, 0, "Names of nodes to drain. Their pods are scheduled again, except those of DaemonSets."},
+  {"drain", 0, 0, 2, 0, 1, 0, "Names of nodes to drain. Their pods are scheduled again, except static pods and those of DaemonSets."},
   {"nodes", 0, 0, 3, 0, 1, 0, "Nodes to add."},
   {"strategy", 0, 0, 4, 0, 0, 0, "Name of the strategy to use. Defaults to the strategy of the SchedulingPolicy."},
   {"config", 0, 0, 5, 1, 0, 0, "Configuration of this strategy."},
-  {"replaceRunning", 0, 0, 6, 1, 0, 0, "Whether to schedule running pods again, except those of DaemonSets. Defaults to true if only a strategy is given."},
+  {"replaceRunning", 0, 0, 6, 1, 0, 0, "Whether to schedule running pods again, except static pods and those of DaemonSets and other schedulers. Defaults to true if only a strategy is given."},
+  {"consolidate", 0, 0, 7, 1, 0, 0, "Plans the evictions that free nodes. Can only be combined with strategy and config."},
+};
+
+static const martlet_field martlet__scheduling__v1__consolidation_spec_fields[] = {
+  {"maxEvictions", 0, 0, 1, 1, 0, 0, "Maximum number of moves. If absent, there is no limit."},
+  {"maxEvictionsPerNode", 0, 0, 2, 1, 0, 0, "Maximum number of moves that freeing one node may take. If absent, there is no limit."},
 };
 
 static const martlet_field martlet__scheduling__v1__simulated_pods_fields[] = {
@@ -5046,6 +5093,26 @@ static const martlet_field martlet__scheduling__v1__simulated_nodes_fields[] = {
 static const martlet_field martlet__scheduling__v1__scheduling_simulation_status_fields[] = {
   {"pods", 0, 0, 1, 0, 1, 0, "Result for each pod that was scheduled in the simulation."},
   {"summary", 0, 0, 2, 2, 0, 0, "Totals of the simulation."},
+  {"moves", 0, 0, 3, 0, 1, 0, "The moves of a consolidation plan, in order."},
+  {"freedNodes", 0, 0, 4, 0, 1, 0, "Names of the nodes that these moves free, in order."},
+  {"keptNodes", 0, 0, 5, 0, 1, 0, "The nodes that stay in use after these moves, and why."},
+  {"lostRedundancy", 0, 0, 6, 0, 1, 0, "Workloads that ran on several nodes or in several zones, and end on one node or in one zone."},
+};
+
+static const martlet_field martlet__scheduling__v1__kept_node_fields[] = {
+  {"name", 0, 0, 1, 2, 0, 0, "Name of the node."},
+  {"reason", 0, 0, 2, 2, 0, 0, "The reason as one word, such as NoRoom, DisruptionBudget or LocalData."},
+  {"message", 0, 0, 3, 2, 0, 0, "The reason as text."},
+  {"pod", 0, 0, 4, 0, 0, 0, "Namespace and name of the pod that keeps the node in use, if the reason is about a pod."},
+};
+
+static const martlet_field martlet__scheduling__v1__concentrated_workload_fields[] = {
+  {"namespace", 0, 0, 1, 2, 0, 0, "Namespace of the workload."},
+  {"kind", 0, 0, 2, 2, 0, 0, "Kind of the workload, such as Deployment."},
+  {"name", 0, 0, 3, 2, 0, 0, "Name of the workload."},
+  {"replicas", 0, 0, 4, 2, 0, 0, "Number of its pods that have a node."},
+  {"topology", 0, 0, 5, 2, 0, 0, "Node or Zone."},
+  {"domain", 0, 0, 6, 2, 0, 0, "Name of the node or zone."},
 };
 
 static const martlet_field martlet__scheduling__v1__simulated_placement_fields[] = {
@@ -5062,13 +5129,20 @@ static const martlet_field martlet__scheduling__v1__simulation_summary_fields[] 
   {"unschedulable", 0, 0, 3, 2, 0, 0, "Number of pods that fit on no node."},
   {"before", 0, 0, 4, 2, 0, 0, "Use of the cluster before the simulated changes."},
   {"after", 0, 0, 5, 2, 0, 0, "Use of the cluster after the simulated changes."},
+  {"minNodes", 0, 0, 6, 2, 0, 0, "A lower bound for the nodes in use after the changes: no fewer nodes have room for the requests of the pods."},
 };
 
 static const martlet_field martlet__scheduling__v1__cluster_use_fields[] = {
   {"nodes", 0, 0, 1, 2, 0, 0, "Number of all nodes."},
-  {"nodesInUse", 0, 0, 2, 2, 0, 0, "Number of nodes with at least one pod that does not belong to a DaemonSet."},
+  {"nodesInUse", 0, 0, 2, 2, 0, 0, "Number of nodes with at least one pod that is neither static nor a DaemonSet's."},
   {"cpuUtilization", 0, 0, 3, 2, 0, 0, "Requested part of the CPU of the nodes in use, in percent."},
   {"memoryUtilization", 0, 0, 4, 2, 0, 0, "Requested part of the memory of the nodes in use, in percent."},
+  {"gpus", 0, 0, 5, 0, 0, 0, "Number of GPUs of all nodes, as extended resources or devices."},
+  {"gpusOfNodesInUse", 0, 0, 6, 0, 0, 0, "Number of GPUs of the nodes in use."},
+  {"gpusRequested", 0, 0, 7, 0, 0, 0, "Number of GPUs that pods use. A shared device counts once."},
+  {"cost", 0, 0, 8, 0, 0, 0, "Sum of the prices of the nodes in use, as a decimal number. Absent if no node has a price."},
+  {"workloadsOnOneNode", 0, 0, 9, 2, 0, 0, "Number of workloads with several replicas, all on one node."},
+  {"workloadsInOneZone", 0, 0, 10, 2, 0, 0, "Number of workloads with several replicas, all in one zone. 0 if the cluster has only one zone."},
 };
 
 const martlet_message martlet_messages[] = {
@@ -6448,10 +6522,18 @@ const martlet_message martlet_messages[] = {
    kubernetes__storagemigration__v1beta1__storage_version_migration_status_fields, 0, 0, "How far the writes are."},
   {&martlet__scheduling__v1__scheduling_policy__descriptor, "scheduling.martlet.dev", "v1", 0, 1, 3, 0,
    martlet__scheduling__v1__scheduling_policy_fields, 0, &martlet__scheduling__v1__scheduling_policy_resource, "SchedulingPolicy selects the scheduling strategy of the cluster. Only the object named default has an effect."},
-  {&martlet__scheduling__v1__scheduling_policy_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+  {&martlet__scheduling__v1__scheduling_policy_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
    martlet__scheduling__v1__scheduling_policy_spec_fields, 0, 0, "SchedulingPolicySpec selects the strategy and its configuration."},
-  {&martlet__scheduling__v1__scheduling_policy_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+  {&martlet__scheduling__v1__rebalance_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
+   martlet__scheduling__v1__rebalance_spec_fields, 0, 0, "RebalanceSpec configures the moving of running pods."},
+  {&martlet__scheduling__v1__scheduling_policy_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
    martlet__scheduling__v1__scheduling_policy_status_fields, 0, 0, "SchedulingPolicyStatus describes the strategy in use."},
+  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 12, 0,
+   martlet__scheduling__v1__rebalance_status_fields, 0, 0, "RebalanceStatus is the progress of rebalancing. A new leader continues from it."},
+  {&martlet__scheduling__v1__eviction_count__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 2, 0,
+   martlet__scheduling__v1__eviction_count_fields, 0, 0, "EvictionCount is the number of evictions in one minute."},
+  {&martlet__scheduling__v1__pod_move__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 10, 0,
+   martlet__scheduling__v1__pod_move_fields, 0, 0, "PodMove is the eviction of a pod, and the node for its replacement."},
   {&martlet__scheduling__v1__active_strategy__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__active_strategy_fields, 0, 0, "ActiveStrategy is the strategy that scores nodes."},
   {&martlet__scheduling__v1__shadow_comparison__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
@@ -6469,21 +6551,27 @@ const martlet_message martlet_messages[] = {
   {&martlet__scheduling__v1__failed_filter__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__failed_filter_fields, 0, 0, "FailedFilter is a filter that rejects a node."},
   {&martlet__scheduling__v1__scheduling_simulation__descriptor, "scheduling.martlet.dev", "v1", 0, 1, 3, 0,
-   martlet__scheduling__v1__scheduling_simulation_fields, 0, &martlet__scheduling__v1__scheduling_simulation_resource, "SchedulingSimulation computes the effect of new pods, drained or additional nodes, or another strategy. It is not stored, and changes nothing."},
-  {&martlet__scheduling__v1__scheduling_simulation_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
+   martlet__scheduling__v1__scheduling_simulation_fields, 0, &martlet__scheduling__v1__scheduling_simulation_resource, "SchedulingSimulation computes the effect of new pods, drained or additional nodes, or another strategy, or plans a consolidation. It is not stored, and changes nothing."},
+  {&martlet__scheduling__v1__scheduling_simulation_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
    martlet__scheduling__v1__scheduling_simulation_spec_fields, 0, 0, "SchedulingSimulationSpec describes the changes to simulate."},
+  {&martlet__scheduling__v1__consolidation_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 2, 0,
+   martlet__scheduling__v1__consolidation_spec_fields, 0, 0, "ConsolidationSpec limits a consolidation plan."},
   {&martlet__scheduling__v1__simulated_pods__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__simulated_pods_fields, 0, 0, "SimulatedPods are pods to create in a simulation."},
   {&martlet__scheduling__v1__simulated_nodes__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__simulated_nodes_fields, 0, 0, "SimulatedNodes are nodes to add in a simulation."},
-  {&martlet__scheduling__v1__scheduling_simulation_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 2, 0,
+  {&martlet__scheduling__v1__scheduling_simulation_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
    martlet__scheduling__v1__scheduling_simulation_status_fields, 0, 0, "SchedulingSimulationStatus is the result of a simulation."},
+  {&martlet__scheduling__v1__kept_node__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+   martlet__scheduling__v1__kept_node_fields, 0, 0, "KeptNode is a node that a consolidation plan does not free."},
+  {&martlet__scheduling__v1__concentrated_workload__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
+   martlet__scheduling__v1__concentrated_workload_fields, 0, 0, "ConcentratedWorkload is a workload whose replicas are all on one node or in one zone."},
   {&martlet__scheduling__v1__simulated_placement__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
    martlet__scheduling__v1__simulated_placement_fields, 0, 0, "SimulatedPlacement is the result for one pod."},
-  {&martlet__scheduling__v1__simulation_summary__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
+  {&martlet__scheduling__v1__simulation_summary__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
    martlet__scheduling__v1__simulation_summary_fields, 0, 0, "SimulationSummary has the totals of a simulation."},
-  {&martlet__scheduling__v1__cluster_use__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+  {&martlet__scheduling__v1__cluster_use__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 10, 0,
    martlet__scheduling__v1__cluster_use_fields, 0, 0, "ClusterUse is the utilization of the cluster."},
 };
 
-const uint16_t martlet_message_count = 706;
+const uint16_t martlet_message_count = 713;

@@ -45,6 +45,29 @@ extension MartletSchedulingV1 {
             get { tree.optional(4) }
             set { tree.set(4, optional: newValue) }
         }
+        @_alwaysEmitIntoClient public var rebalance: MartletSchedulingV1.RebalanceSpec? {
+            get { tree.optionalView(5) }
+            set { tree.set(5, optionalView: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.RebalanceSpec`, by the names of its fields.
+    public struct RebalanceSpec: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.RebalanceSpec")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var mode: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var maxEvictionsPerHour: Int? {
+            get { tree.optional(2) }
+            set { tree.set(2, optional: newValue) }
+        }
+        @_alwaysEmitIntoClient public var maxEvictionsPerNode: Int? {
+            get { tree.optional(3) }
+            set { tree.set(3, optional: newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.SchedulingPolicyStatus`, by the names of its fields.
@@ -67,6 +90,127 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var observedGeneration: Int {
             get { tree.get(4) }
             set { tree.set(4, newValue) }
+        }
+        @_alwaysEmitIntoClient public var rebalance: MartletSchedulingV1.RebalanceStatus? {
+            get { tree.optionalView(5) }
+            set { tree.set(5, optionalView: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.RebalanceStatus`, by the names of its fields.
+    public struct RebalanceStatus: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.RebalanceStatus")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var phase: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var message: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var planTime: Wire.Timestamp? {
+            get { tree.optional(3) }
+            set { tree.set(3, optional: newValue) }
+        }
+        @_alwaysEmitIntoClient public var nodesInUse: Int {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
+        }
+        @_alwaysEmitIntoClient public var nodesToFree: Int {
+            get { tree.get(5) }
+            set { tree.set(5, newValue) }
+        }
+        @_alwaysEmitIntoClient public var plannedMoves: Int {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
+        }
+        @_alwaysEmitIntoClient public var completedMoves: Int {
+            get { tree.get(7) }
+            set { tree.set(7, newValue) }
+        }
+        @_alwaysEmitIntoClient public var moves: [MartletSchedulingV1.PodMove] {
+            get { tree.views(8) }
+            set { tree.set(8, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var evictions: Int {
+            get { tree.get(9) }
+            set { tree.set(9, newValue) }
+        }
+        @_alwaysEmitIntoClient public var freedNodes: Int {
+            get { tree.get(10) }
+            set { tree.set(10, newValue) }
+        }
+        @_alwaysEmitIntoClient public var evictionsLastHour: Int {
+            get { tree.get(11) }
+            set { tree.set(11, newValue) }
+        }
+        @_alwaysEmitIntoClient public var recentEvictions: [MartletSchedulingV1.EvictionCount] {
+            get { tree.views(12) }
+            set { tree.set(12, views: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.EvictionCount`, by the names of its fields.
+    public struct EvictionCount: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.EvictionCount")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var time: Wire.Timestamp? {
+            get { tree.optional(1) }
+            set { tree.set(1, optional: newValue) }
+        }
+        @_alwaysEmitIntoClient public var count: Int {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.PodMove`, by the names of its fields.
+    public struct PodMove: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.PodMove")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var namespace: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var name: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var uid: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+        @_alwaysEmitIntoClient public var from: String {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
+        }
+        @_alwaysEmitIntoClient public var to: String {
+            get { tree.get(5) }
+            set { tree.set(5, newValue) }
+        }
+        @_alwaysEmitIntoClient public var makesRoomFor: String {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
+        }
+        @_alwaysEmitIntoClient public var phase: String {
+            get { tree.get(7) }
+            set { tree.set(7, newValue) }
+        }
+        @_alwaysEmitIntoClient public var startTime: Wire.Timestamp? {
+            get { tree.optional(8) }
+            set { tree.set(8, optional: newValue) }
+        }
+        @_alwaysEmitIntoClient public var controllerUID: String {
+            get { tree.get(9) }
+            set { tree.set(9, newValue) }
+        }
+        @_alwaysEmitIntoClient public var replacement: String {
+            get { tree.get(10) }
+            set { tree.set(10, newValue) }
         }
     }
 
@@ -302,6 +446,25 @@ extension MartletSchedulingV1 {
             get { tree.optional(6) }
             set { tree.set(6, optional: newValue) }
         }
+        @_alwaysEmitIntoClient public var consolidate: MartletSchedulingV1.ConsolidationSpec? {
+            get { tree.optionalView(7) }
+            set { tree.set(7, optionalView: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.ConsolidationSpec`, by the names of its fields.
+    public struct ConsolidationSpec: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.ConsolidationSpec")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var maxEvictions: Int? {
+            get { tree.optional(1) }
+            set { tree.set(1, optional: newValue) }
+        }
+        @_alwaysEmitIntoClient public var maxEvictionsPerNode: Int? {
+            get { tree.optional(2) }
+            set { tree.set(2, optional: newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.SimulatedPods`, by the names of its fields.
@@ -354,6 +517,76 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var summary: MartletSchedulingV1.SimulationSummary {
             get { tree.view(2) }
             _modify { yield &tree[view: 2] }
+        }
+        @_alwaysEmitIntoClient public var moves: [MartletSchedulingV1.PodMove] {
+            get { tree.views(3) }
+            set { tree.set(3, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var freedNodes: [String] {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
+        }
+        @_alwaysEmitIntoClient public var keptNodes: [MartletSchedulingV1.KeptNode] {
+            get { tree.views(5) }
+            set { tree.set(5, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var lostRedundancy: [MartletSchedulingV1.ConcentratedWorkload] {
+            get { tree.views(6) }
+            set { tree.set(6, views: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.KeptNode`, by the names of its fields.
+    public struct KeptNode: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.KeptNode")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var name: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var reason: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var message: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+        @_alwaysEmitIntoClient public var pod: String {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.ConcentratedWorkload`, by the names of its fields.
+    public struct ConcentratedWorkload: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.ConcentratedWorkload")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var namespace: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var kind: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var name: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+        @_alwaysEmitIntoClient public var replicas: Int {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
+        }
+        @_alwaysEmitIntoClient public var topology: String {
+            get { tree.get(5) }
+            set { tree.set(5, newValue) }
+        }
+        @_alwaysEmitIntoClient public var domain: String {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
         }
     }
 
@@ -409,6 +642,10 @@ extension MartletSchedulingV1 {
             get { tree.view(5) }
             _modify { yield &tree[view: 5] }
         }
+        @_alwaysEmitIntoClient public var minNodes: Int {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.ClusterUse`, by the names of its fields.
@@ -431,6 +668,30 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var memoryUtilization: Int {
             get { tree.get(4) }
             set { tree.set(4, newValue) }
+        }
+        @_alwaysEmitIntoClient public var gpus: Int {
+            get { tree.get(5) }
+            set { tree.set(5, newValue) }
+        }
+        @_alwaysEmitIntoClient public var gpusOfNodesInUse: Int {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
+        }
+        @_alwaysEmitIntoClient public var gpusRequested: Int {
+            get { tree.get(7) }
+            set { tree.set(7, newValue) }
+        }
+        @_alwaysEmitIntoClient public var cost: String {
+            get { tree.get(8) }
+            set { tree.set(8, newValue) }
+        }
+        @_alwaysEmitIntoClient public var workloadsOnOneNode: Int {
+            get { tree.get(9) }
+            set { tree.set(9, newValue) }
+        }
+        @_alwaysEmitIntoClient public var workloadsInOneZone: Int {
+            get { tree.get(10) }
+            set { tree.set(10, newValue) }
         }
     }
 }

@@ -119,6 +119,7 @@ extension BootstrapPolicy {
         clusterrole system:scheduling.martlet.dev:scheduler
           create,patch,read,update scheduling.martlet.dev: schedulingpolicies
           patch,update scheduling.martlet.dev: schedulingpolicies/status
+          create core: pods/eviction
           read resource.k8s.io: resourceclaimtemplates
         clusterrole system:scheduling.martlet.dev:view
           label view

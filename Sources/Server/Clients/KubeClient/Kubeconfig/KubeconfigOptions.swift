@@ -9,6 +9,9 @@ public struct KubeconfigOptions: ParsableArguments, Sendable {
 
     public init() {}
 
+    /// Whether one of the flags is given.
+    public var isSet: Bool { kubeconfig != nil || context != nil }
+
     /// Loads the configuration, and gets its credential, so that a credential plugin can log in first.
     public func load() async throws(KubeconfigError) -> Kubeconfig {
         do throws(KubeconfigError) {

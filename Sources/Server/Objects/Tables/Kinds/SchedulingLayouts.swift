@@ -12,7 +12,8 @@ extension TableLayout {
                 [
                     .name, .string("Strategy") { $0.subject.spec.strategy },
                     .string("Active") { $0.subject.status.active?.id ?? nothing },
-                    Column.string("Shadow") { $0.subject.spec.shadow.or(nothing) }.wide, .age,
+                    Column.string("Shadow") { $0.subject.spec.shadow.or(nothing) }.wide,
+                    Column.string("Rebalance") { $0.subject.status.rebalance?.phase ?? "Off" }.wide, .age,
                 ]),
             (
                 MartletSchedulingV1.PodPlacement.messageType,

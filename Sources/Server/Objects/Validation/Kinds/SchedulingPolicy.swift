@@ -11,10 +11,17 @@ enum SchedulingPolicyRules {
     @Sendable private static func check(
         _ policy: MartletSchedulingV1.SchedulingPolicy, _ errors: inout ErrorCollector
     ) {
+        if let rebalance = policy.spec.rebalance { checkRebalance(rebalance, &errors) }
         guard let promoteAfter = policy.spec.promoteAfter else { return }
         if policy.spec.shadow.isEmpty { errors.required("spec.shadow", "promoteAfter is about the shadow") }
         guard let duration = try? GoDuration(parsing: promoteAfter), duration.nanoseconds > 0 else {
             return errors.invalid("spec.promoteAfter", promoteAfter, "must be greater than zero")
         }
+    }
+
+    private static func checkRebalance(_ rebalance: MartletSchedulingV1.RebalanceSpec, _ errors: inout ErrorCollector) {
+        if !rebalance.mode.isEmpty { errors.oneOf(["Apply", "Off", "Plan"], "spec.rebalance.mode", rebalance.mode) }
+        errors.atLeast(0, "spec.rebalance.maxEvictionsPerHour", rebalance.maxEvictionsPerHour)
+        errors.atLeast(0, "spec.rebalance.maxEvictionsPerNode", rebalance.maxEvictionsPerNode)
     }
 }

@@ -43,10 +43,7 @@ final class AdvisorEngine {
 
     /// Uses the strategy that decides according to the policy's status.
     private func activateStrategy(of policy: MartletSchedulingV1.SchedulingPolicy?) {
-        var wanted = RequestedStrategies(policy)
-        if let active = policy?.status.active?.id, active != wanted.strategy {
-            (wanted.strategy, wanted.config) = (active, nil)
-        }
+        let wanted = RequestedStrategies(inUseBy: policy)
         guard !isStrategyKnown || wanted != strategy else { return }
         (strategy, isStrategyKnown) = (wanted, true)
         // The scheduler reports why a strategy cannot be used; scores are then those of the built-in one.
@@ -65,8 +62,10 @@ final class AdvisorEngine {
     // MARK: Explanations
 
     /// Returns where a pod may run; nil if the pod is not known yet.
-    func explain(_ name: PodName, uid: String) -> MartletSchedulingV1.PodPlacementStatus? {
-        guard let pod = engine.pod(named: name), pod.uid == uid else { return nil }
+    ///
+    /// - Parameter uid: nil for any.
+    func explain(_ name: PodName, uid: String?) -> MartletSchedulingV1.PodPlacementStatus? {
+        guard let pod = engine.pod(named: name), uid == nil || pod.uid == uid else { return nil }
         var message = pod.demand.obstacle ?? pod.waitsForClaims
         if pod.isGated { message = message ?? "the pod has scheduling gates" }
         guard pod.nodeName != nil || message != nil || pod.isTerminating else {
@@ -105,5 +104,15 @@ final class AdvisorEngine {
         (contents.namespaces, contents.services) = (namespaces, services)
         return ClusterSnapshot(
             contents: contents, volumes: volumes, claimTemplates: claimTemplates, strategy: strategy)
+    }
+}
+
+extension RequestedStrategies {
+    /// The strategy that decides according to the policy's status.
+    init(inUseBy policy: MartletSchedulingV1.SchedulingPolicy?) {
+        self.init(policy)
+        guard let active = policy?.status.active?.id, active != strategy else { return }
+        strategy = active
+        config = nil
     }
 }

@@ -13,6 +13,7 @@ struct ClusterSnapshot: Sendable {
     var claimTemplates: [PodName: DeviceClaimSpec] = [:]
     /// The strategy that decides at that moment.
     var strategy: RequestedStrategies
+    var pricing = NodePricing()
 
     /// Returns what would happen.
     ///
@@ -22,8 +23,12 @@ struct ClusterSnapshot: Sendable {
         _ request: SimulationRequest, with strategy: PluginHost
     ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
         let nodes = Dictionary(uniqueKeysWithValues: contents.nodes.map { ($0.name, $0) })
+        var contents: ClusterContents = contents
+        // A plan must not depend on the order in which a member has received the nodes.
+        if request.consolidation != nil { contents.nodes.sort { $0.name < $1.name } }
         var simulation = PlacementSimulation(of: contents, strategy: strategy)
-        for node in try request.addedNodes(nodes) { simulation.add(node) }
+        let added: [NodeDescription] = try request.addedNodes(nodes)
+        for node in added { simulation.add(node) }
         if request.replacesRunning { simulation.replaceAll { volumes.successor(of: $0) } }
         for (index, name) in request.drain.enumerated() {
             guard let node = nodes[name] else { throw .notFound("spec.drain[\(index)]", name) }
@@ -34,10 +39,18 @@ struct ClusterSnapshot: Sendable {
             for claim in makeClaims(for: &new) { simulation.add(claim.description, named: claim.name) }
             simulation.add(new)
         }
-        let outcomes = simulation.run()
+        var outcomes: [PlacementSimulation.Outcome] = simulation.run()
+        var pricing: NodePricing = pricing
+        pricing.adoptLabel(ofConfig: request.config)
+        pricing.adoptLabel(ofConfig: self.strategy.config)
+        let prices: [String: Double] = pricing.prices(of: contents.nodes + added)
+        var plan = ConsolidationPlan()
+        if let limits = request.consolidation {
+            (plan, outcomes) = simulation.consolidate(limits, prices: prices) { [volumes] in volumes.successor(of: $0) }
+        }
         if let failure = strategy.failure { throw .unusableStrategy(failure) }
         return MartletSchedulingV1.SchedulingSimulationStatus(
-            outcomes, before: simulation.useBefore, after: simulation.use)
+            outcomes, plan: plan, before: simulation.useBefore, after: simulation.use, prices: prices)
     }
 
     /// Makes the claims for devices that a new pod would get from templates.

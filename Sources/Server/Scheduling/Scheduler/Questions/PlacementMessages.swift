@@ -101,29 +101,3 @@ extension PlacementChange {
         }
     }
 }
-
-extension MartletSchedulingV1.SchedulingSimulationStatus {
-    init(_ outcomes: [PlacementSimulation.Outcome], before: ClusterUse, after: ClusterUse) {
-        self.init()
-        pods = outcomes.map { outcome in
-            MartletSchedulingV1.SimulatedPlacement {
-                ($0.namespace, $0.name) = (outcome.pod.namespace, outcome.pod.name)
-                ($0.node, $0.from, $0.message) = (outcome.node ?? "", outcome.from ?? "", outcome.message)
-            }
-        }
-        summary = MartletSchedulingV1.SimulationSummary {
-            $0.placed = outcomes.count { $0.node != nil }
-            $0.moved = outcomes.count { $0.node != nil && $0.from != nil && $0.node != $0.from }
-            $0.unschedulable = outcomes.count { $0.node == nil }
-            ($0.before, $0.after) = (MartletSchedulingV1.ClusterUse(before), MartletSchedulingV1.ClusterUse(after))
-        }
-    }
-}
-
-extension MartletSchedulingV1.ClusterUse {
-    fileprivate init(_ use: ClusterUse) {
-        self.init()
-        (nodes, nodesInUse) = (use.nodes, use.nodesInUse)
-        (cpuUtilization, memoryUtilization) = (use.cpuPercent, use.memoryPercent)
-    }
-}

@@ -10,18 +10,24 @@ struct SimulationRequest: Sendable {
     static let countMax = 10_000
 
     var pods: [PodWithClaims] = []
-    var drain: [String]
-    var nodes: [MartletSchedulingV1.SimulatedNodes]
-    var strategy: String
+    var drain: [String] = []
+    var nodes: [MartletSchedulingV1.SimulatedNodes] = []
+    var strategy = ""
     var config: [UInt8]?
-    var replacesRunning: Bool
+    var replacesRunning = false
+    /// nil if no plan is wanted.
+    var consolidation: ConsolidationLimits?
+
+    /// For a plan with the strategy in use.
+    init(_ limits: ConsolidationLimits) { consolidation = limits }
 
     /// - Parameter templates: A checked pod for each element of spec.pods.
     /// - Throws: 422 for an invalid spec.
     init(_ spec: MartletSchedulingV1.SchedulingSimulationSpec, templates: [CoreV1.Pod]) throws(APIError) {
         (drain, nodes, strategy, config) = (spec.drain, spec.nodes, spec.strategy, spec.config?.bytes)
         let isOnlyStrategy = spec.pods.isEmpty && spec.drain.isEmpty && spec.nodes.isEmpty && !spec.strategy.isEmpty
-        replacesRunning = spec.replaceRunning ?? isOnlyStrategy
+        replacesRunning = spec.replaceRunning ?? (isOnlyStrategy && spec.consolidate == nil)
+        consolidation = try Self.limits(of: spec)
         for (index, (group, template)) in zip(spec.pods, templates).enumerated() {
             let count = try Self.count(group.count, "spec.pods[\(index)].count", left: Self.countMax - pods.count)
             for number in 0..<count {
@@ -33,6 +39,22 @@ struct SimulationRequest: Sendable {
                 pods.append(pod)
             }
         }
+    }
+
+    private static func limits(
+        of spec: MartletSchedulingV1.SchedulingSimulationSpec
+    ) throws(APIError) -> ConsolidationLimits? {
+        guard let limits = spec.consolidate else { return nil }
+        let others: KeyValuePairs<String, Bool> = [
+            "pods": !spec.pods.isEmpty, "drain": !spec.drain.isEmpty, "nodes": !spec.nodes.isEmpty,
+            "replaceRunning": spec.replaceRunning == true,
+        ]
+        if let other = others.first(where: \.value) {
+            throw .invalid("spec.consolidate", "\"object\"", "cannot be combined with spec.\(other.key)")
+        }
+        _ = try count(limits.maxEvictions, "spec.consolidate.maxEvictions", left: .max)
+        _ = try count(limits.maxEvictionsPerNode, "spec.consolidate.maxEvictionsPerNode", left: .max)
+        return ConsolidationLimits(evictionsMax: limits.maxEvictions, evictionsPerNodeMax: limits.maxEvictionsPerNode)
     }
 
     private static func count(_ count: Int?, _ field: String, left: Int) throws(APIError) -> Int {

@@ -5,7 +5,7 @@ import SchedulerEngine
 import StrategyHost
 public import Wire
 
-/// The objects of a cluster that does not run, such as those in a backup. Strategies place its pods anew.
+/// Answers questions about a cluster from its objects, such as those in a backup or a dump. Needs no server.
 public final class StoredCluster {
     private let feeds = ClusterFeeds()
     private let engine: AdvisorEngine
@@ -20,21 +20,53 @@ public final class StoredCluster {
         engine = AdvisorEngine(time: time, plugins: plugins, calls: StrategyCalls(), mayLoad: true)
     }
 
-    /// Adds an object of one of ``kinds``.
+    /// Adds or replaces an object of one of ``kinds``. Ignores other kinds.
     public func add(_ object: Message) { feeds.add(object) }
 
-    /// Returns what a strategy would do with all pods.
-    ///
-    /// - Throws: If the strategy cannot be used.
-    public func replay(
-        strategy: String, config: [UInt8]?
-    ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
+    /// Returns what simulates with the objects that were added so far.
+    public func simulator(pricing: NodePricing = NodePricing()) -> Simulator {
         engine.applyUpdates(from: feeds)
-        let spec = MartletSchedulingV1.SchedulingSimulationSpec {
-            ($0.strategy, $0.replaceRunning) = (strategy, true)
-            $0.config = config.map { RawJSON(bytes: $0) }
+        var snapshot: ClusterSnapshot = engine.snapshot
+        snapshot.pricing = pricing
+        return Simulator(snapshot: snapshot, strategies: strategies)
+    }
+
+    /// Returns the status of a SchedulingSimulation. The templates of new pods pass no admission.
+    ///
+    /// - Throws: 422 if the spec is invalid or the strategy cannot be used.
+    public func simulate(
+        _ spec: MartletSchedulingV1.SchedulingSimulationSpec
+    ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
+        try simulator().simulate(spec)
+    }
+
+    /// Returns where a pod may run and why; nil if there is no such pod.
+    public func explain(namespace: String, name: String) -> MartletSchedulingV1.PodPlacementStatus? {
+        engine.applyUpdates(from: feeds)
+        return engine.explain(PodName(namespace, name), uid: nil)
+    }
+
+    /// Runs simulations on the calling thread. Several threads may use it at a time.
+    public struct Simulator: Sendable {
+        fileprivate let snapshot: ClusterSnapshot
+        fileprivate let strategies: SimulatedStrategies
+
+        /// The names of the nodes that have a price.
+        public var pricedNodes: Set<String> { Set(snapshot.pricing.prices(of: snapshot.contents.nodes).keys) }
+
+        /// Like ``StoredCluster/simulate(_:)``.
+        public func simulate(
+            _ spec: MartletSchedulingV1.SchedulingSimulationSpec
+        ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
+            let templates: [CoreV1.Pod] = spec.pods.map { group in
+                CoreV1.Pod {
+                    $0.metadata = group.template.metadata
+                    $0.metadata.namespace = group.namespace.isEmpty ? "default" : group.namespace
+                    $0.spec = group.template.spec
+                }
+            }
+            let request = try SimulationRequest(spec, templates: templates)
+            return try snapshot.simulate(request, with: try strategies.host(for: request, snapshot, StrategyCalls()))
         }
-        let (request, snapshot) = (try SimulationRequest(spec, templates: []), engine.snapshot)
-        return try snapshot.simulate(request, with: try strategies.host(for: request, snapshot, StrategyCalls()))
     }
 }

@@ -129,6 +129,9 @@ struct VolumeBindings: Sendable {
         podsWithUnboundClaims.remove(name)
         for user in pod.claims {
             guard let claim = claims[name.claim(user)] else { continue }
+            if volumes[claim.volumeName]?.isLocal == true {
+                description.mobility.anchor = description.mobility.anchor ?? .localData
+            }
             if claim.isExclusive { description.volumes.exclusiveClaims.append(user.name) }
             if let volume = attached(claim, name.claim(user)) { description.volumes.attached.insert(volume) }
         }

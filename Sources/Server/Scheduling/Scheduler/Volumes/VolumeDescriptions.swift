@@ -65,8 +65,11 @@ struct VolumeDescription: Sendable {
     var attached: AttachedVolume?
     /// The volume itself until it is bound, then nil.
     var unbound: CoreV1.PersistentVolume?
+    /// Whether its data is on the disk of one node.
+    var isLocal: Bool
 
     init(_ volume: CoreV1.PersistentVolume) {
+        isLocal = volume.spec.persistentVolumeSource.local != nil || volume.spec.persistentVolumeSource.hostPath != nil
         nodes = volume.spec.nodeAffinity?.required.map { _ in volume.nodeSelectorTerms.map(NodeSelectorTerm.init) }
         let labels = volume.metadata.labels
         // A volume in several zones has them in one label.

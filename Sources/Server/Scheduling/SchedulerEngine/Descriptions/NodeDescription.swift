@@ -33,6 +33,8 @@ public struct NodeDescription: Hashable, Sendable {
     public var features: Set<String>
     /// status.images, each image under all its names.
     public var images: [NodeImage] = []
+    /// Whether an annotation forbids emptying it.
+    public var isOptedOut = false
 
     public init(
         name: String, labels: Labels = [:], taints: [Taint] = [],

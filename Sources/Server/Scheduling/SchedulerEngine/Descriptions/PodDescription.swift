@@ -140,6 +140,7 @@ public struct PodDescription: Sendable {
     public var interPodRules: InterPodRules
     public var volumes: PodVolumes
     public var images = PodImages()
+    public var mobility = PodMobility()
     /// spec.schedulingGroup: the name of its group.
     public var group: String?
     /// Its claims for devices; nil for none.

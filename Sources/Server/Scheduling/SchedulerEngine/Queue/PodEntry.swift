@@ -76,6 +76,7 @@ final class PodEntry {
         description.nodeName = pod.nodeName
         description.startedAtSeconds = pod.startedAtSeconds
         description.isPreempted = pod.isPreempted
+        description.mobility = pod.mobility
         description.nominatedNode = pod.nominatedNode
         if pod.nodeName != nil { assumedNode = nil }
     }

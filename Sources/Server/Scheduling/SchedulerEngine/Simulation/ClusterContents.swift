@@ -9,6 +9,8 @@ public struct ClusterContents: Sendable {
     public var budgets: [PodName: DisruptionBudget] = [:]
     public var devices = DeviceContents()
     public var pods: [PodDescription] = []
+    /// By scheduler name.
+    public var profiles: [String: SchedulerProfile] = [SchedulerProfile.defaultName: SchedulerProfile()]
 
     public init() {}
 }
@@ -24,20 +26,7 @@ public struct DeviceContents: Sendable {
     public init() {}
 }
 
-/// How many nodes have pods, and how full these nodes are.
-public struct ClusterUse: Equatable, Sendable {
-    public var nodes = 0
-    /// Nodes with a pod that could run elsewhere. Those of DaemonSets cannot.
-    public var nodesInUse = 0
-    /// What pods request of the nodes in use, in percent.
-    public var cpuPercent = 0
-    public var memoryPercent = 0
-}
-
 extension PodDescription {
-    /// Whether it can run on one node only, as the pods of DaemonSets do.
-    public var isTiedToNode: Bool { demand.nodeNames != nil }
-
     /// The pod that a controller creates in its place: it has no node and waits.
     public var successor: PodDescription {
         var pod = self
@@ -67,6 +56,7 @@ extension SchedulerEngine {
         contents.nodes = table.nodes.compactMap { $0?.description }
         contents.nodeVolumes = table.volumes
         contents.budgets = budgets
+        contents.profiles = configuration.profiles
         contents.devices = devices.contents
         // In the order in which they came, so that a simulation repeats itself.
         contents.pods = pods.values.sorted { $0.number < $1.number }.map { entry in
@@ -77,23 +67,16 @@ extension SchedulerEngine {
         return contents
     }
 
-    public var use: ClusterUse {
-        var use = ClusterUse(nodes: table.nodeCount)
-        var (cpu, memory) = ((used: 0.0, all: 0.0), (used: 0.0, all: 0.0))
-        for (node, info) in table.nodes.enumerated() {
-            guard info?.pods.contains(where: { $0.podClass.nodeNames == nil }) == true else { continue }
-            use.nodesInUse += 1
-            func add(_ row: Int, to sum: inout (used: Double, all: Double)) {
-                sum.used += Double(table.requested[row * table.stride + node])
-                sum.all += Double(table.allocatable[row * table.stride + node])
-            }
-            add(NodeTable.cpuRow, to: &cpu)
-            add(NodeTable.memoryRow, to: &memory)
+    /// Changes the claims of a placement as if they were written, and makes the one that the scheduler would create.
+    mutating func settle(_ placement: Placement) {
+        for placed in placement.claims {
+            guard let extended = placed.extended else { continue }
+            var claim = DeviceClaimDescription(
+                uid: "simulated \(placed.uid)", owner: placement.uid, spec: extended.spec, allocation: placed.allocation)
+            claim.isForResources = true
+            claim.users = [placement.uid]
+            update(deviceClaim: claim, named: PodName(placement.pod.namespace, claim.uid), now: .zero)
         }
-        func percent(_ sum: (used: Double, all: Double)) -> Int {
-            sum.all > 0 ? Int(min(max(100 * sum.used / sum.all, 0), 1000).rounded()) : 0
-        }
-        (use.cpuPercent, use.memoryPercent) = (percent(cpu), percent(memory))
-        return use
+        applyAllocation(of: placement, now: .zero)
     }
 }

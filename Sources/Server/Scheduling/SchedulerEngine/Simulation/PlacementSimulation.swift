@@ -24,7 +24,7 @@ public struct PlacementSimulation: ~Copyable {
 
     /// - Parameter strategy: Used for this simulation only.
     public init(of cluster: ClusterContents, strategy: any SchedulingStrategy) {
-        var engine = SchedulerEngine(.init(deviceSelectors: cluster.devices.selectors), strategy: strategy)
+        var engine = SchedulerEngine(.init(profiles: cluster.profiles, deviceSelectors: cluster.devices.selectors), strategy: strategy)
         for node in cluster.nodes { engine.upsert(node) }
         for (name, volumes) in cluster.nodeVolumes { engine.update(volumes, ofNode: name) }
         for (name, labels) in cluster.namespaces { engine.update(namespace: name, labels: labels) }
@@ -69,9 +69,11 @@ public struct PlacementSimulation: ~Copyable {
         }
     }
 
-    /// Places all running pods anew, except those that can run nowhere else.
+    /// Places all running pods anew, except those that can run nowhere else and those of other schedulers.
     public mutating func replaceAll(successor: (PodDescription) -> PodDescription) {
-        let running = engine.contents.pods.filter { $0.nodeName != nil && !$0.isTiedToNode }
+        let running = engine.contents.pods.filter {
+            $0.nodeName != nil && !$0.isTiedToNode && engine.configuration.profiles[$0.schedulerName] != nil
+        }
         for pod in running { remove(pod) }
         for pod in running where !pod.isTerminating { add(successor(pod), from: pod.nodeName) }
     }
@@ -109,7 +111,7 @@ public struct PlacementSimulation: ~Copyable {
             case .bind(let placement):
                 outcomes[placement.pod]?.node = placement.node
                 outcomes[placement.pod]?.message = ""
-                engine.applyAllocation(of: placement, now: .zero)
+                engine.settle(placement)
             case .reject(let rejection):
                 outcomes[rejection.pod]?.message = rejection.message
                 for victim in rejection.preemption?.victims ?? [] {
@@ -121,7 +123,34 @@ public struct PlacementSimulation: ~Copyable {
                 }
             }
         }
-        return order.compactMap { name in
+        return currentOutcomes
+    }
+
+    /// Plans moves that make room for the pods that ``run()`` has not placed, and that free nodes. The copy of the
+    /// cluster is then as it would be after these moves.
+    ///
+    /// - Parameter prices: By the name of the node. If all nodes in use have one, expensive nodes are freed first.
+    /// - Returns: Also the new outcome of each pod that looked for a node.
+    public mutating func consolidate(
+        _ limits: ConsolidationLimits, prices: [String: Double] = [:],
+        successor: @escaping (PodDescription) -> PodDescription = \.successor
+    ) -> (plan: ConsolidationPlan, outcomes: [Outcome]) {
+        let workloads: [String: WorkloadSpread] = engine.use.workloads
+        var planner = ConsolidationPlanner(
+            exchange(&engine, with: SchedulerEngine()), limits: limits, prices: prices, workloads: workloads,
+            successor: successor)
+        planner.run()
+        swap(&engine, &planner.engine)
+        for name in order where outcomes[name]?.node == nil {
+            guard let node = engine.pods[name]?.nodeName else { continue }
+            outcomes[name]?.node = node
+            outcomes[name]?.message = ""
+        }
+        return (planner.plan, currentOutcomes)
+    }
+
+    private var currentOutcomes: [Outcome] {
+        order.compactMap { name in
             var outcome = outcomes[name]
             if outcome?.node == nil, let reason = engine.pod(named: name)?.waitsForClaims { outcome?.message = reason }
             return outcome

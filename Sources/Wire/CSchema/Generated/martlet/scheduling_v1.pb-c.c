@@ -71,7 +71,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy__des
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_spec__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_spec__field_descriptors[5] =
 {
   {
     "strategy",
@@ -121,17 +121,30 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "rebalance",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SchedulingPolicySpec, rebalance),
+    &martlet__scheduling__v1__rebalance_spec__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__scheduling_policy_spec__field_indices_by_name[] = {
   1,   /* field[1] = config */
   3,   /* field[3] = promoteAfter */
+  4,   /* field[4] = rebalance */
   2,   /* field[2] = shadow */
   0,   /* field[0] = strategy */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__scheduling_policy_spec__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec__descriptor =
 {
@@ -141,14 +154,78 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec
   "Martlet__Scheduling__V1__SchedulingPolicySpec",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingPolicySpec),
-  4,
+  5,
   martlet__scheduling__v1__scheduling_policy_spec__field_descriptors,
   martlet__scheduling__v1__scheduling_policy_spec__field_indices_by_name,
   1,  martlet__scheduling__v1__scheduling_policy_spec__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_status__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__field_descriptors[3] =
+{
+  {
+    "mode",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, mode),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "maxEvictionsPerHour",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT32,
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, has_maxevictionsperhour),
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, maxevictionsperhour),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "maxEvictionsPerNode",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT32,
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, has_maxevictionspernode),
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, maxevictionspernode),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__rebalance_spec__field_indices_by_name[] = {
+  1,   /* field[1] = maxEvictionsPerHour */
+  2,   /* field[2] = maxEvictionsPerNode */
+  0,   /* field[0] = mode */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__rebalance_spec__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.RebalanceSpec",
+  "RebalanceSpec",
+  "Martlet__Scheduling__V1__RebalanceSpec",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__RebalanceSpec),
+  3,
+  martlet__scheduling__v1__rebalance_spec__field_descriptors,
+  martlet__scheduling__v1__rebalance_spec__field_indices_by_name,
+  1,  martlet__scheduling__v1__rebalance_spec__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_status__field_descriptors[5] =
 {
   {
     "active",
@@ -198,17 +275,30 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "rebalance",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SchedulingPolicyStatus, rebalance),
+    &martlet__scheduling__v1__rebalance_status__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__scheduling_policy_status__field_indices_by_name[] = {
   0,   /* field[0] = active */
   1,   /* field[1] = conditions */
   3,   /* field[3] = observedGeneration */
+  4,   /* field[4] = rebalance */
   2,   /* field[2] = shadow */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__scheduling_policy_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 5 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_status__descriptor =
 {
@@ -218,10 +308,397 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_stat
   "Martlet__Scheduling__V1__SchedulingPolicyStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingPolicyStatus),
-  4,
+  5,
   martlet__scheduling__v1__scheduling_policy_status__field_descriptors,
   martlet__scheduling__v1__scheduling_policy_status__field_indices_by_name,
   1,  martlet__scheduling__v1__scheduling_policy_status__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[12] =
+{
+  {
+    "phase",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, phase),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "message",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, message),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "planTime",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, plantime),
+    &kubernetes__meta__v1__time__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "nodesInUse",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, has_nodesinuse),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, nodesinuse),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "nodesToFree",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, has_nodestofree),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, nodestofree),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "plannedMoves",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, has_plannedmoves),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, plannedmoves),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "completedMoves",
+    7,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, has_completedmoves),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, completedmoves),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "moves",
+    8,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, n_moves),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, moves),
+    &martlet__scheduling__v1__pod_move__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "evictions",
+    9,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, has_evictions),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, evictions),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "freedNodes",
+    10,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, has_freednodes),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, freednodes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "evictionsLastHour",
+    11,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, has_evictionslasthour),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, evictionslasthour),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "recentEvictions",
+    12,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, n_recentevictions),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, recentevictions),
+    &martlet__scheduling__v1__eviction_count__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_by_name[] = {
+  6,   /* field[6] = completedMoves */
+  8,   /* field[8] = evictions */
+  10,   /* field[10] = evictionsLastHour */
+  9,   /* field[9] = freedNodes */
+  1,   /* field[1] = message */
+  7,   /* field[7] = moves */
+  3,   /* field[3] = nodesInUse */
+  4,   /* field[4] = nodesToFree */
+  0,   /* field[0] = phase */
+  2,   /* field[2] = planTime */
+  5,   /* field[5] = plannedMoves */
+  11,   /* field[11] = recentEvictions */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__rebalance_status__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 12 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.RebalanceStatus",
+  "RebalanceStatus",
+  "Martlet__Scheduling__V1__RebalanceStatus",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__RebalanceStatus),
+  12,
+  martlet__scheduling__v1__rebalance_status__field_descriptors,
+  martlet__scheduling__v1__rebalance_status__field_indices_by_name,
+  1,  martlet__scheduling__v1__rebalance_status__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__eviction_count__field_descriptors[2] =
+{
+  {
+    "time",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__EvictionCount, time),
+    &kubernetes__meta__v1__time__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "count",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__EvictionCount, has_count),
+    offsetof(Martlet__Scheduling__V1__EvictionCount, count),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__eviction_count__field_indices_by_name[] = {
+  1,   /* field[1] = count */
+  0,   /* field[0] = time */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__eviction_count__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__eviction_count__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.EvictionCount",
+  "EvictionCount",
+  "Martlet__Scheduling__V1__EvictionCount",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__EvictionCount),
+  2,
+  martlet__scheduling__v1__eviction_count__field_descriptors,
+  martlet__scheduling__v1__eviction_count__field_indices_by_name,
+  1,  martlet__scheduling__v1__eviction_count__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_move__field_descriptors[10] =
+{
+  {
+    "namespace",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, namespace_),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "name",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, name),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "uid",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, uid),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "from",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, from),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "to",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, to),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "makesRoomFor",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, makesroomfor),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "phase",
+    7,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, phase),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "startTime",
+    8,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, starttime),
+    &kubernetes__meta__v1__time__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "controllerUID",
+    9,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, controlleruid),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "replacement",
+    10,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PodMove, replacement),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__pod_move__field_indices_by_name[] = {
+  8,   /* field[8] = controllerUID */
+  3,   /* field[3] = from */
+  5,   /* field[5] = makesRoomFor */
+  1,   /* field[1] = name */
+  0,   /* field[0] = namespace */
+  6,   /* field[6] = phase */
+  9,   /* field[9] = replacement */
+  7,   /* field[7] = startTime */
+  4,   /* field[4] = to */
+  2,   /* field[2] = uid */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__pod_move__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 10 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_move__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.PodMove",
+  "PodMove",
+  "Martlet__Scheduling__V1__PodMove",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__PodMove),
+  10,
+  martlet__scheduling__v1__pod_move__field_descriptors,
+  martlet__scheduling__v1__pod_move__field_indices_by_name,
+  1,  martlet__scheduling__v1__pod_move__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -1007,7 +1484,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simulation_spec__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simulation_spec__field_descriptors[7] =
 {
   {
     "pods",
@@ -1081,9 +1558,22 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simula
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "consolidate",
+    7,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationSpec, consolidate),
+    &martlet__scheduling__v1__consolidation_spec__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__scheduling_simulation_spec__field_indices_by_name[] = {
   4,   /* field[4] = config */
+  6,   /* field[6] = consolidate */
   1,   /* field[1] = drain */
   2,   /* field[2] = nodes */
   0,   /* field[0] = pods */
@@ -1093,7 +1583,7 @@ static const unsigned martlet__scheduling__v1__scheduling_simulation_spec__field
 static const ProtobufCIntRange martlet__scheduling__v1__scheduling_simulation_spec__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_spec__descriptor =
 {
@@ -1103,10 +1593,61 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_
   "Martlet__Scheduling__V1__SchedulingSimulationSpec",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingSimulationSpec),
-  6,
+  7,
   martlet__scheduling__v1__scheduling_simulation_spec__field_descriptors,
   martlet__scheduling__v1__scheduling_simulation_spec__field_indices_by_name,
   1,  martlet__scheduling__v1__scheduling_simulation_spec__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__consolidation_spec__field_descriptors[2] =
+{
+  {
+    "maxEvictions",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT32,
+    offsetof(Martlet__Scheduling__V1__ConsolidationSpec, has_maxevictions),
+    offsetof(Martlet__Scheduling__V1__ConsolidationSpec, maxevictions),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "maxEvictionsPerNode",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT32,
+    offsetof(Martlet__Scheduling__V1__ConsolidationSpec, has_maxevictionspernode),
+    offsetof(Martlet__Scheduling__V1__ConsolidationSpec, maxevictionspernode),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__consolidation_spec__field_indices_by_name[] = {
+  0,   /* field[0] = maxEvictions */
+  1,   /* field[1] = maxEvictionsPerNode */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__consolidation_spec__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 2 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__consolidation_spec__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.ConsolidationSpec",
+  "ConsolidationSpec",
+  "Martlet__Scheduling__V1__ConsolidationSpec",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__ConsolidationSpec),
+  2,
+  martlet__scheduling__v1__consolidation_spec__field_descriptors,
+  martlet__scheduling__v1__consolidation_spec__field_indices_by_name,
+  1,  martlet__scheduling__v1__consolidation_spec__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -1289,7 +1830,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__descr
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simulation_status__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simulation_status__field_descriptors[6] =
 {
   {
     "pods",
@@ -1315,15 +1856,67 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simula
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "moves",
+    3,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, n_moves),
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, moves),
+    &martlet__scheduling__v1__pod_move__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "freedNodes",
+    4,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, n_freednodes),
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, freednodes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "keptNodes",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, n_keptnodes),
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, keptnodes),
+    &martlet__scheduling__v1__kept_node__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "lostRedundancy",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, n_lostredundancy),
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, lostredundancy),
+    &martlet__scheduling__v1__concentrated_workload__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__scheduling_simulation_status__field_indices_by_name[] = {
+  3,   /* field[3] = freedNodes */
+  4,   /* field[4] = keptNodes */
+  5,   /* field[5] = lostRedundancy */
+  2,   /* field[2] = moves */
   0,   /* field[0] = pods */
   1,   /* field[1] = summary */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__scheduling_simulation_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_status__descriptor =
 {
@@ -1333,10 +1926,190 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_
   "Martlet__Scheduling__V1__SchedulingSimulationStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingSimulationStatus),
-  2,
+  6,
   martlet__scheduling__v1__scheduling_simulation_status__field_descriptors,
   martlet__scheduling__v1__scheduling_simulation_status__field_indices_by_name,
   1,  martlet__scheduling__v1__scheduling_simulation_status__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__kept_node__field_descriptors[4] =
+{
+  {
+    "name",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__KeptNode, name),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reason",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__KeptNode, reason),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "message",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__KeptNode, message),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "pod",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__KeptNode, pod),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__kept_node__field_indices_by_name[] = {
+  2,   /* field[2] = message */
+  0,   /* field[0] = name */
+  3,   /* field[3] = pod */
+  1,   /* field[1] = reason */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__kept_node__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__kept_node__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.KeptNode",
+  "KeptNode",
+  "Martlet__Scheduling__V1__KeptNode",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__KeptNode),
+  4,
+  martlet__scheduling__v1__kept_node__field_descriptors,
+  martlet__scheduling__v1__kept_node__field_indices_by_name,
+  1,  martlet__scheduling__v1__kept_node__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__concentrated_workload__field_descriptors[6] =
+{
+  {
+    "namespace",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__ConcentratedWorkload, namespace_),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "kind",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__ConcentratedWorkload, kind),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "name",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__ConcentratedWorkload, name),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "replicas",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ConcentratedWorkload, has_replicas),
+    offsetof(Martlet__Scheduling__V1__ConcentratedWorkload, replicas),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "topology",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__ConcentratedWorkload, topology),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "domain",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__ConcentratedWorkload, domain),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__concentrated_workload__field_indices_by_name[] = {
+  5,   /* field[5] = domain */
+  1,   /* field[1] = kind */
+  2,   /* field[2] = name */
+  0,   /* field[0] = namespace */
+  3,   /* field[3] = replicas */
+  4,   /* field[4] = topology */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__concentrated_workload__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 6 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__concentrated_workload__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.ConcentratedWorkload",
+  "ConcentratedWorkload",
+  "Martlet__Scheduling__V1__ConcentratedWorkload",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__ConcentratedWorkload),
+  6,
+  martlet__scheduling__v1__concentrated_workload__field_descriptors,
+  martlet__scheduling__v1__concentrated_workload__field_indices_by_name,
+  1,  martlet__scheduling__v1__concentrated_workload__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -1430,7 +2203,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_placement__d
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__simulation_summary__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__simulation_summary__field_descriptors[6] =
 {
   {
     "placed",
@@ -1492,10 +2265,23 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__simulation_summar
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "minNodes",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__SimulationSummary, has_minnodes),
+    offsetof(Martlet__Scheduling__V1__SimulationSummary, minnodes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__simulation_summary__field_indices_by_name[] = {
   4,   /* field[4] = after */
   3,   /* field[3] = before */
+  5,   /* field[5] = minNodes */
   1,   /* field[1] = moved */
   0,   /* field[0] = placed */
   2,   /* field[2] = unschedulable */
@@ -1503,7 +2289,7 @@ static const unsigned martlet__scheduling__v1__simulation_summary__field_indices
 static const ProtobufCIntRange martlet__scheduling__v1__simulation_summary__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__simulation_summary__descriptor =
 {
@@ -1513,14 +2299,14 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__simulation_summary__de
   "Martlet__Scheduling__V1__SimulationSummary",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SimulationSummary),
-  5,
+  6,
   martlet__scheduling__v1__simulation_summary__field_descriptors,
   martlet__scheduling__v1__simulation_summary__field_indices_by_name,
   1,  martlet__scheduling__v1__simulation_summary__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__cluster_use__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__cluster_use__field_descriptors[10] =
 {
   {
     "nodes",
@@ -1570,17 +2356,95 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__cluster_use__fiel
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "gpus",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ClusterUse, has_gpus),
+    offsetof(Martlet__Scheduling__V1__ClusterUse, gpus),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "gpusOfNodesInUse",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ClusterUse, has_gpusofnodesinuse),
+    offsetof(Martlet__Scheduling__V1__ClusterUse, gpusofnodesinuse),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "gpusRequested",
+    7,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ClusterUse, has_gpusrequested),
+    offsetof(Martlet__Scheduling__V1__ClusterUse, gpusrequested),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cost",
+    8,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__ClusterUse, cost),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "workloadsOnOneNode",
+    9,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ClusterUse, has_workloadsononenode),
+    offsetof(Martlet__Scheduling__V1__ClusterUse, workloadsononenode),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "workloadsInOneZone",
+    10,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ClusterUse, has_workloadsinonezone),
+    offsetof(Martlet__Scheduling__V1__ClusterUse, workloadsinonezone),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__cluster_use__field_indices_by_name[] = {
+  7,   /* field[7] = cost */
   2,   /* field[2] = cpuUtilization */
+  4,   /* field[4] = gpus */
+  5,   /* field[5] = gpusOfNodesInUse */
+  6,   /* field[6] = gpusRequested */
   3,   /* field[3] = memoryUtilization */
   0,   /* field[0] = nodes */
   1,   /* field[1] = nodesInUse */
+  9,   /* field[9] = workloadsInOneZone */
+  8,   /* field[8] = workloadsOnOneNode */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__cluster_use__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 10 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__cluster_use__descriptor =
 {
@@ -1590,7 +2454,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__cluster_use__descripto
   "Martlet__Scheduling__V1__ClusterUse",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__ClusterUse),
-  4,
+  10,
   martlet__scheduling__v1__cluster_use__field_descriptors,
   martlet__scheduling__v1__cluster_use__field_indices_by_name,
   1,  martlet__scheduling__v1__cluster_use__number_ranges,

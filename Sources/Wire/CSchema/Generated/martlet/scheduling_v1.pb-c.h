@@ -23,7 +23,11 @@ PROTOBUF_C__BEGIN_DECLS
 
 typedef struct Martlet__Scheduling__V1__SchedulingPolicy Martlet__Scheduling__V1__SchedulingPolicy;
 typedef struct Martlet__Scheduling__V1__SchedulingPolicySpec Martlet__Scheduling__V1__SchedulingPolicySpec;
+typedef struct Martlet__Scheduling__V1__RebalanceSpec Martlet__Scheduling__V1__RebalanceSpec;
 typedef struct Martlet__Scheduling__V1__SchedulingPolicyStatus Martlet__Scheduling__V1__SchedulingPolicyStatus;
+typedef struct Martlet__Scheduling__V1__RebalanceStatus Martlet__Scheduling__V1__RebalanceStatus;
+typedef struct Martlet__Scheduling__V1__EvictionCount Martlet__Scheduling__V1__EvictionCount;
+typedef struct Martlet__Scheduling__V1__PodMove Martlet__Scheduling__V1__PodMove;
 typedef struct Martlet__Scheduling__V1__ActiveStrategy Martlet__Scheduling__V1__ActiveStrategy;
 typedef struct Martlet__Scheduling__V1__ShadowComparison Martlet__Scheduling__V1__ShadowComparison;
 typedef struct Martlet__Scheduling__V1__ShadowDifference Martlet__Scheduling__V1__ShadowDifference;
@@ -36,10 +40,13 @@ typedef struct Martlet__Scheduling__V1__FailedFilter Martlet__Scheduling__V1__Fa
 typedef struct Martlet__Scheduling__V1__FailedFilter__MissingEntry Martlet__Scheduling__V1__FailedFilter__MissingEntry;
 typedef struct Martlet__Scheduling__V1__SchedulingSimulation Martlet__Scheduling__V1__SchedulingSimulation;
 typedef struct Martlet__Scheduling__V1__SchedulingSimulationSpec Martlet__Scheduling__V1__SchedulingSimulationSpec;
+typedef struct Martlet__Scheduling__V1__ConsolidationSpec Martlet__Scheduling__V1__ConsolidationSpec;
 typedef struct Martlet__Scheduling__V1__SimulatedPods Martlet__Scheduling__V1__SimulatedPods;
 typedef struct Martlet__Scheduling__V1__SimulatedNodes Martlet__Scheduling__V1__SimulatedNodes;
 typedef struct Martlet__Scheduling__V1__SimulatedNodes__LabelsEntry Martlet__Scheduling__V1__SimulatedNodes__LabelsEntry;
 typedef struct Martlet__Scheduling__V1__SchedulingSimulationStatus Martlet__Scheduling__V1__SchedulingSimulationStatus;
+typedef struct Martlet__Scheduling__V1__KeptNode Martlet__Scheduling__V1__KeptNode;
+typedef struct Martlet__Scheduling__V1__ConcentratedWorkload Martlet__Scheduling__V1__ConcentratedWorkload;
 typedef struct Martlet__Scheduling__V1__SimulatedPlacement Martlet__Scheduling__V1__SimulatedPlacement;
 typedef struct Martlet__Scheduling__V1__SimulationSummary Martlet__Scheduling__V1__SimulationSummary;
 typedef struct Martlet__Scheduling__V1__ClusterUse Martlet__Scheduling__V1__ClusterUse;
@@ -69,10 +76,25 @@ struct  Martlet__Scheduling__V1__SchedulingPolicySpec
   Kubernetes__Runtime__RawExtension *config;
   char *shadow;
   Kubernetes__Meta__V1__Duration *promoteafter;
+  Martlet__Scheduling__V1__RebalanceSpec *rebalance;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_POLICY_SPEC__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_policy_spec__descriptor) \
-    , NULL, NULL, NULL, NULL }
+    , NULL, NULL, NULL, NULL, NULL }
+
+
+struct  Martlet__Scheduling__V1__RebalanceSpec
+{
+  ProtobufCMessage base;
+  char *mode;
+  protobuf_c_boolean has_maxevictionsperhour;
+  int32_t maxevictionsperhour;
+  protobuf_c_boolean has_maxevictionspernode;
+  int32_t maxevictionspernode;
+};
+#define MARTLET__SCHEDULING__V1__REBALANCE_SPEC__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_spec__descriptor) \
+    , NULL, 0, 0, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__SchedulingPolicyStatus
@@ -84,10 +106,72 @@ struct  Martlet__Scheduling__V1__SchedulingPolicyStatus
   Martlet__Scheduling__V1__ShadowComparison *shadow;
   protobuf_c_boolean has_observedgeneration;
   int64_t observedgeneration;
+  Martlet__Scheduling__V1__RebalanceStatus *rebalance;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_POLICY_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_policy_status__descriptor) \
-    , NULL, 0,NULL, NULL, 0, 0 }
+    , NULL, 0,NULL, NULL, 0, 0, NULL }
+
+
+struct  Martlet__Scheduling__V1__RebalanceStatus
+{
+  ProtobufCMessage base;
+  char *phase;
+  char *message;
+  Kubernetes__Meta__V1__Time *plantime;
+  protobuf_c_boolean has_nodesinuse;
+  int64_t nodesinuse;
+  protobuf_c_boolean has_nodestofree;
+  int64_t nodestofree;
+  protobuf_c_boolean has_plannedmoves;
+  int64_t plannedmoves;
+  protobuf_c_boolean has_completedmoves;
+  int64_t completedmoves;
+  size_t n_moves;
+  Martlet__Scheduling__V1__PodMove **moves;
+  protobuf_c_boolean has_evictions;
+  int64_t evictions;
+  protobuf_c_boolean has_freednodes;
+  int64_t freednodes;
+  protobuf_c_boolean has_evictionslasthour;
+  int64_t evictionslasthour;
+  size_t n_recentevictions;
+  Martlet__Scheduling__V1__EvictionCount **recentevictions;
+};
+#define MARTLET__SCHEDULING__V1__REBALANCE_STATUS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_status__descriptor) \
+    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL }
+
+
+struct  Martlet__Scheduling__V1__EvictionCount
+{
+  ProtobufCMessage base;
+  Kubernetes__Meta__V1__Time *time;
+  protobuf_c_boolean has_count;
+  int64_t count;
+};
+#define MARTLET__SCHEDULING__V1__EVICTION_COUNT__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__eviction_count__descriptor) \
+    , NULL, 0, 0 }
+
+
+struct  Martlet__Scheduling__V1__PodMove
+{
+  ProtobufCMessage base;
+  char *namespace_;
+  char *name;
+  char *uid;
+  char *from;
+  char *to;
+  char *makesroomfor;
+  char *phase;
+  Kubernetes__Meta__V1__Time *starttime;
+  char *controlleruid;
+  char *replacement;
+};
+#define MARTLET__SCHEDULING__V1__POD_MOVE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__pod_move__descriptor) \
+    , NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL }
 
 
 struct  Martlet__Scheduling__V1__ActiveStrategy
@@ -252,10 +336,24 @@ struct  Martlet__Scheduling__V1__SchedulingSimulationSpec
   Kubernetes__Runtime__RawExtension *config;
   protobuf_c_boolean has_replacerunning;
   protobuf_c_boolean replacerunning;
+  Martlet__Scheduling__V1__ConsolidationSpec *consolidate;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_SIMULATION_SPEC__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_simulation_spec__descriptor) \
-    , 0,NULL, 0,NULL, 0,NULL, NULL, NULL, 0, 0 }
+    , 0,NULL, 0,NULL, 0,NULL, NULL, NULL, 0, 0, NULL }
+
+
+struct  Martlet__Scheduling__V1__ConsolidationSpec
+{
+  ProtobufCMessage base;
+  protobuf_c_boolean has_maxevictions;
+  int32_t maxevictions;
+  protobuf_c_boolean has_maxevictionspernode;
+  int32_t maxevictionspernode;
+};
+#define MARTLET__SCHEDULING__V1__CONSOLIDATION_SPEC__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__consolidation_spec__descriptor) \
+    , 0, 0, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__SimulatedPods
@@ -302,10 +400,47 @@ struct  Martlet__Scheduling__V1__SchedulingSimulationStatus
   size_t n_pods;
   Martlet__Scheduling__V1__SimulatedPlacement **pods;
   Martlet__Scheduling__V1__SimulationSummary *summary;
+  size_t n_moves;
+  Martlet__Scheduling__V1__PodMove **moves;
+  size_t n_freednodes;
+  char **freednodes;
+  size_t n_keptnodes;
+  Martlet__Scheduling__V1__KeptNode **keptnodes;
+  size_t n_lostredundancy;
+  Martlet__Scheduling__V1__ConcentratedWorkload **lostredundancy;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_SIMULATION_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_simulation_status__descriptor) \
-    , 0,NULL, NULL }
+    , 0,NULL, NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL }
+
+
+struct  Martlet__Scheduling__V1__KeptNode
+{
+  ProtobufCMessage base;
+  char *name;
+  char *reason;
+  char *message;
+  char *pod;
+};
+#define MARTLET__SCHEDULING__V1__KEPT_NODE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__kept_node__descriptor) \
+    , NULL, NULL, NULL, NULL }
+
+
+struct  Martlet__Scheduling__V1__ConcentratedWorkload
+{
+  ProtobufCMessage base;
+  char *namespace_;
+  char *kind;
+  char *name;
+  protobuf_c_boolean has_replicas;
+  int64_t replicas;
+  char *topology;
+  char *domain;
+};
+#define MARTLET__SCHEDULING__V1__CONCENTRATED_WORKLOAD__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__concentrated_workload__descriptor) \
+    , NULL, NULL, NULL, 0, 0, NULL, NULL }
 
 
 struct  Martlet__Scheduling__V1__SimulatedPlacement
@@ -333,10 +468,12 @@ struct  Martlet__Scheduling__V1__SimulationSummary
   int64_t unschedulable;
   Martlet__Scheduling__V1__ClusterUse *before;
   Martlet__Scheduling__V1__ClusterUse *after;
+  protobuf_c_boolean has_minnodes;
+  int64_t minnodes;
 };
 #define MARTLET__SCHEDULING__V1__SIMULATION_SUMMARY__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__simulation_summary__descriptor) \
-    , 0, 0, 0, 0, 0, 0, NULL, NULL }
+    , 0, 0, 0, 0, 0, 0, NULL, NULL, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__ClusterUse
@@ -350,10 +487,21 @@ struct  Martlet__Scheduling__V1__ClusterUse
   int64_t cpuutilization;
   protobuf_c_boolean has_memoryutilization;
   int64_t memoryutilization;
+  protobuf_c_boolean has_gpus;
+  int64_t gpus;
+  protobuf_c_boolean has_gpusofnodesinuse;
+  int64_t gpusofnodesinuse;
+  protobuf_c_boolean has_gpusrequested;
+  int64_t gpusrequested;
+  char *cost;
+  protobuf_c_boolean has_workloadsononenode;
+  int64_t workloadsononenode;
+  protobuf_c_boolean has_workloadsinonezone;
+  int64_t workloadsinonezone;
 };
 #define MARTLET__SCHEDULING__V1__CLUSTER_USE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__cluster_use__descriptor) \
-    , 0, 0, 0, 0, 0, 0, 0, 0 }
+    , 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, NULL, 0, 0, 0, 0 }
 
 
 /* --- per-message closures --- */
@@ -364,8 +512,20 @@ typedef void (*Martlet__Scheduling__V1__SchedulingPolicy_Closure)
 typedef void (*Martlet__Scheduling__V1__SchedulingPolicySpec_Closure)
                  (const Martlet__Scheduling__V1__SchedulingPolicySpec *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduling__V1__RebalanceSpec_Closure)
+                 (const Martlet__Scheduling__V1__RebalanceSpec *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduling__V1__SchedulingPolicyStatus_Closure)
                  (const Martlet__Scheduling__V1__SchedulingPolicyStatus *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__RebalanceStatus_Closure)
+                 (const Martlet__Scheduling__V1__RebalanceStatus *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__EvictionCount_Closure)
+                 (const Martlet__Scheduling__V1__EvictionCount *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__PodMove_Closure)
+                 (const Martlet__Scheduling__V1__PodMove *message,
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__ActiveStrategy_Closure)
                  (const Martlet__Scheduling__V1__ActiveStrategy *message,
@@ -403,6 +563,9 @@ typedef void (*Martlet__Scheduling__V1__SchedulingSimulation_Closure)
 typedef void (*Martlet__Scheduling__V1__SchedulingSimulationSpec_Closure)
                  (const Martlet__Scheduling__V1__SchedulingSimulationSpec *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduling__V1__ConsolidationSpec_Closure)
+                 (const Martlet__Scheduling__V1__ConsolidationSpec *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduling__V1__SimulatedPods_Closure)
                  (const Martlet__Scheduling__V1__SimulatedPods *message,
                   void *closure_data);
@@ -414,6 +577,12 @@ typedef void (*Martlet__Scheduling__V1__SimulatedNodes_Closure)
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__SchedulingSimulationStatus_Closure)
                  (const Martlet__Scheduling__V1__SchedulingSimulationStatus *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__KeptNode_Closure)
+                 (const Martlet__Scheduling__V1__KeptNode *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__ConcentratedWorkload_Closure)
+                 (const Martlet__Scheduling__V1__ConcentratedWorkload *message,
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__SimulatedPlacement_Closure)
                  (const Martlet__Scheduling__V1__SimulatedPlacement *message,
@@ -432,7 +601,11 @@ typedef void (*Martlet__Scheduling__V1__ClusterUse_Closure)
 
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__eviction_count__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_move__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__active_strategy__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__shadow_comparison__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__shadow_difference__descriptor;
@@ -445,10 +618,13 @@ extern const ProtobufCMessageDescriptor martlet__scheduling__v1__failed_filter__
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__failed_filter__missing_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_spec__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__consolidation_spec__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_pods__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__labels_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__kept_node__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__concentrated_workload__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_placement__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulation_summary__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__cluster_use__descriptor;

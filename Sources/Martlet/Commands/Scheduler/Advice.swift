@@ -1,0 +1,193 @@
+import ControlPlane
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// What `martlet scheduler advise` has found out about a cluster.
+struct Advice {
+    typealias Simulation = MartletSchedulingV1.SchedulingSimulationStatus
+
+    struct Forecast {
+        var strategy: String
+        /// The consolidation of the cluster as it is.
+        var plan: Simulation
+        /// The cluster if the strategy had placed all pods.
+        var fresh: Simulation
+    }
+
+    /// Pending pods of one controller that have the same fate.
+    struct PendingPods {
+        var names: [PodName]
+        /// Why they fit nowhere now; empty if they fit.
+        var reason: String
+        var smallestChange: String
+        /// The first pod's node after the best plan; empty if it has none.
+        var node: String
+        /// The moves that make room for them.
+        var evictions: Int
+    }
+
+    /// Largest number of groups of pending pods that are explained node by node.
+    private static let explainedMax = 50
+
+    let source: String
+    let forecasts: [Forecast]
+    /// The one that leaves the fewest pods pending at the lowest cost.
+    let best: Forecast
+    let runningPods: Int
+    /// By the name of the node.
+    let instanceTypes: [String: String]
+    private(set) var pending: [PendingPods] = []
+    private(set) var notes: [String]
+
+    var now: MartletSchedulingV1.ClusterUse { best.plan.summary.before }
+
+    /// - Precondition: There is a forecast.
+    init(
+        of read: ClusterObjects, _ forecasts: [Forecast], _ cluster: StoredCluster, pricedNodes: Set<String>,
+        expectsPrices: Bool
+    ) {
+        source = read.source
+        self.forecasts = forecasts
+        best = forecasts.min { $0.rank.lexicographicallyPrecedes($1.rank) } ?? forecasts[0]
+        let nodes: [CoreV1.Node] = read.objects.compactMap(CoreV1.Node.init)
+        instanceTypes = Dictionary(
+            nodes.map { ($0.metadata.name, $0.metadata.label(NodePricing.instanceTypeLabel) ?? "") }, uniquingKeysWith: { $1 })
+        let pods: [PodName: CoreV1.Pod] = Dictionary(
+            read.objects.compactMap(CoreV1.Pod.init).map { (PodName($0.metadata.namespace, $0.metadata.name), $0) },
+            uniquingKeysWith: { $1 }
+        ).filter { !["Succeeded", "Failed"].contains($0.value.status.phase) }
+        runningPods = pods.values.count { !$0.spec.nodeName.isEmpty }
+        notes = read.gaps
+        notes += gaps(in: read, Array(pods.values))
+        if expectsPrices, let note = missingPrices(pricedNodes) { notes.append(note) }
+        pending = pendingPods(pods, cluster)
+    }
+
+    private func pendingPods(_ pods: [PodName: CoreV1.Pod], _ cluster: StoredCluster) -> [PendingPods] {
+        let evictions: [String: Int] = Dictionary(best.plan.moves.map { ($0.makesRoomFor, 1) }, uniquingKeysWith: +)
+        var groups: [PendingPods] = []
+        var indices: [[String]: Int] = [:]
+        for outcome in best.plan.pods where outcome.from.isEmpty {
+            let name = PodName(outcome.namespace, outcome.name)
+            guard let pod = pods[name], pod.metadata.deletionTimestamp == nil else { continue }
+            let owner: String = pod.metadata.ownerReferences.first { $0.controller == true }?.uid ?? "\(name)"
+            let key: [String] = [owner, outcome.message, "\(evictions["\(name)"] != nil)"]
+            if let index = indices[key] {
+                groups[index].names.append(name)
+                groups[index].evictions += evictions["\(name)"] ?? 0
+                continue
+            }
+            indices[key] = groups.count
+            var group = PendingPods(
+                names: [name], reason: outcome.message, smallestChange: "", node: outcome.node,
+                evictions: evictions["\(name)"] ?? 0)
+            if groups.count < Self.explainedMax, let status = cluster.explain(namespace: name.namespace, name: name.name) {
+                group.smallestChange = status.smallestChange
+                if group.reason.isEmpty, status.feasibleNodes == 0 { group.reason = status.obstacles }
+            }
+            // The scheduler's message ends with why preemption does not help.
+            for tail in [" no new claims to deallocate,", " still not schedulable,", " preemption:"] {
+                if let found = group.reason.firstRange(of: tail) { group.reason = String(group.reason[..<found.lowerBound]) }
+            }
+            groups.append(group)
+        }
+        return groups
+    }
+
+    /// What the objects suggest is missing.
+    private func gaps(in read: ClusterObjects, _ pods: [CoreV1.Pod]) -> [String] {
+        let kinds = Set(read.objects.map(\.type))
+        var notes: [String] = []
+        let homeless: Int = pods.count { !$0.spec.nodeName.isEmpty && instanceTypes[$0.spec.nodeName] == nil }
+        if homeless > 0 { notes.append("Pods on nodes that are not listed are ignored (\(homeless)).") }
+        let others: [String] = pods.map(\.spec.schedulerName).filter { !["", SchedulerProfile.defaultName].contains($0) }
+        for (name, pods) in Dictionary(grouping: others, by: { $0 }).sorted(by: { $0.key < $1.key }) {
+            notes.append("Pods of the scheduler \(name) are not moved (\(pods.count)). --scheduler-name \(name) includes them.")
+        }
+        guard read.isDump else { return notes }
+        let namespaces = Set(pods.map(\.metadata.namespace))
+        if namespaces.count == 1, let only = namespaces.first {
+            notes.append("All pods are in the namespace \(only). If the dump was made without -A, the nodes are fuller than shown.")
+        }
+        if !kinds.contains(PolicyV1.PodDisruptionBudget.messageType) {
+            notes.append("The dump has no PodDisruptionBudgets. If the cluster has some, add pdb to it.")
+        }
+        if !kinds.isSuperset(of: [CoreV1.PersistentVolume.messageType, CoreV1.PersistentVolumeClaim.messageType]),
+            pods.contains(where: { $0.spec.volumes.contains { $0.volumeSource.persistentVolumeClaim != nil } })
+        {
+            notes.append("Pods use persistent volumes, whose nodes and zones are unknown. Add pv and pvc to the dump.")
+        }
+        if !kinds.contains(ResourceV1.ResourceSlice.messageType), pods.contains(where: { !$0.spec.resourceClaims.isEmpty }) {
+            notes.append("Pods claim devices. Add resourceclaims, resourceslices and deviceclasses to the dump.")
+        }
+        return notes
+    }
+
+    private func missingPrices(_ pricedNodes: Set<String>) -> String? {
+        let missing: [String: String] = instanceTypes.filter { !pricedNodes.contains($0.key) }
+        guard !missing.isEmpty else { return nil }
+        let types: [String] = Set(missing.values).subtracting([""]).sorted()
+        let remedy: String = types.isEmpty ? "" : " Add --price for \(types.joined(separator: ", "))."
+        return "Nodes without a price count as 0 (\(missing.count) of \(instanceTypes.count)).\(remedy)"
+    }
+
+    var json: String {
+        var fields = JSONFields()
+        fields.add("source", source)
+        fields.add("runningPods", runningPods)
+        fields.add("now", json: now.tree.jsonText)
+        fields.add("bestStrategy", best.strategy)
+        fields.add("strategies", json: JSONFields.list(forecasts.map(\.json)))
+        fields.add("pendingPods", json: JSONFields.list(pending.map(\.json)))
+        fields.add("notes", json: JSONFields.list(notes.map(JSONFields.quoted)))
+        return fields.object
+    }
+}
+
+extension Advice.Forecast {
+    /// Lower is better. Where the plans save the same, it counts whether the saving lasts.
+    fileprivate var rank: [Double] {
+        let after: MartletSchedulingV1.ClusterUse = plan.summary.after
+        return [
+            Double(plan.summary.unschedulable), Double(after.cost) ?? 0, Double(after.nodesInUse),
+            Double(after.gpusOfNodesInUse), Double(fresh.summary.after.workloadsOnOneNode),
+            Double(fresh.summary.after.nodesInUse), Double(plan.summary.moved),
+        ]
+    }
+
+    fileprivate var json: String {
+        var withoutPods: Advice.Simulation = fresh
+        withoutPods.pods = []
+        var fields = JSONFields()
+        fields.add("strategy", strategy)
+        fields.add("nodesInUse", plan.summary.after.nodesInUse)
+        fields.add("evictions", plan.summary.moved)
+        fields.add("plan", json: plan.tree.jsonText)
+        fields.add("fromScratch", json: withoutPods.tree.jsonText)
+        return fields.object
+    }
+}
+
+extension Advice.PendingPods {
+    fileprivate var json: String {
+        var fields = JSONFields()
+        fields.add("pods", json: JSONFields.list(names.map { JSONFields.quoted("\($0)") }))
+        fields.add("reason", reason)
+        fields.add("smallestChange", smallestChange)
+        fields.add("node", node)
+        fields.add("evictions", evictions)
+        return fields.object
+    }
+}
+
+extension MartletSchedulingV1.PodPlacementStatus {
+    /// Why no node is feasible, in the scheduler's format.
+    var obstacles: String {
+        guard message.isEmpty else { return message }
+        let counts: [String: Int] = Dictionary(nodes.flatMap(\.failed).map { ($0.reason, 1) }, uniquingKeysWith: +)
+        let reasons: [String] = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { "\($0.value) \($0.key)" }
+        return "0/\(totalNodes) nodes are available: \(reasons.joined(separator: ", "))."
+    }
+}

@@ -1,0 +1,174 @@
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// Formats advice for people.
+struct AdviceText {
+    private typealias Use = MartletSchedulingV1.ClusterUse
+
+    /// Lists are cut after this number of entries.
+    private static let shownMax = 10
+
+    private let advice: Advice
+    private let listsAll: Bool
+    private let plan: Advice.Simulation
+
+    /// - Parameter listsAll: Whether lists are complete, and the moves are listed.
+    init(_ advice: Advice, listsAll: Bool) {
+        self.advice = advice
+        self.listsAll = listsAll
+        plan = advice.best.plan
+    }
+
+    var lines: [String] {
+        let sections: [[String]] = [
+            summary, comparison, freedNodes, keptNodes, listsAll ? moves : [], pendingPods, lostRedundancy,
+            advice.notes.isEmpty ? [] : ["Notes"] + advice.notes.map { "  \($0)" },
+        ]
+        return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
+    }
+
+    private var pendingCount: Int { advice.pending.reduce(0) { $0 + $1.names.count } }
+
+    private var summary: [String] {
+        let before: Use = plan.summary.before
+        let after: Use = plan.summary.after
+        let pods = "\(advice.runningPods.counting("running pod")), \(pendingCount) pending"
+        let head = "\(advice.source): \(before.nodes.counting("node")), \(pods)"
+        guard !plan.freedNodes.isEmpty else { return [head, "No node can be freed."] }
+        var savings: [String] = ["\(plan.freedNodes.count) of \(before.nodesInUse.counting("node")) in use"]
+        let gpus: Int = before.gpusOfNodesInUse - after.gpusOfNodesInUse
+        if gpus > 0 { savings.append("with \(gpus.counting("GPU"))") }
+        if let old = Double(before.cost), let new = Double(after.cost), old > new {
+            savings.append("which saves \(NodePricing.text(old - new)) (\(Int((100 * (old - new) / old).rounded())) %)")
+        }
+        let evictions: String = plan.moves.count { $0.makesRoomFor.isEmpty }.counting("eviction")
+        return [
+            head, "With \(advice.best.strategy), \(evictions) would free \(savings.joined(separator: ", ")).",
+            "The pods' requests need at least \(plan.summary.minNodes.counting("node")).",
+        ]
+    }
+
+    // MARK: The table
+
+    private var comparison: [String] {
+        let names: [String] = advice.forecasts.map { $0.strategy.uppercased() }
+        let plans: [MartletSchedulingV1.SimulationSummary] = advice.forecasts.map(\.plan.summary)
+        let fresh: [MartletSchedulingV1.SimulationSummary] = advice.forecasts.map(\.fresh.summary)
+        let blank: [String] = Array(repeating: "", count: names.count + 2)
+        let rows: [[String]] =
+            [["AFTER CONSOLIDATION", "NOW"] + names] + figures(plans, withUtilization: true)
+            + [["evictions needed", "-"] + plans.map { "\($0.moved)" }, blank, ["IF IT HAD PLACED ALL PODS", "NOW"] + names]
+            + figures(fresh, withUtilization: false)
+        return Self.table(rows, indent: "")
+    }
+
+    private func figures(_ results: [MartletSchedulingV1.SimulationSummary], withUtilization: Bool) -> [[String]] {
+        let now: Use = advice.now
+        func row(_ name: String, if isShown: Bool = true, _ value: (Use) -> String) -> [[String]] {
+            isShown ? [[name, value(now)] + results.map { value($0.after) }] : []
+        }
+        var rows: [[String]] = row("nodes in use") { "\($0.nodesInUse)" }
+        rows += row("  their cost", if: !now.cost.isEmpty) { $0.cost }
+        rows += row("  their GPUs", if: now.gpus > 0) { "\($0.gpusOfNodesInUse)" }
+        rows += row("  GPUs requested", if: now.gpus > 0 && withUtilization) { "\($0.gpusRequested)" }
+        rows += row("  CPU requested", if: withUtilization) { "\($0.cpuUtilization) %" }
+        rows += row("  memory requested", if: withUtilization) { "\($0.memoryUtilization) %" }
+        rows += row("workloads on one node") { "\($0.workloadsOnOneNode)" }
+        rows += row("workloads in one zone") { "\($0.workloadsInOneZone)" }
+        return rows + [["pending pods", "\(pendingCount)"] + results.map { "\($0.unschedulable)" }]
+    }
+
+    // MARK: The best plan
+
+    private var freedNodes: [String] {
+        guard !plan.freedNodes.isEmpty else { return [] }
+        let evictions: [String: Int] = Dictionary(plan.moves.map { ($0.from, 1) }, uniquingKeysWith: +)
+        let hasTypes: Bool = advice.instanceTypes.values.contains { !$0.isEmpty }
+        let rows: [[String]] = plan.freedNodes.map { node in
+            [node, "\(evictions[node] ?? 0)"] + (hasTypes ? [advice.instanceTypes[node] ?? ""] : [])
+        }
+        return list("Nodes that \(advice.best.strategy) frees", ["NODE", "EVICTIONS"] + (hasTypes ? ["TYPE"] : []), rows)
+    }
+
+    private var keptNodes: [String] {
+        let kept: [MartletSchedulingV1.KeptNode] = plan.keptNodes
+        let title = "Nodes that stay"
+        guard !listsAll, kept.count > Self.shownMax else {
+            return list(title, ["NODE", "REASON"], kept.map { [$0.name, $0.message] })
+        }
+        let groups = Dictionary(grouping: kept, by: \.reason).sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
+        let rows: [[String]] = groups.map { ["\($0.value.count)", $0.key, "\($0.value[0].name): \($0.value[0].message)"] }
+        return [title] + Self.table([["NODES", "REASON", "EXAMPLE"]] + rows)
+    }
+
+    private var moves: [String] {
+        let rows: [[String]] = plan.moves.map {
+            ["\($0.namespace)/\($0.name)", $0.from, $0.to, $0.makesRoomFor.isEmpty ? "" : "makes room for \($0.makesRoomFor)"]
+        }
+        return list("Moves, in order", ["POD", "FROM", "TO", ""], rows)
+    }
+
+    private var pendingPods: [String] {
+        guard !advice.pending.isEmpty else { return [] }
+        var lines: [String] = ["Pending pods"]
+        for group in advice.pending.prefix(listsAll ? .max : Self.shownMax) {
+            lines.append("  \(group.names[0])\(group.names.count > 1 ? " and \(group.names.count - 1) more like it" : "")")
+            if !group.reason.isEmpty { lines.append("    \(group.reason)") }
+            if group.evictions > 0 {
+                lines.append("    The plan makes room on \(group.node) with \(group.evictions.counting("eviction")).")
+            } else if !group.node.isEmpty {
+                lines.append("    It can be scheduled on \(group.node).")
+            } else if !group.smallestChange.isEmpty {
+                lines.append("    It would fit with this change: \(group.smallestChange).")
+            }
+        }
+        return lines + rest(of: advice.pending.count)
+    }
+
+    /// The risk of the strategy that is recommended.
+    private var lostRedundancy: [String] {
+        let rows: [[String]] = advice.best.fresh.lostRedundancy.map {
+            ["\($0.kind) \($0.namespace)/\($0.name)", "\($0.replicas)", "\($0.topology.lowercased()) \($0.domain)"]
+        }
+        let title = "Workloads that would lose their redundancy if \(advice.best.strategy) placed all pods"
+        return list(title, ["WORKLOAD", "REPLICAS", "ALL IN"], rows)
+    }
+
+    // MARK: Layout
+
+    private func list(_ title: String, _ head: [String], _ rows: [[String]]) -> [String] {
+        guard !rows.isEmpty else { return [] }
+        return [title] + Self.table([head] + rows.prefix(listsAll ? .max : Self.shownMax)) + rest(of: rows.count)
+    }
+
+    private func rest(of count: Int) -> [String] {
+        listsAll || count <= Self.shownMax ? [] : ["  and \(count - Self.shownMax) more (--moves lists all)"]
+    }
+
+    private static func table(_ rows: [[String]], indent: String = "  ") -> [String] {
+        TextTable.lines(rows).map { line in
+            var text: String = indent + line
+            while text.last == " " { text.removeLast() }
+            return text
+        }
+    }
+
+    // MARK: One pod
+
+    static func explanation(of pod: PodName, _ status: MartletSchedulingV1.PodPlacementStatus) -> [String] {
+        let state: String = status.node.isEmpty ? "is pending" : "runs on \(status.node)"
+        var lines: [String] = ["Pod \(pod) \(state), and fits on \(status.feasibleNodes) of \(status.totalNodes.counting("node"))."]
+        if status.feasibleNodes == 0 || !status.message.isEmpty { lines.append(status.obstacles) }
+        if !status.smallestChange.isEmpty { lines.append("It would fit with this change: \(status.smallestChange).") }
+        // The nodes are in order, the best first. One stands for all with the same obstacles.
+        var rows: [(node: MartletSchedulingV1.NodePlacement, result: String, count: Int)] = []
+        for node in status.nodes {
+            let result: String = node.failed.isEmpty ? "fits" : node.failed.map(\.reason).joined(separator: ", ")
+            if let index = rows.firstIndex(where: { $0.result == result }) { rows[index].count += 1 } else { rows.append((node, result, 1)) }
+        }
+        let head: [String] = ["NODES", "RESULT", "BEST OF THEM", "IT NEEDS"]
+        return lines + [""] + table([head] + rows.map { ["\($0.count)", $0.result, $0.node.name, $0.node.change] }, indent: "")
+    }
+}

@@ -1,0 +1,153 @@
+import APIClient
+import APIErrors
+import ControlPlane
+import Glibc
+import KubeClient
+import Kubernetes
+import Posix
+import Scheduler
+import Store
+import StoreCore
+import Transport
+import Wire
+
+/// The objects that scheduling depends on, from files or from an API server.
+struct ClusterObjects {
+    /// Writes all that is read of a cluster.
+    static let dumpCommand = "kubectl get nodes,namespaces,pods,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
+    private static let fileBytesMax = 4 << 30
+    private static let dumpSuffixes = [".json", ".yaml", ".yml"]
+
+    /// The files or the server.
+    let source: String
+    var objects: [Message] = []
+    /// What is missing, and how that changes results.
+    var gaps: [String] = []
+    /// Whether a kind without objects may have been left out.
+    private(set) var isDump = false
+
+    /// - Parameter paths: Dumps, directories with dumps, snapshots or data directories. `-` is standard input.
+    init(from paths: [String]) throws {
+        source = paths.map { $0 == "-" ? "standard input" : $0 }.joined(separator: ", ")
+        var dump = ClusterDump()
+        for path in paths {
+            let isDirectory: Bool = Files.isDirectory(path)
+            let files: [String] = isDirectory ? try Self.dumpFiles(in: path) : [path]
+            if isDirectory ? files.isEmpty : Self.isBinary(path) {
+                try addStore(path)
+            } else {
+                for file in files { try Self.read(file, into: &dump) }
+                isDump = true
+            }
+        }
+        objects += dump.objects
+        gaps = dump.unreadable.sorted { $0.key < $1.key }.map {
+            "Objects of the kind \($0.key) are ignored (\($0.value)): this API version is not supported."
+        }
+    }
+
+    init(of config: Kubeconfig) async throws {
+        source = config.authority
+        let client: HTTPAPIClient
+        do throws(TLSError) { client = try HTTPAPIClient(config, userAgent: "martlet/\(Martlet.version)") } catch {
+            throw SettingError("--kubeconfig", "\(error)")
+        }
+        let listing: ClusterListing
+        do throws(APIError) {
+            listing = try await ClusterListing(from: client) { Progress.show("Listing \($0): \($1)") }
+        } catch {
+            await client.shutdown()
+            Progress.clear()
+            let remedy: String = error.code == 403 ? "; use a kubeconfig that may list nodes and all pods" : ""
+            throw StoreCommandError(description: "\(source): \(error.message)\(remedy)")
+        }
+        await client.shutdown()
+        objects = listing.objects
+        guard !listing.unreadable.isEmpty else { return }
+        let effect: String = listing.unreadable.contains("poddisruptionbudgets") ? "evict protected pods" : "differ"
+        gaps = [
+            "You may not list \(listing.unreadable.joined(separator: ", ")), so they count as empty and the plans may \(effect)."
+        ]
+    }
+
+    /// Throws unless there are nodes and pods.
+    func checkNotEmpty() throws {
+        for type in [CoreV1.Node.messageType, CoreV1.Pod.messageType]
+        where !objects.contains(where: { $0.type === type }) && (isDump || type === CoreV1.Node.messageType) {
+            let remedy: String = isDump ? "; save them with: \(Self.dumpCommand)" : ""
+            throw StoreCommandError(description: "\(source) has no \(type.resource?.name ?? type.kind)\(remedy)")
+        }
+    }
+
+    // MARK: Dumps
+
+    /// Returns none for a data directory.
+    private static func dumpFiles(in directory: String, depth: Int = 0) throws -> [String] {
+        guard !Files.isDirectory("\(directory)/log") || !Files.isDirectory("\(directory)/pki") else { return [] }
+        var files: [String] = []
+        for name in try Files.names(in: directory).sorted() where !name.hasPrefix(".") {
+            let path = "\(directory)/\(name)"
+            if Files.isDirectory(path), depth < 4 {
+                files += try dumpFiles(in: path, depth: depth + 1)
+            } else if dumpSuffixes.contains(where: name.hasSuffix) {
+                files.append(path)
+            }
+        }
+        return files
+    }
+
+    /// Whether a file begins like a snapshot: with zero bytes, but not as UTF-16 or gzip does.
+    private static func isBinary(_ path: String) -> Bool {
+        guard Files.isFile(path), let file = unsafe fopen(path, "re") else { return false }
+        defer { unsafe fclose(file) }
+        let head: [Int32] = (0..<256).map { _ in unsafe fgetc(file) }
+        return head.contains(0) && ![0xff, 0xfe, 0x1f].contains(head[0])
+    }
+
+    private static func read(_ path: String, into dump: inout ClusterDump) throws {
+        let name: String = path == "-" ? "standard input" : path
+        if path != "-" { Progress.show("Reading \(name)") }
+        defer { Progress.clear() }
+        let bytes: [UInt8]
+        do throws(FileError) { bytes = try Files.read(path == "-" ? "/dev/stdin" : path, bytesMax: fileBytesMax) } catch {
+            throw StoreCommandError(description: "\(error)")
+        }
+        guard !bytes.starts(with: [0x1f, 0x8b]) else {
+            throw StoreCommandError(description: "\(name) is compressed: pipe the output of zcat to --from -")
+        }
+        do throws(DumpError) { try dump.add(bytes) } catch {
+            throw StoreCommandError(
+                description: "\(name):\(error.line): \(error.problem); save the cluster with: \(dumpCommand)")
+        }
+    }
+
+    // MARK: Snapshots
+
+    private mutating func addStore(_ path: String) throws {
+        let contents = try OfflineLog.open(path).contents()
+        for type in StoredCluster.kinds {
+            guard let resource = type.resource else { continue }
+            let group = type.group.isEmpty ? "core" : type.group
+            let keys = KeyRange.prefix(Array("/registry/default/\(group)/\(resource.name)/".utf8))
+            var damage: String?
+            try contents.forEachEntry(in: keys, at: nil) { key, value, _ in
+                do throws(ProtobufError) { objects.append(try ObjectCodec.message([UInt8](value), as: type)) } catch {
+                    damage = damage ?? "\(path): \(key.text) cannot be read: \(error)"
+                }
+            }
+            if let damage { throw StoreCommandError(description: damage) }
+        }
+    }
+}
+
+/// One line on a terminal that says what a command is doing.
+enum Progress {
+    static func show(_ text: String) {
+        guard isatty(STDERR_FILENO) == 1 else { return }
+        let bytes = Array("\r\u{1b}[K\(text)".utf8)
+        // Progress that cannot be shown is no failure.
+        _ = unsafe write(STDERR_FILENO, bytes, bytes.count)
+    }
+
+    static func clear() { show("") }
+}

@@ -1,0 +1,150 @@
+import APIClient
+import APIErrors
+import ArgumentParser
+import ControlPlane
+import KubeClient
+import Kubernetes
+import Posix
+import Scheduler
+import SchedulerEngine
+import Wire
+
+extension SchedulerCommand {
+    /// `martlet scheduler advise`: what each strategy would save on any cluster.
+    struct Advise: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Show which nodes of any Kubernetes cluster could be freed, and why pods are pending.",
+            discussion: """
+                Only lists objects, and changes nothing. Needs no Martlet server.
+
+                    martlet scheduler advise
+                    martlet scheduler advise --price m5.large=0.096 --moves
+                    martlet scheduler advise --pod shop/web-0
+
+                Without access to the cluster, use a dump:
+
+                    \(ClusterObjects.dumpCommand) > cluster.json
+                    martlet scheduler advise --from cluster.json
+                """)
+        private static let shippedStrategies = ["bin-packing", "spread", "affinity"]
+
+        @OptionGroup var cluster: KubeconfigOptions
+        @Option(
+            help: ArgumentHelp(
+                "Output of kubectl get -o yaml or -o json, a directory of such files, a snapshot, or - for standard "
+                    + "input. May be repeated.", valueName: "dump"))
+        var from: [String] = []
+        @Option(help: ArgumentHelp("Strategy to compare. May be repeated. (default: the three built-in ones)", valueName: "id"))
+        var strategy: [String] = []
+        @Option(help: ArgumentHelp("Configuration of the strategies, as in spec.config of a SchedulingPolicy.", valueName: "json"))
+        var config: String?
+        @Option(help: ArgumentHelp("Maximum number of evictions in a plan. (default: no limit)", valueName: "n"))
+        var maxEvictions: Int32?
+        @Option(help: ArgumentHelp("Price of an instance type, in any unit. May be repeated.", valueName: "type=price"))
+        var price: [String] = []
+        @Option(help: ArgumentHelp("Node label that has the node's price.", valueName: "label")) var priceLabel: String?
+        @Option(help: ArgumentHelp("Also move the pods with this schedulerName. May be repeated.", valueName: "name"))
+        var schedulerName: [String] = []
+        @Option(help: ArgumentHelp("Only explain on which nodes this pod fits.", valueName: "namespace/name")) var pod: String?
+        @Flag(help: "List every move of the best plan, and every node that stays.") var moves = false
+        @Option(help: "Directory with the libraries of scheduling strategies.") var pluginDir: String?
+        @Flag(help: "Print JSON, with the complete plan of each strategy.") var json = false
+
+        func validate() throws {
+            if let maxEvictions, maxEvictions < 0 { throw ValidationError("--max-evictions must not be negative") }
+            if !from.isEmpty, cluster.isSet { throw ValidationError("--from excludes --kubeconfig and --context") }
+            if strategy.contains("") { throw ValidationError("--strategy needs the name of a strategy") }
+            if config != nil, strategy.isEmpty { throw ValidationError("--config needs --strategy to name its strategy") }
+            if pod != nil, !strategy.isEmpty || maxEvictions != nil || !price.isEmpty || priceLabel != nil || moves {
+                throw ValidationError("--pod makes no plan, so it excludes the flags for strategies, prices and moves")
+            }
+            _ = try pricing()
+        }
+
+        func run() async throws {
+            var read = from.isEmpty ? try await ClusterObjects(of: cluster.load()) : try ClusterObjects(from: from)
+            defer { Progress.clear() }
+            try read.checkNotEmpty()
+            read.objects = read.objects.map(adopted)
+            let stored = StoredCluster(
+                time: SystemTime(),
+                pluginDirectory: pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory))
+            for object in read.objects { stored.add(object) }
+            let lines: [String]
+            if let pod {
+                lines = try explanation(of: pod, in: stored, read.source)
+            } else {
+                let simulator: StoredCluster.Simulator = stored.simulator(pricing: try pricing())
+                Progress.show("Planning")
+                let advice = Advice(
+                    of: read, try await forecasts(simulator), stored, pricedNodes: simulator.pricedNodes,
+                    expectsPrices: !price.isEmpty || priceLabel != nil)
+                lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
+            }
+            Progress.clear()
+            var output = LineOutput()
+            // A dump may have any characters in its names.
+            for line in lines { try output.line(json ? line : line.filter { $0 >= " " }) }
+            try output.flush()
+        }
+
+        private func pricing() throws -> NodePricing {
+            var pricing = NodePricing(label: priceLabel)
+            for entry in price {
+                let parts: [String] = entry.split(separator: "=").map(String.init)
+                guard parts.count == 2, let amount = NodePricing.price(parts[1]) else {
+                    throw ValidationError("--price takes an instance type and a number, such as m5.large=0.096, not \(entry)")
+                }
+                pricing.byInstanceType[parts[0]] = amount
+            }
+            return pricing
+        }
+
+        /// Gives the pods of `--scheduler-name` to the default scheduler.
+        private func adopted(_ object: Message) -> Message {
+            guard !schedulerName.isEmpty, var pod = CoreV1.Pod(object), schedulerName.contains(pod.spec.schedulerName) else {
+                return object
+            }
+            pod.spec.schedulerName = SchedulerProfile.defaultName
+            return pod.tree
+        }
+
+        /// Runs two simulations for each strategy, on all cores.
+        private func forecasts(_ simulator: StoredCluster.Simulator) async throws -> [Advice.Forecast] {
+            var ids: [String] = []
+            for id in strategy.isEmpty ? Self.shippedStrategies : strategy where !ids.contains(id) { ids.append(id) }
+            func simulation(_ id: String, isPlan: Bool) -> Task<Advice.Simulation, any Error> {
+                let spec = MartletSchedulingV1.SchedulingSimulationSpec {
+                    $0.strategy = id
+                    $0.config = config.map { RawJSON(bytes: Array($0.utf8)) }
+                    if isPlan { $0.consolidate = .init { $0.maxEvictions = maxEvictions.map(Int.init) } }
+                }
+                return Task.detached {
+                    do throws(APIError) { return try simulator.simulate(spec) } catch {
+                        throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message)
+                    }
+                }
+            }
+            let running = ids.map { (id: $0, plan: simulation($0, isPlan: true), fresh: simulation($0, isPlan: false)) }
+            var forecasts: [Advice.Forecast] = []
+            for (id, plan, fresh) in running {
+                forecasts.append(Advice.Forecast(strategy: id, plan: try await plan.value, fresh: try await fresh.value))
+            }
+            return forecasts
+        }
+
+        private func explanation(of pod: String, in stored: StoredCluster, _ source: String) throws -> [String] {
+            let parts: [String] = pod.split(separator: "/", maxSplits: 1).map(String.init)
+            let name: PodName = parts.count == 2 ? PodName(parts[0], parts[1]) : PodName("default", pod)
+            guard let status = stored.explain(namespace: name.namespace, name: name.name) else {
+                throw StoreCommandError(
+                    description: "\(source) has no running or pending pod \(name): name it as NAMESPACE/NAME")
+            }
+            return json ? [status.tree.jsonText] : AdviceText.explanation(of: name, status)
+        }
+    }
+}
+
+extension Message {
+    var jsonText: String { String(decoding: Value.message(self).json, as: UTF8.self) }
+}

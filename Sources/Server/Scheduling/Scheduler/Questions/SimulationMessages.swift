@@ -1,0 +1,98 @@
+import Kubernetes
+import SchedulerEngine
+import Wire
+
+// Converts the results of simulations to objects of the API.
+
+extension MartletSchedulingV1.SchedulingSimulationStatus {
+    /// - Parameter prices: By the name of the node.
+    init(
+        _ outcomes: [PlacementSimulation.Outcome], plan: ConsolidationPlan, before: ClusterUse, after: ClusterUse,
+        prices: [String: Double]
+    ) {
+        self.init()
+        pods = outcomes.map(MartletSchedulingV1.SimulatedPlacement.init)
+        moves = plan.moves.map(MartletSchedulingV1.PodMove.init)
+        freedNodes = plan.freedNodes
+        keptNodes = plan.keptNodes.map(MartletSchedulingV1.KeptNode.init)
+        lostRedundancy = after.redundancyLost(since: before).map(MartletSchedulingV1.ConcentratedWorkload.init)
+        summary = MartletSchedulingV1.SimulationSummary {
+            $0.placed = outcomes.count { $0.node != nil }
+            $0.moved = outcomes.count { $0.node != nil && $0.from != nil && $0.node != $0.from } + plan.moves.count
+            $0.unschedulable = outcomes.count { $0.node == nil }
+            $0.minNodes = after.nodesMin
+            $0.before = MartletSchedulingV1.ClusterUse(before, prices: prices)
+            $0.after = MartletSchedulingV1.ClusterUse(after, prices: prices)
+        }
+    }
+}
+
+extension MartletSchedulingV1.SimulatedPlacement {
+    fileprivate init(_ outcome: PlacementSimulation.Outcome) {
+        self.init()
+        namespace = outcome.pod.namespace
+        name = outcome.pod.name
+        node = outcome.node ?? ""
+        from = outcome.from ?? ""
+        message = outcome.message
+    }
+}
+
+extension MartletSchedulingV1.PodMove {
+    init(_ move: PodMove) {
+        self.init()
+        namespace = move.pod.namespace
+        name = move.pod.name
+        uid = move.uid
+        from = move.from
+        to = move.to
+        makesRoomFor = move.makesRoomFor?.description ?? ""
+    }
+}
+
+extension PodMove {
+    init(_ move: MartletSchedulingV1.PodMove) {
+        let waiting: [String] = move.makesRoomFor.split(separator: "/", maxSplits: 1).map(String.init)
+        self.init(
+            pod: PodName(move.namespace, move.name), uid: move.uid, from: move.from, to: move.to,
+            makesRoomFor: waiting.count == 2 ? PodName(waiting[0], waiting[1]) : nil)
+    }
+}
+
+extension MartletSchedulingV1.KeptNode {
+    fileprivate init(_ node: KeptNode) {
+        self.init()
+        name = node.name
+        reason = node.cause.reason.rawValue
+        message = node.cause.message
+        pod = node.cause.pod?.description ?? ""
+    }
+}
+
+extension MartletSchedulingV1.ConcentratedWorkload {
+    fileprivate init(_ workload: WorkloadSpread) {
+        self.init()
+        namespace = workload.name.namespace
+        kind = workload.kind
+        name = workload.name.name
+        replicas = workload.replicas
+        topology = workload.onlyNode == nil ? "Zone" : "Node"
+        domain = workload.onlyNode ?? workload.onlyZone ?? ""
+    }
+}
+
+extension MartletSchedulingV1.ClusterUse {
+    fileprivate init(_ use: ClusterUse, prices: [String: Double]) {
+        self.init()
+        nodes = use.nodes
+        nodesInUse = use.nodesInUse.count
+        cpuUtilization = use.cpuPercent
+        memoryUtilization = use.memoryPercent
+        gpus = Int(use.gpus.all)
+        gpusOfNodesInUse = Int(use.gpus.ofNodesInUse)
+        gpusRequested = Int(use.gpus.requested)
+        workloadsOnOneNode = use.workloads.values.count { $0.onlyNode != nil }
+        workloadsInOneZone = use.workloads.values.count { $0.onlyZone != nil }
+        if !prices.isEmpty { cost = NodePricing.text(use.nodesInUse.reduce(0) { $0 + (prices[$1] ?? 0) }) }
+    }
+}

@@ -1,0 +1,41 @@
+import Monitoring
+import SchedulerEngine
+import Synchronization
+
+/// Metrics of rebalancing.
+final class RebalanceMetrics: Sendable {
+    private let evictions = Counter()
+    private let freedNodes = Counter()
+    /// By result.
+    private let moves = Mutex<[String: Int64]>(["as_planned": 0, "other_node": 0, "failed": 0])
+    private let plannedMoves = Atomic<Int>(0)
+
+    func recordEviction() { evictions.increment() }
+
+    func setPlannedMoves(_ count: Int) { plannedMoves.store(count, ordering: .relaxed) }
+
+    func record(_ outcome: RebalanceProgress.Outcome) {
+        switch outcome {
+        case .freed: freedNodes.increment()
+        case .failed: moves.withLock { $0["failed", default: 0] += 1 }
+        case .moved(let move, _, let node): moves.withLock { $0[node == move.to ? "as_planned" : "other_node", default: 0] += 1 }
+        }
+    }
+
+    var families: [MetricFamily] {
+        [
+            MetricFamily(
+                "martlet_rebalance_evictions_total", .counter, "Pods that rebalancing has evicted.", evictions.current),
+            MetricFamily(
+                "martlet_rebalance_moves_total", .counter, "Moves that have ended, by their result.",
+                moves.withLock { $0 }.sorted { $0.key < $1.key }.map {
+                    MetricFamily.Sample([(name: "result", value: $0.key)], .integer($0.value))
+                }),
+            MetricFamily(
+                "martlet_rebalance_freed_nodes_total", .counter, "Nodes that rebalancing has freed.", freedNodes.current),
+            MetricFamily(
+                "martlet_rebalance_planned_moves", .gauge, "Moves of the current plan that have not ended.",
+                [MetricFamily.Sample([], .integer(Int64(plannedMoves.load(ordering: .relaxed))))]),
+        ]
+    }
+}

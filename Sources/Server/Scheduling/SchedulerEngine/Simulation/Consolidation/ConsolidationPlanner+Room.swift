@@ -1,0 +1,149 @@
+// Making room on one node by moving some of its pods: for a waiting pod, or for a pod of a node that is being emptied.
+
+extension ConsolidationPlanner {
+    /// Largest number of nodes on which making room is tried for one pod.
+    private static let attemptsMax = 4
+    /// After this number of classes of waiting pods got no room, no other is tried.
+    private static let hopelessClassesMax = 32
+
+    /// Moves running pods so that waiting pods fit, the most important first.
+    mutating func makeRoomForWaitingPods() {
+        let waiting: [PodEntry] = engine.queue.waitingClasses.flatMap(\.waiting).filter {
+            !$0.description.needsExtenders && $0.description.mobility.anchor != .podGroup
+        }.sorted {
+            ($1.description.priority, $0.description.createdAtSeconds, $0.number)
+                < ($0.description.priority, $1.description.createdAtSeconds, $1.number)
+        }
+        for pod in waiting where !hopeless.contains(ObjectIdentifier(pod.podClass)) {
+            guard evictionsLeft > 0, hopeless.count < Self.hopelessClassesMax else { break }
+            if !makeRoom(forWaiting: pod) { hopeless.insert(ObjectIdentifier(pod.podClass)) }
+        }
+    }
+
+    private mutating func makeRoom(forWaiting pod: PodEntry) -> Bool {
+        updateTargets()
+        let inUse: Set<Int> = Set(targets)
+        // An empty node is a better outcome than a pod that waits.
+        targets = engine.table.nodes.indices.filter { engine.table.nodes[$0]?.description.acceptsMoves == true }
+        for node in targets { isPreferred[node] = inUse.contains(node) }
+        let cache: ClassCache = engine.evaluate(pod.podClass)
+        var fits: [ResourceAmounts: [Int]] = [:]
+        var candidates: [(node: Int, pods: [PodEntry])] = []
+        for node in inUse.sorted() where cache.isResolvable(node) && engine.table.nodes[node]?.description.anchor == nil {
+            var movable: [PodEntry] = []
+            for other in tenants(of: node) where other.description.priority <= pod.description.priority {
+                guard moveIndex[other.number] == nil, anchor(of: other) == nil, hasRoom(other, except: node, &fits) else {
+                    continue
+                }
+                movable.append(other)
+            }
+            candidates.append((node, movable))
+        }
+        let evictionsMax: Int = min(evictionsLeft, limits.evictionsPerNodeMax)
+        // Earlier moves may have left room, or all that was needed.
+        let node: Int? =
+            target(for: pod, except: [], by: .tightestFit)
+            ?? makeRoom(for: pod, among: candidates, leaving: nil, evictionsMax: evictionsMax)
+        guard let node else { return false }
+        commit(makingRoomFor: pod.description.name)
+        engine.detach(pod)
+        trial.place(pod, on: node, in: &engine)
+        return true
+    }
+
+    /// The pods that the plan has moved, and for which another target has the resources.
+    func findLooseGuests() -> [(node: Int, pods: [PodEntry])] {
+        var fits: [ResourceAmounts: [Int]] = [:]
+        var found: [(node: Int, pods: [PodEntry])] = []
+        for node in targets {
+            let pods: [PodEntry] = tenants(of: node).filter {
+                moveIndex[$0.number] != nil && hasRoom($0, except: node, &fits) && mayChangeTarget(of: $0)
+            }
+            if !pods.isEmpty { found.append((node, pods)) }
+        }
+        return found
+    }
+
+    /// Makes room for a pod by changing the targets of earlier moves, which takes no further eviction.
+    ///
+    /// - Returns: The node on which the pod fits now.
+    mutating func rearrangeGuests(for pod: PodEntry, leaving source: Int) -> Int? {
+        guard !looseGuests.isEmpty, !hopeless.contains(ObjectIdentifier(pod.podClass)) else { return nil }
+        let crowded: CrowdedPlaces = crowdedPlaces(for: pod)
+        var candidates: [(node: Int, pods: [PodEntry])] = []
+        for (node, pods) in looseGuests where node != source && !crowded.contains(node, in: engine.table) {
+            let present: [PodEntry] = pods.filter { if case .placed(node) = $0.state { true } else { false } }
+            if !present.isEmpty { candidates.append((node, present)) }
+        }
+        let node: Int? = makeRoom(for: pod, among: candidates, leaving: source, evictionsMax: .max)
+        if node == nil { hopeless.insert(ObjectIdentifier(pod.podClass)) }
+        return node
+    }
+
+    /// Whether a target other than `node` has the resources that a pod requests.
+    ///
+    /// - Parameter known: Up to two such targets for each request.
+    private func hasRoom(_ pod: PodEntry, except node: Int, _ known: inout [ResourceAmounts: [Int]]) -> Bool {
+        let requests: ResourceAmounts = pod.podClass.key.requests.exact
+        if let nodes = known[requests] { return nodes.contains { $0 != node } }
+        var nodes: [Int] = []
+        for target in targets where engine.table.hasCapacity(NodeTrial(target), for: pod.podClass) {
+            nodes.append(target)
+            if nodes.count == 2 { break }
+        }
+        known[requests] = nodes
+        return nodes.contains { $0 != node }
+    }
+
+    /// Moves the fewest of the candidates from one node in the trial, so that a pod fits there. Returns that node.
+    ///
+    /// - Parameter source: A node that gets none of them.
+    private mutating func makeRoom(
+        for pod: PodEntry, among candidates: [(node: Int, pods: [PodEntry])], leaving source: Int?, evictionsMax: Int
+    ) -> Int? {
+        let cache: ClassCache = engine.evaluate(pod.podClass)
+        var options: [(node: Int, pods: [PodEntry])] = []
+        for (node, pods) in candidates {
+            guard let leaving = fewest(of: pods, toLeave: node, for: pod, cache), leaving.count <= evictionsMax,
+                leaving.allSatisfy({ mayChangeTarget(of: $0) })
+            else { continue }
+            options.append((node, leaving))
+        }
+        options.sort { ($0.pods.count, $0.node) < ($1.pods.count, $1.node) }
+        for (node, pods) in options.prefix(Self.attemptsMax) {
+            let start: Int = trial.steps.count
+            if moveAway(pods, except: [node, source ?? node]), isFeasible(node, for: pod) { return node }
+            trial.undo(to: start, in: &engine)
+        }
+        return nil
+    }
+
+    /// The pods without which another fits on their node, largest first; nil if it does not even fit without all.
+    private func fewest(of pods: [PodEntry], toLeave node: Int, for pod: PodEntry, _ cache: ClassCache) -> [PodEntry]? {
+        var without = NodeTrial(node)
+        for other in pods { without.remove(other) }
+        guard engine.failingTrial(without, for: pod, cache) == nil else { return nil }
+        var leaving: [PodEntry] = []
+        for other in largestFirst(pods, on: node).reversed() {
+            without.restore(other)
+            guard engine.failingTrial(without, for: pod, cache) != nil else { continue }
+            without.remove(other)
+            leaving.append(other)
+        }
+        return leaving.reversed()
+    }
+
+    private mutating func moveAway(_ pods: [PodEntry], except excluded: [Int]) -> Bool {
+        for pod in pods {
+            trial.lift(pod, in: &engine)
+            guard let target = target(for: pod, except: excluded, by: .tightestFit) else { return false }
+            trial.place(pod, on: target, in: &engine)
+        }
+        return true
+    }
+
+    private mutating func isFeasible(_ node: Int, for pod: PodEntry) -> Bool {
+        let cache: ClassCache = engine.evaluate(pod.podClass)
+        return engine.narrow(pod.podClass, cache) && cache.feasible[node] != 0
+    }
+}
