@@ -26,6 +26,13 @@ test("a pod waits until it is bound, and frees its node when it is deleted", asy
   assert.deepEqual([keys(cluster.pods), cluster.total("cpu").requested], [[], 0]);
 });
 
+test("a finished pod leaves its node, and does not count as pending", async () => {
+  const { cluster, podWatch } = await clusterOf([node("a")], [pod("job"), pod("late", { node: "" })]);
+  podWatch.deliverEvent("MODIFIED", pod("job", { status: { phase: "Succeeded" } }));
+  podWatch.deliverEvent("MODIFIED", pod("late", { node: "", status: { phase: "Failed" } }));
+  assert.deepEqual([keys(cluster.nodes.get("a").pods), keys(cluster.waiting), cluster.pods.size], [[], [], 2]);
+});
+
 test("a pod that is recreated on another node leaves the first one", async () => {
   const { cluster, podWatch } = await clusterOf([node("a"), node("b")], [pod("db-0")]);
   podWatch.deliverEvent("MODIFIED", pod("db-0", { node: "b" }));

@@ -9,16 +9,16 @@ test("the worst state of all watches is shown", async () => {
   report("pods", "loading");
   assert.equal(connection().state, "loading");
   report("events", "lost", error);
-  assert.deepEqual(connection(), { state: "lost", error, limit: "", refused: [] });
+  assert.deepEqual(connection(), { state: "lost", error, limit: "" });
   forget("events");
   report("pods", "live");
-  assert.deepEqual(connection(), { state: "live", error: null, limit: "", refused: [] });
+  assert.deepEqual(connection(), { state: "live", error: null, limit: "" });
 });
 
-test("a forbidden watch is listed once, and the connection stays live", async () => {
+test("a forbidden watch leaves the connection live", async () => {
   const { connection, report } = await load("lib/connection.js");
   for (const id of [1, 2]) report(id, "refused", new Error("nodes is forbidden"));
-  assert.deepEqual(connection(), { state: "live", error: null, limit: "", refused: ["nodes is forbidden"] });
+  assert.deepEqual(connection(), { state: "live", error: null, limit: "" });
 });
 
 test("listeners see every change", async () => {
@@ -26,7 +26,7 @@ test("listeners see every change", async () => {
   const seen = [];
   onConnection(() => seen.push([connection().state, connection().limit]));
   report(1, "loading");
-  limitTo("shop");
+  limitTo(1, "shop");
   forget(1);
-  assert.deepEqual(seen, [["loading", ""], ["loading", "shop"], ["live", "shop"]]);
+  assert.deepEqual(seen, [["loading", ""], ["loading", "shop"], ["live", ""]]);
 });

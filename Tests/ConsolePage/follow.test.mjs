@@ -122,8 +122,17 @@ test("a forbidden list of all namespaces falls back to the kubeconfig's namespac
   const request = page.takeRequest();
   assert.equal(request.path, "/cluster/api/v1/namespaces/shop/pods");
   await request.respondStatus(403, "pods is forbidden");
-  assert.deepEqual([connection().refused, refusals], [["pods is forbidden"], [403]]);
+  assert.deepEqual([connection().state, refusals], ["live", [403]]);
   assert.equal(await page.fireTimer(), 5000);
+});
+
+test("a collection has an error until its list is permitted", async () => {
+  const { page, pods } = await followPods();
+  await page.takeRequest().respondStatus(403, "pods is forbidden");
+  assert.equal(pods.error.message, "pods is forbidden");
+  await page.fireTimer();
+  await page.takeRequest().respondList([]);
+  assert.equal(pods.error, null);
 });
 
 test("a resource that is not served is retried, and the connection stays live", async () => {

@@ -52,6 +52,14 @@ test("a problem has the reason that kubectl shows as the status", () => {
   assert.equal(problemOf(pod("web", { status: { phase: "Failed" } })), "Failed");
 });
 
+test("a failing init container and a scheduling gate are problems", () => {
+  const initContainerStatuses = [{ state: { waiting: { reason: "CrashLoopBackOff" } } }];
+  assert.equal(problemOf(pod("web", { status: { phase: "Pending", initContainerStatuses } })), "Init:CrashLoopBackOff");
+  const gated = pod("web", { node: "" });
+  gated.spec.schedulingGates = [{ name: "quota" }];
+  assert.equal(problemOf(gated), "SchedulingGated");
+});
+
 test("starting, completing and terminating are not problems", () => {
   assert.equal(problemOf(withState({ waiting: { reason: "ContainerCreating" } })), "");
   assert.equal(problemOf(withState({ waiting: { reason: "PodInitializing" } })), "");

@@ -10,16 +10,17 @@ const object = (name, { spec = {}, status = {}, ...metadata } = {}) => (
 /** @param lists the objects of each resource, by its plural name */
 async function open(lists, pods = []) {
   const page = openPage();
-  const { Workloads } = await page.import("model/workloads.js");
+  const { healthOf, Workloads } = await page.import("model/workloads.js");
   const { podOf } = await page.import("model/pod.js");
-  const cluster = { hasPods: true, pods: new Map(pods.map(podOf).map((one) => [one.key, one])) };
+  const cluster = { hasPods: true, refusals: {}, pods: new Map(pods.map(podOf).map((one) => [one.key, one])) };
   const workloads = new Workloads(cluster, () => {});
   for (const request of page.requests) {
     assert.equal(workloads.isComplete, false);
-    await request.respondList(lists[request.path.split("/").at(-1)] ?? []);
+    const list = lists[request.path.split("/").at(-1)] ?? [];
+    await (list === "forbidden" ? request.respondStatus(403) : request.respondList(list));
   }
   assert.equal(workloads.isComplete, true);
-  return { page, workloads, all: workloads.all() };
+  return { page, workloads, all: workloads.all(), health: healthOf(workloads.all()) };
 }
 
 const podNames = (all) => Object.fromEntries(all.map(({ key, pods }) => [key, pods.map(({ name }) => name)]));
@@ -80,10 +81,45 @@ test("problems come from pods and from conditions, each once", async () => {
 
 test("a failed pod of an earlier run is not a problem of the CronJob", async () => {
   const { all: [{ problems }] } = await open(
-    { cronjobs: [object("backup")], jobs: [object("backup-1", { owner: "CronJob/backup" })] },
+    { cronjobs: [object("backup")], jobs: [object("backup-1", { owner: "CronJob/backup", status: { active: 1 } })] },
     [pod("x", { owner: "Job/backup-1", status: { phase: "Failed" } })],
   );
   assert.deepEqual(problems, []);
+});
+
+const replica = (name, status) => pod(name, { owner: "StatefulSet/db", status });
+const ready = { containerStatuses: [{ ready: true }] };
+const failure = { conditions: [{ type: "Failed", status: "True", reason: "BackoffLimitExceeded" }] };
+const success = { conditions: [{ type: "Complete", status: "True" }] };
+const run = (name, creationTimestamp, status) => object(name, { owner: "CronJob/backup", creationTimestamp, status });
+
+for (const [name, lists, pods, expected] of [
+  ["pods that are rejected at creation", { statefulsets: [object("db", { spec: { replicas: 3 } })] }, [], ["3 pods not created"]],
+  ["pods that run and are not ready", { statefulsets: [object("db", { spec: { replicas: 2 }, status: { readyReplicas: 1 } })] },
+    [replica("db-0", ready), replica("db-1")], ["1 pod not ready"]],
+  ["a DaemonSet that no controller has seen", { daemonsets: [object("logs", { generation: 1 })] }, [], ["Not reconciled yet"]],
+  ["a Job without pods", { jobs: [object("once")] }, [], ["No active pods"]],
+  ["a suspended Job", { jobs: [object("once", { spec: { suspend: true } })] }, [], []],
+  ["a Job that succeeded on a retry", { jobs: [object("once", { status: success })] },
+    [pod("x", { owner: "Job/once", status: { phase: "Failed" } })], []],
+  ["a CronJob whose last run failed", { cronjobs: [object("backup")], jobs: [run("b", "02", failure), run("a", "01", success)] },
+    [], ["BackoffLimitExceeded"]],
+  ["a CronJob whose last run succeeded", { cronjobs: [object("backup")], jobs: [run("b", "02", success), run("a", "01", failure)] },
+    [], []],
+  ["the pod of an operator", {}, [pod("x", { owner: "Kafka/events", node: "" })], ["Pending"]],
+  ["a pod without a controller that is not ready", {}, [pod("x")], ["1 pod not ready"]],
+  ["all replicas ready", { statefulsets: [object("db", { status: { readyReplicas: 1 } })] }, [replica("db-0", ready)], []],
+]) {
+  test(`health: ${name}`, async () => {
+    const { all: [{ problems }], health } = await open(lists, pods);
+    assert.deepEqual(problems, expected);
+    assert.equal(health, expected.length ? "1 of 1 workload needs attention." : "1 workload, no problems.");
+  });
+}
+
+test("a kind that is forbidden is named, and does not hide the others", async () => {
+  const { workloads, all } = await open({ cronjobs: "forbidden", deployments: [object("web")] });
+  assert.deepEqual([workloads.unreadable.map(({ resource }) => resource), all.length], [["cronjobs"], 1]);
 });
 
 test("close ends the watch of every kind", async () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { load } from "./support/page.mjs";
 
-const { placeAt, withoutManagedFields } = await load("lib/yaml.js");
+const { placeAt, tokensOf, withoutManagedFields } = await load("lib/yaml.js");
 
 /** The place of the cursor, which is written as |. */
 function place(...lines) {
@@ -46,4 +46,14 @@ test("comments and blank lines do not end a field", () => {
 
 test("a value has no place", () => {
   assert.equal(place("spec:", "  image: ngi|"), null);
+});
+
+test("a line is split into a name, a value and a comment, and loses no character", () => {
+  const kinds = (line) => tokensOf(line).filter(({ kind }) => kind).map(({ kind, text }) => `${kind} ${text.trim()}`);
+  assert.deepEqual(kinds("  - port: 80 # http"), ["name port:", "literal 80", "comment # http"]);
+  assert.deepEqual(kinds('  "a b": "c # d"'), ['name "a b":']);
+  assert.deepEqual(kinds("  - https://example.com/#top"), []);
+  for (const line of ["", "---", " - - a: b: c", "'", "a:\r", "\t#"]) {
+    assert.equal(tokensOf(line).map(({ text }) => text).join(""), line);
+  }
 });

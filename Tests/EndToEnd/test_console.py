@@ -175,18 +175,76 @@ def test_a_deployment_is_scaled(shown):
     shown.wait_text("4 of 4 ready")
 
 
-def test_an_object_is_edited_after_a_review(shown):
+def edit(page, old, new):
+    """Types over a part of the YAML."""
+    page.run(f"""(() => {{ const area = document.querySelector("textarea"), start = area.value.indexOf({json.dumps(old)});
+                 area.focus(); area.setSelectionRange(start, start + {len(old)}) }})()""")
+    page.type(new)
+
+
+def test_only_reviewed_edits_are_applied_and_none_is_dropped_unasked(shown):
     shown.go("object/apps/v1/deployments/default/web")
-    # The events are above the editor, and move its buttons when they arrive.
+    # The summary and the events are above the editor, and move its buttons when they arrive.
     shown.wait_text("ScalingReplicaSet")
+    shown.wait_text("Up-to-date", ".summary")
     shown.wait("document.querySelector('textarea').value.includes('replicas: 4')")
-    shown.run("""(() => { const area = document.querySelector("textarea");
-                 area.value = area.value.replace("replicas: 4", "replicas: 3") })()""")
-    shown.click("Review the change")
+    edit(shown, "replicas: 4", "replicas: 2")
+    shown.click("Review changes")
+    shown.wait_text("+   replicas: 2", ".diff")
+    edit(shown, "replicas: 2", "replicas: 3")
+    shown.wait_text("Review it again", ".result")
+    assert "Apply" not in shown.text(".editor")
+    shown.click("Workloads")
+    shown.wait_text("Discard your changes?", "dialog")
+    shown.click("Cancel")
+    shown.click("Review changes")
     shown.wait_text("+   replicas: 3", ".diff")
     assert replicas(shown) == 4
     shown.click("Apply")
-    eventually(lambda: replicas(shown) == 3)
+    shown.wait_text("Applied.")
+    assert replicas(shown) == 3
+
+
+def test_the_reason_for_a_pending_pod_and_the_drain_that_ignores_it(shown):
+    plane = shown.console.plane
+    cases = {
+        "gated": ({"schedulingGates": [{"name": "example.com/quota"}]}, "scheduling gates are removed: example.com/quota"),
+        "foreign": ({"schedulerName": "volcano"}, "Its schedulerName is volcano"),
+        "claiming": ({"volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "gone"}}]}, '"gone" not found'),
+    }
+    for name, (spec, reason) in cases.items():
+        create(plane, "/api/v1/namespaces/default/pods", {
+            "metadata": {"name": name}, "spec": {"containers": [{"name": "main", "image": "web"}], **spec}})
+        shown.go(f"nodes?pod=default%2F{name}")
+        shown.wait_text(reason, ".side .answer")
+    node = plane.get("/api/v1/namespaces/default/pods?labelSelector=app%3Dweb")["items"][0]["spec"]["nodeName"]
+    shown.go(f"nodes?node={node}")
+    shown.click("Drain…")
+    shown.wait_text("would be rescheduled", "dialog")
+    assert "no other node" not in shown.text("dialog")
+    shown.click("Drain", "dialog button")
+    shown.wait_text(f"from {node}.", ".note")
+    shown.click("Uncordon")
+    shown.wait_text("Uncordoned", ".note")
+    for name in cases:
+        plane.curl(f"/api/v1/namespaces/default/pods/{name}", "-X", "DELETE")
+
+
+def test_an_empty_namespace_is_found_and_its_secret_is_revealed_on_request(shown):
+    plane = shown.console.plane
+    create(plane, "/api/v1/namespaces", {"metadata": {"name": "vault"}})
+    create(plane, "/api/v1/namespaces/vault/secrets", {"metadata": {"name": "key"}, "data": {"password": "c2VjcmV0"}})
+    shown.go("resources")
+    shown.wait("document.querySelector('option[value=vault]')")
+    shown.click("Find")
+    shown.type("vault")
+    shown.wait_text("namespace", ".finder li")
+    shown.go("object/core/v1/secrets/vault/key")
+    shown.wait_text("Opaque", ".summary")
+    shown.wait_text("No events")
+    assert not shown.run("document.querySelector('textarea') || document.body.innerText.includes('c2VjcmV0')")
+    shown.click("Reveal")
+    shown.wait("document.querySelector('textarea').value.includes('c2VjcmV0')")
 
 
 def test_texts_stay_texts(shown):
@@ -216,7 +274,7 @@ def test_tables_and_custom_columns_of_any_resource(shown):
     shown.click("Name", "thead button")
     shown.wait("document.querySelector('[aria-sort]')")
     shown.go("resources/apps/v1/deployments?labels=app%3Dnothing")
-    shown.wait_text("There are no deployments")
+    shown.wait_text("No deployments found")
 
 
 def test_log_and_terminal_on_a_real_node(shown, tmp_path):
@@ -252,10 +310,10 @@ def test_a_lost_connection_is_shown_and_comes_back(page, tmp_path):
         page.wait("document.querySelector('.gauge')")
         address = plane.url.removeprefix("https://")
         plane.kill()
-        page.wait_text("What you see may be old", "#banner")
+        page.wait_text("may be out of date", "#banner")
         plane.flags = ("--simulated-nodes", "1", "--listen", address)
         plane.start()
-        page.wait("!document.querySelector('#banner').innerText.includes('old')", 60)
+        page.wait("!document.querySelector('#banner').innerText.includes('out of date')", 60)
 
 
 def test_without_rights_without_nodes_and_without_changes(page, tmp_path):
@@ -265,7 +323,7 @@ def test_without_rights_without_nodes_and_without_changes(page, tmp_path):
         page.show(console)
         page.wait_text("This cluster has no nodes yet")
         page.go("workloads")
-        page.wait_text("Nothing runs here yet")
+        page.wait_text("No workloads yet")
     text = plane.curl("/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt")[1]
     config = {"apiVersion": "v1", "kind": "Config", "current-context": "nobody",
               "clusters": [{"name": "here", "cluster": {"server": plane.url, "certificate-authority": "ca.crt"}}],
@@ -275,15 +333,26 @@ def test_without_rights_without_nodes_and_without_changes(page, tmp_path):
     (tmp_path / "nobody.kubeconfig").write_text(json.dumps(config))
     with Console(str(tmp_path / "nobody.kubeconfig")) as console:
         page.show(console)
-        page.wait_text("A right is missing", "#banner")
-        page.wait_text('cannot list resource "pods"', "#banner")
-        page.wait_text("You may not see the nodes")
-        create(plane, "/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings", {
+        page.wait_text('cannot list resource "pods"', "#main")
+        assert page.text("#header nav").split() == ["Workloads", "Resources", "Cluster"]
+        create(plane, "/api/v1/namespaces", {"metadata": {"name": "shop"}})
+        create(plane, "/apis/apps/v1/namespaces/shop/deployments", deployment("web", 2))
+        create(plane, "/apis/rbac.authorization.k8s.io/v1/namespaces/shop/rolebindings", {
             "metadata": {"name": "visitors"}, "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view"},
             "subjects": [{"apiGroup": "rbac.authorization.k8s.io", "kind": "Group", "name": "visitors"}]})
-        page.go("workloads")
-        page.wait_text("Only the namespace default is shown", "#banner")
-        page.wait_text("Nothing runs here yet")
+        page.run("document.querySelector('#banner input').select()")
+        page.type("shop")
+        page.click("Switch")
+        page.wait_text("1 of 1 workload needs attention")
+        page.click("web", ".row")
+        page.wait_text("YAML and events")
+        page.click("web-", ".tree a")
+        page.wait_text("no nodes", ".answer")
+        page.wait_text("Logs", ".tabs")
+        assert not {"Terminal", "Delete…"} & set(page.text("#main").split()), "the role view permits neither"
+        page.go("strategies")
+        page.wait_text("is forbidden", "#main")
+    plane.stop()
 
 
 def test_five_thousand_nodes_move_smoothly(shown):

@@ -51,11 +51,17 @@ static const unsigned char file_martlet_svg[] = {
 static const unsigned char file_model_after_js[] = {
 #embed "../../Page/model/after.js"
 };
+static const unsigned char file_model_cells_js[] = {
+#embed "../../Page/model/cells.js"
+};
 static const unsigned char file_model_cluster_js[] = {
 #embed "../../Page/model/cluster.js"
 };
 static const unsigned char file_model_discovery_js[] = {
 #embed "../../Page/model/discovery.js"
+};
+static const unsigned char file_model_drain_js[] = {
+#embed "../../Page/model/drain.js"
 };
 static const unsigned char file_model_metrics_js[] = {
 #embed "../../Page/model/metrics.js"
@@ -72,6 +78,12 @@ static const unsigned char file_model_pod_js[] = {
 static const unsigned char file_model_policy_js[] = {
 #embed "../../Page/model/policy.js"
 };
+static const unsigned char file_model_rights_js[] = {
+#embed "../../Page/model/rights.js"
+};
+static const unsigned char file_model_scores_js[] = {
+#embed "../../Page/model/scores.js"
+};
 static const unsigned char file_model_simulation_js[] = {
 #embed "../../Page/model/simulation.js"
 };
@@ -80,6 +92,9 @@ static const unsigned char file_model_strategies_js[] = {
 };
 static const unsigned char file_model_usage_js[] = {
 #embed "../../Page/model/usage.js"
+};
+static const unsigned char file_model_verdict_js[] = {
+#embed "../../Page/model/verdict.js"
 };
 static const unsigned char file_model_workloads_js[] = {
 #embed "../../Page/model/workloads.js"
@@ -114,6 +129,9 @@ static const unsigned char file_style_views_css[] = {
 static const unsigned char file_views_cluster_js[] = {
 #embed "../../Page/views/cluster.js"
 };
+static const unsigned char file_views_code_area_js[] = {
+#embed "../../Page/views/code-area.js"
+};
 static const unsigned char file_views_editor_js[] = {
 #embed "../../Page/views/editor.js"
 };
@@ -122,6 +140,9 @@ static const unsigned char file_views_events_js[] = {
 };
 static const unsigned char file_views_finder_js[] = {
 #embed "../../Page/views/finder.js"
+};
+static const unsigned char file_views_legend_js[] = {
+#embed "../../Page/views/legend.js"
 };
 static const unsigned char file_views_log_js[] = {
 #embed "../../Page/views/log.js"
@@ -156,6 +177,9 @@ static const unsigned char file_views_resources_js[] = {
 static const unsigned char file_views_strategies_js[] = {
 #embed "../../Page/views/strategies.js"
 };
+static const unsigned char file_views_summary_js[] = {
+#embed "../../Page/views/summary.js"
+};
 static const unsigned char file_views_terminal_js[] = {
 #embed "../../Page/views/terminal.js"
 };
@@ -183,16 +207,21 @@ static const struct console_file files[] = {
     {"main.js", file_main_js, sizeof file_main_js},
     {"martlet.svg", file_martlet_svg, sizeof file_martlet_svg},
     {"model/after.js", file_model_after_js, sizeof file_model_after_js},
+    {"model/cells.js", file_model_cells_js, sizeof file_model_cells_js},
     {"model/cluster.js", file_model_cluster_js, sizeof file_model_cluster_js},
     {"model/discovery.js", file_model_discovery_js, sizeof file_model_discovery_js},
+    {"model/drain.js", file_model_drain_js, sizeof file_model_drain_js},
     {"model/metrics.js", file_model_metrics_js, sizeof file_model_metrics_js},
     {"model/node.js", file_model_node_js, sizeof file_model_node_js},
     {"model/openapi.js", file_model_openapi_js, sizeof file_model_openapi_js},
     {"model/pod.js", file_model_pod_js, sizeof file_model_pod_js},
     {"model/policy.js", file_model_policy_js, sizeof file_model_policy_js},
+    {"model/rights.js", file_model_rights_js, sizeof file_model_rights_js},
+    {"model/scores.js", file_model_scores_js, sizeof file_model_scores_js},
     {"model/simulation.js", file_model_simulation_js, sizeof file_model_simulation_js},
     {"model/strategies.js", file_model_strategies_js, sizeof file_model_strategies_js},
     {"model/usage.js", file_model_usage_js, sizeof file_model_usage_js},
+    {"model/verdict.js", file_model_verdict_js, sizeof file_model_verdict_js},
     {"model/workloads.js", file_model_workloads_js, sizeof file_model_workloads_js},
     {"picture/box.js", file_picture_box_js, sizeof file_picture_box_js},
     {"picture/colors.js", file_picture_colors_js, sizeof file_picture_colors_js},
@@ -204,9 +233,11 @@ static const struct console_file files[] = {
     {"style/parts.css", file_style_parts_css, sizeof file_style_parts_css},
     {"style/views.css", file_style_views_css, sizeof file_style_views_css},
     {"views/cluster.js", file_views_cluster_js, sizeof file_views_cluster_js},
+    {"views/code-area.js", file_views_code_area_js, sizeof file_views_code_area_js},
     {"views/editor.js", file_views_editor_js, sizeof file_views_editor_js},
     {"views/events.js", file_views_events_js, sizeof file_views_events_js},
     {"views/finder.js", file_views_finder_js, sizeof file_views_finder_js},
+    {"views/legend.js", file_views_legend_js, sizeof file_views_legend_js},
     {"views/log.js", file_views_log_js, sizeof file_views_log_js},
     {"views/node-actions.js", file_views_node_actions_js, sizeof file_views_node_actions_js},
     {"views/node-panel.js", file_views_node_panel_js, sizeof file_views_node_panel_js},
@@ -218,6 +249,7 @@ static const struct console_file files[] = {
     {"views/pod.js", file_views_pod_js, sizeof file_views_pod_js},
     {"views/resources.js", file_views_resources_js, sizeof file_views_resources_js},
     {"views/strategies.js", file_views_strategies_js, sizeof file_views_strategies_js},
+    {"views/summary.js", file_views_summary_js, sizeof file_views_summary_js},
     {"views/terminal.js", file_views_terminal_js, sizeof file_views_terminal_js},
     {"views/workload-actions.js", file_views_workload_actions_js, sizeof file_views_workload_actions_js},
     {"views/workloads.js", file_views_workloads_js, sizeof file_views_workloads_js},

@@ -25,7 +25,7 @@ export async function send(method, path, { body, type, accept = "application/jso
     });
   } catch (error) {
     if (error.name === "AbortError") throw error;
-    throw new ApiError(0, "martlet console has ended. Start it again, and open the address that it prints.");
+    throw new ApiError(0, "martlet console has exited. Start it again, and open the URL that it prints.");
   }
   if (response.ok) return response;
   const text = await response.text();

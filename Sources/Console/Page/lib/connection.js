@@ -2,7 +2,7 @@
 
 const states = new Map();
 const listeners = new Set();
-let limit = "";
+const limits = new Map();
 
 /** @param state "loading", "live", "lost" or "refused" */
 export function report(id, state, error = null) {
@@ -12,12 +12,13 @@ export function report(id, state, error = null) {
 
 export function forget(id) {
   states.delete(id);
+  limits.delete(id);
   for (const listener of listeners) listener();
 }
 
 /** Only one namespace is shown, because the user may not see all of them. */
-export function limitTo(namespace) {
-  limit = namespace;
+export function limitTo(id, namespace) {
+  limits.set(id, namespace);
   for (const listener of listeners) listener();
 }
 
@@ -25,13 +26,12 @@ export function onConnection(listener) {
   listeners.add(listener);
 }
 
-/** The worst state of all, with its error; the messages of everything that was refused. */
+/** The worst state of all, with its error. A view shows itself what is forbidden. */
 export function connection() {
   const all = [...states.values()];
   const of = (state) => all.find((entry) => entry.state === state);
   return {
     ...(of("lost") ?? of("loading") ?? { state: "live", error: null }),
-    limit,
-    refused: [...new Set(all.filter((entry) => entry.state === "refused").map((entry) => entry.error.message))],
+    limit: [...limits.values()][0] ?? "",
   };
 }

@@ -9,6 +9,7 @@ const pauseMax = 5_000;
 /** The namespace that is shown of resources that the user may not list everywhere: that of the kubeconfig. */
 let home = "default";
 export const setHome = (namespace) => { home = namespace || "default"; };
+export const homeNamespace = () => home;
 
 /** /api/v1/pods → /api/v1/namespaces/shop/pods */
 const within = (path, namespace) => path.replace(/\/([^/]+)$/, `/namespaces/${encodeURIComponent(namespace)}/$1`);
@@ -96,7 +97,8 @@ export function follow(
     if (error.code === 410) revision = "";
     if (error.code === 403 && isEverywhere && place === path) {
       place = within(path, home);
-      limitTo(home);
+      limitTo(id, home);
+      sink.limited?.(home);
       start();
       return;
     }
@@ -139,7 +141,7 @@ const rowOf = ({ cells, object }) => ({ metadata: object.metadata, cells });
 /** A sink that keeps objects by their key, and calls `changed` after changes. */
 export class Collection {
   constructor(changed, convert = (object) => object) {
-    Object.assign(this, { items: new Map(), changed, convert, seen: null, isComplete: false });
+    Object.assign(this, { items: new Map(), changed, convert, seen: null, isComplete: false, error: null });
   }
 
   static key({ metadata }) {
@@ -148,6 +150,17 @@ export class Collection {
 
   begin() {
     this.seen = new Set();
+  }
+
+  /** The user may not list the resource. */
+  refused(error) {
+    this.error = error;
+    this.changed();
+  }
+
+  /** The cluster does not serve the resource. */
+  missing(error) {
+    this.refused(error);
   }
 
   put(object) {
@@ -167,6 +180,7 @@ export class Collection {
     this.seen = null;
     this.hasMore = hasMore;
     this.isComplete = true;
+    this.error = null;
     this.changed();
   }
 }

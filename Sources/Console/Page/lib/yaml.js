@@ -10,6 +10,19 @@ export function withoutManagedFields(text) {
   return [...lines.slice(0, start), ...lines.slice(end)].join("\n");
 }
 
+/** Splits a line into {kind, text} for colors. The kinds are "name", "literal", "comment" and "". */
+export function tokensOf(line) {
+  const [, indent, name = "", rest] = /^([\s-]*)((?:"[^"]*"|'[^']*'|[^\s#"'][^\s]*?):(?=\s|$))?(.*)$/s.exec(line);
+  const start = /^\s*["']/.test(rest) ? -1 : rest.search(/(^|\s)#/);
+  const value = start < 0 ? rest : rest.slice(0, start);
+  return [
+    { kind: "", text: indent },
+    { kind: "name", text: name },
+    { kind: /^\s*(-?[\d.]+|true|false|null)\s*$/.test(value) ? "literal" : "", text: value },
+    { kind: "comment", text: rest.slice(value.length) },
+  ].filter(({ text }) => text);
+}
+
 /** The columns of a line's first dash and of its content, and the name in it if a nested value follows. */
 function shape(line) {
   const [, indent, dashes] = /^( *)((?:- +)*)/.exec(line);

@@ -1,7 +1,7 @@
 // The nodes and pods of the cluster, as two watches show them.
 import { follow } from "../lib/follow.js";
 import { ClusterNode, nodeFields } from "./node.js";
-import { podFields, podOf } from "./pod.js";
+import { isFinished, podFields, podOf } from "./pod.js";
 
 export class Cluster {
   constructor() {
@@ -11,6 +11,10 @@ export class Cluster {
     this.waiting = new Map();
     this.hasNodes = false;
     this.hasPods = false;
+    /** Why the user may not list "nodes" or "pods". */
+    this.refusals = {};
+    /** The only namespace whose pods are known; empty if those of all are. */
+    this.onlyNamespace = "";
     /** The part of the first list that has been read. */
     this.part = 0;
     this.version = 0;
@@ -22,18 +26,20 @@ export class Cluster {
 
   start() {
     follow("/api/v1/nodes", this.#sink(
-      this.nodes, (object) => object.metadata.name, (object) => this.putNode(object), (name) => this.removeNode(name),
+      "nodes", (object) => object.metadata.name, (object) => this.putNode(object), (name) => this.removeNode(name),
       () => { this.hasNodes = true; }), { fields: nodeFields });
     follow("/api/v1/pods", this.#sink(
-      this.pods, ({ metadata }) => `${metadata.namespace}/${metadata.name}`, (object) => this.putPod(podOf(object)),
+      "pods", ({ metadata }) => `${metadata.namespace}/${metadata.name}`, (object) => this.putPod(podOf(object)),
       (key) => this.removePod(key), () => { this.hasPods = true; }), { fields: podFields, isEverywhere: true });
   }
 
-  #sink(items, keyOf, put, remove, complete) {
+  #sink(resource, keyOf, put, remove, complete) {
+    const items = this[resource];
     let seen = null;
     return {
       begin() { seen = new Set(); },
-      refused: (error) => { this.refusal ??= error; this.changed(); },
+      refused: (error) => { this.refusals[resource] = error; this.changed(); },
+      limited: (namespace) => { this.onlyNamespace = namespace; },
       progress: (part) => { this.part = part; },
       put: (object) => {
         seen?.add(keyOf(object));
@@ -47,6 +53,7 @@ export class Cluster {
       end: () => {
         for (const key of [...items.keys()]) if (!seen.has(key)) remove(key);
         seen = null;
+        delete this.refusals[resource];
         complete();
         this.changed();
       },
@@ -82,6 +89,11 @@ export class Cluster {
     const old = this.pods.get(pod.key);
     if (old && old.node !== pod.node) this.#leave(old);
     this.pods.set(pod.key, pod);
+    // A pod that has finished uses nothing of its node, and waits for none.
+    if (isFinished(pod)) {
+      this.#leave(pod);
+      return;
+    }
     if (!pod.node) {
       this.waiting.set(pod.key, pod);
       return;

@@ -44,6 +44,12 @@ async function load() {
     place(a.group) - place(b.group) || compare(a.group, b.group) || compare(a.resource, b.resource));
 }
 
+/** The names of all namespaces; for a user who may not list them, those of the known pods. */
+export function namespacesOf({ namespaces, cluster }) {
+  if (namespaces.isComplete) return [...namespaces.items.keys()];
+  return [...new Set([...cluster.pods.values()].map((pod) => pod.namespace))];
+}
+
 /** The resource of a kind: resourceOf("apps/v1", "Deployment"). */
 export async function resourceOf(apiVersion, kind) {
   const [version, group = ""] = apiVersion.split("/").reverse();

@@ -2,8 +2,9 @@
 import { quantity } from "../lib/quantity.js";
 
 export const podFields = "metadata(name,namespace,uid,resourceVersion,creationTimestamp,deletionTimestamp,"
-  + "ownerReferences(kind,name,controller)),spec(nodeName,containers(resources(requests)),"
+  + "ownerReferences(kind,name,controller)),spec(nodeName,schedulingGates,containers(resources(requests)),"
   + "initContainers(restartPolicy,resources(requests)),resources(requests),overhead),status(phase,reason,"
+  + "initContainerStatuses(restartCount,state(waiting(reason),terminated(reason))),"
   + "containerStatuses(ready,restartCount,state(waiting(reason),terminated(reason))))";
 
 // Texts that thousands of pods share are kept once.
@@ -59,16 +60,22 @@ export function ownerOf(metadata) {
   return hash ? `Deployment/${hash[1]}` : maker;
 }
 
+export const isFinished = ({ phase }) => phase === "Succeeded" || phase === "Failed";
+
 /** Why a pod does not run as it should; empty if it does. */
 export function problemOf({ metadata, spec, status }) {
   if (status.phase === "Failed") return status.reason || "Failed";
-  for (const container of status.containerStatuses ?? []) {
-    const reason = container.state?.waiting?.reason;
-    if (reason && !["ContainerCreating", "PodInitializing"].includes(reason)) return reason;
-    const end = container.state?.terminated?.reason;
-    if (end && end !== "Completed" && !metadata.deletionTimestamp) return end;
+  if (status.phase === "Succeeded") return "";
+  for (const [prefix, containers] of [["Init:", status.initContainerStatuses], ["", status.containerStatuses]]) {
+    for (const container of containers ?? []) {
+      const reason = container.state?.waiting?.reason;
+      if (reason && !["ContainerCreating", "PodInitializing"].includes(reason)) return prefix + reason;
+      const end = container.state?.terminated?.reason;
+      if (end && end !== "Completed" && !metadata.deletionTimestamp) return prefix + end;
+    }
   }
-  return spec.nodeName || status.phase !== "Pending" ? "" : "Waits for a node";
+  if (spec.nodeName || status.phase !== "Pending") return "";
+  return spec.schedulingGates?.length ? "SchedulingGated" : "Pending";
 }
 
 export function podOf(object) {
@@ -87,8 +94,9 @@ export function podOf(object) {
     problem: shared(problemOf(object)),
     isEnding: Boolean(metadata.deletionTimestamp),
     // A pod that has ended needs nothing of its node any more.
-    requests: ["Succeeded", "Failed"].includes(status.phase) ? none : compact(sums),
-    restarts: containers.reduce((sum, container) => sum + (container.restartCount ?? 0), 0),
+    requests: isFinished(status) ? none : compact(sums),
+    restarts: [...status.initContainerStatuses ?? [], ...containers]
+      .reduce((sum, container) => sum + (container.restartCount ?? 0), 0),
     ready: containers.filter((container) => container.ready).length,
     containers: (spec.containers ?? []).length,
     created: metadata.creationTimestamp,

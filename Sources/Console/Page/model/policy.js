@@ -49,7 +49,7 @@ export function former(policy) {
 /** Writes the former strategy. */
 export async function undo(policy) {
   const spec = former(policy);
-  if (!spec) throw new ApiError(0, "The policy has been changed by somebody else since, and stays as it is.");
+  if (!spec) throw new ApiError(0, "Someone else has changed the policy since, so nothing was undone.");
   await write(policy, spec);
   localStorage.removeItem(memory);
 }

@@ -1,5 +1,5 @@
 // What workloads use, as metrics.k8s.io reports it, with the last hour for as long as the page is open.
-import { get } from "../lib/api.js";
+import { get, pathOf } from "../lib/api.js";
 import { quantity } from "../lib/quantity.js";
 
 const interval = 30_000;
@@ -26,7 +26,9 @@ class Usage {
   async collect() {
     if (this.cluster.pods.size > podsMax) return;
     try {
-      const { items } = await get("/apis/metrics.k8s.io/v1beta1/pods");
+      const { items } = await get(
+        pathOf({ group: "metrics.k8s.io", version: "v1beta1", resource: "pods", namespace: this.cluster.onlyNamespace }),
+      );
       this.error = null;
       this.add(items);
     } catch (error) {

@@ -7,6 +7,8 @@ import { tilesOf } from "./tiles.js";
 /** Below this width, pods of one colour are drawn as one band. */
 const tilesWidthMin = 34;
 const headHeight = 22;
+/** A tile of at least this size has the name of its workload. */
+const labelSizeMin = { width: 30, height: 15 };
 const font = '12px system-ui, "Segoe UI", Roboto, "Noto Sans", sans-serif';
 
 /** Tiles and bands by node, valid for one version of it. */
@@ -41,7 +43,8 @@ export function layout(node, resource, ratio) {
 
 /** Draws a node.
  *
- * @param look {resource, colorOf(pod), isLit(pod) or null, marks: Map of {text, isRejected, strength} by name or null} */
+ * @param look {resource, colorOf(pod), isLit(pod) or null, marks: Map of {text, isRejected, isBest, isFreed} by name
+ * or null} */
 export function drawBox(context, node, x, y, width, height, look) {
   const ink = colors();
   const inner = body(x, y, width, height);
@@ -51,16 +54,20 @@ export function drawBox(context, node, x, y, width, height, look) {
   if (width >= tilesWidthMin) drawTiles(context, node, inner, look, ink);
   else drawBands(context, node, inner, look);
   const mark = look.marks?.get(node.name);
+  if (mark?.isFreed) {
+    context.fillStyle = ink.freed;
+    context.fillRect(x, y, width, height);
+  }
   if (mark?.isRejected) {
     context.fillStyle = ink.veil;
     context.fillRect(x, y, width, height);
   }
   const isBroken = node.problems.length > 0;
-  context.strokeStyle = isBroken ? ink.problem : mark?.strength ? ink.accent : ink.edge;
-  context.lineWidth = isBroken ? 2 : mark?.strength ? 1 + 2 * mark.strength : 1;
+  context.strokeStyle = isBroken ? ink.problem : mark?.isBest ? ink.accent : mark?.isFreed ? ink.good : ink.edge;
+  context.lineWidth = isBroken || mark?.isBest || mark?.isFreed ? 2 : 1;
   context.strokeRect(x + 0.5, y + 0.5, width - 1, height - 1);
   if (node.name === look.selectedNode) {
-    context.strokeStyle = ink.accent;
+    context.strokeStyle = ink.text;
     context.lineWidth = 3;
     context.strokeRect(x - 1.5, y - 1.5, width + 3, height + 3);
   }
@@ -76,6 +83,7 @@ function drawTiles(context, node, inner, look, ink) {
     context.globalAlpha = look.isLit && !look.isLit(pod) ? 0.18 : pod.isEnding ? 0.45 : 1;
     context.fillStyle = look.colorOf(pod);
     context.fillRect(left, top, across, down);
+    if (across >= labelSizeMin.width && down >= labelSizeMin.height) drawLabel(context, pod, left, top, across);
     if (pod === look.selected) {
       context.strokeStyle = ink.text;
       context.lineWidth = 3;
@@ -87,6 +95,17 @@ function drawTiles(context, node, inner, look, ink) {
     }
   }
   context.globalAlpha = 1;
+}
+
+function drawLabel(context, pod, x, y, width) {
+  context.font = font;
+  context.textBaseline = "middle";
+  context.textAlign = "left";
+  context.fillStyle = "#0b0f16";
+  const name = pod.owner.startsWith("Node/") ? pod.name : pod.owner.split("/")[1] ?? pod.name;
+  const label = shortened(context, name, width - 6, (text) => `${text.slice(0, text.endsWith("…") ? -2 : -1)}…`);
+  // Fewer letters name nothing.
+  if (label === name || label.length > 4) context.fillText(label, x + 4, y + 9);
 }
 
 /** One band for each colour, since single pods would be smaller than a dot. */
@@ -131,25 +150,27 @@ function drawHead(context, node, x, y, width, look, mark, ink) {
   context.textBaseline = "middle";
   const middle = y + headHeight / 2 + 1.5;
   const right = mark?.text ?? (node.problems[0] || percent(node.fullness(look.resource)));
-  context.fillStyle = node.problems.length && !mark ? ink.problem : mark?.strength ? ink.accent : ink.muted;
+  context.fillStyle = node.problems.length && !mark ? ink.problem : mark?.isBest ? ink.accent : mark?.isFreed ? ink.good : ink.muted;
   const space = context.measureText(right).width;
   context.textAlign = "right";
   context.fillText(right, x + width - 7, middle);
   context.textAlign = "left";
   context.fillStyle = ink.text;
   const taint = node.taints.length ? "◆ " : "";
-  context.fillText(shortened(context, taint + node.name, width - space - 20), x + 7, middle);
+  // The end of a name tells nodes apart.
+  const name = shortened(context, taint + node.name, width - space - 20, (text) => `…${text.slice(text.startsWith("…") ? 2 : 1)}`);
+  context.fillText(name, x + 7, middle);
 }
 
 const shortTexts = new Map();
 
-function shortened(context, text, width) {
+/** @param shorten removes one character */
+function shortened(context, text, width, shorten) {
   const key = `${Math.floor(width)} ${text}`;
   let short = shortTexts.get(key);
   if (short === undefined) {
     short = text;
-    // The end of a name tells nodes apart.
-    while (short.length > 3 && context.measureText(short).width > width) short = `…${short.slice(short.startsWith("…") ? 2 : 1)}`;
+    while (short.length > 3 && context.measureText(short).width > width) short = shorten(short);
     if (shortTexts.size > 20_000) shortTexts.clear();
     shortTexts.set(key, short);
   }

@@ -1,4 +1,4 @@
-// The colours of pods. Ten hues that differ in lightness too; red is kept for problems.
+// The colours of pods. Ten hues that differ in lightness too, then paler ones; red is kept for problems.
 
 const hues = {
   light: ["#4a7bd0", "#e39a3b", "#3c9f8f", "#b866a8", "#7c6bd0", "#96a53a", "#4fa9d8", "#b58352", "#5f9e5a", "#8592a6"],
@@ -13,6 +13,8 @@ const ink = {
     gap: "#ffffff",
     problem: "#c62f2f",
     accent: "#2058c7",
+    good: "#1d7a4a",
+    freed: "#1d7a4a1c",
     veil: "#ffffff90",
     stripe: "#9aa1ad",
   },
@@ -24,6 +26,8 @@ const ink = {
     gap: "#1d2127",
     problem: "#ff6f66",
     accent: "#8ab4ff",
+    good: "#6fd09c",
+    freed: "#6fd09c1c",
     veil: "#14171c88",
     stripe: "#6b7380",
   },
@@ -52,6 +56,8 @@ export class Palette {
   of(name) {
     if (!this.places.has(name)) this.places.set(name, this.places.size);
     const all = hues[isDark() ? "dark" : "light"];
-    return all[this.places.get(name) % all.length];
+    const place = this.places.get(name);
+    // Steps of the golden ratio keep any number of hues apart. The range leaves out red.
+    return all[place] ?? `oklch(${place % 2 ? 0.86 : 0.78} 0.1 ${Math.round(55 + 290 * ((place * 0.618034) % 1))})`;
   }
 }

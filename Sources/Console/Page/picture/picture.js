@@ -3,10 +3,10 @@ import { announce, h } from "../lib/dom.js";
 import { count, percent } from "../lib/format.js";
 import { body, drawBox, layout } from "./box.js";
 import { colors, onColors } from "./colors.js";
-import { fitting, neighbour, placed } from "./grid.js";
+import { boxMax, fitting, layoutOf, neighbour, placed } from "./grid.js";
 
 const zoomStep = 1.25;
-const boxLimits = [8, 420];
+const boxLimits = [8, boxMax];
 /** With more nodes, painting takes so long that a pod counts as hovered only after the pointer has rested on it. */
 const [promptNodesMax, restMilliseconds] = [500, 120];
 
@@ -19,7 +19,7 @@ export class Picture {
     this.tip = h("div.tip", { hidden: true });
     this.element = h("div.picture", {
       "data-own": "true", tabindex: "0", role: "application", "aria-label": label,
-      "aria-description": "Arrow keys go from node to node, Enter opens one, plus and minus change the size.",
+      "aria-description": "Arrow keys move between nodes, Enter opens a node, plus and minus zoom.",
     }, this.canvas, this.space, this.tip);
     this.groups = [];
     this.look = { resource: "cpu", colorOf: () => "#888", isLit: null, marks: null };
@@ -62,7 +62,7 @@ export class Picture {
     const isOld = groups === this.groups;
     [this.groups, this.look, this.shape] = [groups, { ...this.look, ...look }, shape];
     if (isOld && this.grid) return this.draw();
-    if (isSame && this.grid) this.grid.boxes = placed(groups, this.width, this.grid.box).boxes;
+    if (isSame && this.grid) this.grid.boxes = placed(groups, this.width, this.layout).boxes;
     else this.arrange();
     return this.draw();
   }
@@ -71,7 +71,8 @@ export class Picture {
     const { clientWidth: width, clientHeight: height } = this.element;
     if (!width || !height) return;
     [this.width, this.height] = [width, height];
-    this.grid = placed(this.groups, width, this.box || fitting(this.groups, width, height));
+    this.layout = this.box ? layoutOf(this.groups, width, this.box) : fitting(this.groups, width, height);
+    this.grid = placed(this.groups, width, this.layout);
     this.space.style.height = `${Math.max(0, this.grid.height - height)}px`;
     const scale = devicePixelRatio || 1;
     this.canvas.width = Math.round(width * scale);

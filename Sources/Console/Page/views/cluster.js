@@ -10,7 +10,7 @@ const interval = 5000;
 const pointsMax = 120;
 
 function memberRow({ id, name, leader, voter, heard, behind, peer }) {
-  const state = heard === false ? chip("not heard of", "bad") : behind ? `${behind} entries behind` : "in step";
+  const state = heard === false ? chip("unreachable", "bad") : behind ? `${behind} entries behind` : "up to date";
   return h("tr", { "data-key": id },
     h("th", { scope: "row" }, name),
     h("td", {}, leader ? "leader" : voter ? "voter" : "learner"),
@@ -53,18 +53,18 @@ export function open(main, { about }) {
       state.metricsError.message,
     ) : failed(state.metricsError);
     const last = state.rates.at(-1);
-    if (!last) return h("p.hint", {}, "They are being counted.");
+    if (!last) return h("p.hint", {}, "Measuring…");
     const most = Math.max(1, ...state.rates.map(({ all }) => all));
     const point = (value, index) => `${(index / (pointsMax - 1)) * 600},${98 - (value / most) * 94}`;
     const line = (name) => state.rates.map((rate, index) => point(rate[name], index)).join(" ");
-    return [h("p", {}, `${short(last.all)} a second`, last.failed > 0 && h("span.bad", {}, `, ${short(last.failed)} failed`)),
+    return [h("p", {}, `${short(last.all)} per second`, last.failed > 0 && h("span.bad", {}, `, ${short(last.failed)} failed`)),
       svg(
         "svg",
         {
           viewBox: "0 0 600 100",
           class: "chart",
           role: "img",
-          "aria-label": `Requests of the last ten minutes, ${short(most)} a second at most`,
+          "aria-label": `Requests in the last ten minutes, at most ${short(most)} per second`,
         },
         svg("polyline", { points: line("all"), fill: "none", stroke: "currentColor", "stroke-width": 2 }),
         svg("polyline", { points: line("failed"), class: "failures", fill: "none", "stroke-width": 2 }))];
@@ -73,21 +73,21 @@ export function open(main, { about }) {
   function store() {
     if (state.storeError) {
       const { code, message } = state.storeError;
-      return h("p.hint", {}, code === 404 ? "This cluster does not say what its store does; Martlet's does." : message);
+      return h("p.hint", {}, code === 404 ? "The store's status is available only on Martlet." : message);
     }
     if (!state.store) return null;
     const { members = [], logBytes, revision } = state.store;
     return [
       facts([["Size", bytes(logBytes)], ["Revision", revision.toLocaleString("en")]]),
       members.length > 0
-        ? table("Members", ["Member", "Role", "State", "Address"], members.map(memberRow))
-        : h("p.hint", {}, "One member, which expects no others."),
+        ? table("Members", ["Member", "Role", "Status", "Address"], members.map(memberRow))
+        : h("p.hint", {}, "Single-member store."),
       h("div.buttons", {}, h("button", { onclick: backup }, "Download a backup")),
     ];
   }
 
   async function backup() {
-    say("The backup is being made.");
+    say("Creating the backup…");
     try {
       const response = await send("GET", "/cluster/martlet/store/snapshot", { accept: "application/octet-stream" });
       const file = h(
@@ -112,7 +112,7 @@ export function open(main, { about }) {
         ["Kubernetes", state.version?.gitVersion],
         ["Console", about.version],
       ]),
-      h("h2", {}, "Store"), store(), h("h2", {}, "Requests"), requests(), h("h2", {}, "Latest events"), events.element);
+      h("h2", {}, "Store"), store(), h("h2", {}, "Requests"), requests(), h("h2", {}, "Recent events"), events.element);
   }
 
   show();

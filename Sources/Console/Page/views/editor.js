@@ -4,7 +4,8 @@ import { diff, hunks } from "../lib/diff.js";
 import { h, render } from "../lib/dom.js";
 import { placeAt, withoutManagedFields } from "../lib/yaml.js";
 import { fieldsAt } from "../model/openapi.js";
-import { busy, failed } from "./parts.js";
+import { CodeArea } from "./code-area.js";
+import { busy, confirmDiscard, failed } from "./parts.js";
 
 const yaml = "application/yaml";
 const fieldsMax = 40;
@@ -12,94 +13,136 @@ const fieldsMax = 40;
 export class Editor {
   /** @param kind {group, version, kind}
    * @param target {path, method: "PUT" or "POST"}
-   * @param saved called with the path after a change */
+   * @param saved called after a change */
   constructor(kind, target, { isReadOnly, saved }) {
     Object.assign(this, { kind, target, isReadOnly, saved });
-    this.area = h("textarea.code", {
-      spellcheck: "false", autocapitalize: "off", wrap: "off", "aria-label": "YAML", readonly: isReadOnly,
-      oninput: () => this.hint(), onclick: () => this.hint(), onkeydown: (event) => this.#key(event),
+    this.original = "";
+    /** The text that the displayed difference belongs to; null if none is displayed. */
+    this.reviewed = null;
+    this.code = new CodeArea({
+      "aria-label": "YAML", readonly: isReadOnly,
+      oninput: () => this.#edited(), onclick: () => this.hint(), onkeydown: (event) => this.#key(event),
     });
+    this.area = this.code.area;
     this.area.onkeyup = (event) => { if (event.key.startsWith("Arrow")) this.hint(); };
-    this.reviewing = h("button.primary", { disabled: true, onclick: () => this.review() }, "Review the change");
-    this.fields = h("aside.fields", { "aria-label": "Fields that can stand here" });
+    this.reviewing = h("button.primary", { disabled: true, onclick: () => this.review() }, "Review changes");
+    this.fields = h("aside.fields", { "aria-label": "Fields at the cursor" });
     this.result = h("div.result");
     this.element = h("div.editor", { "data-own": "true" },
       !isReadOnly && h("div.buttons", {}, this.reviewing,
-        target.method === "PUT" && h("button", { onclick: () => this.load() }, "Load the newest")),
-      this.result, h("div.editing", {}, this.area, !isReadOnly && this.fields));
+        target.method === "PUT" && h("button", { onclick: () => this.#reload() }, "Reload")),
+      this.result, h("div.editing", {}, this.code.element, !isReadOnly && this.fields));
+  }
+
+  get hasUnsavedChanges() {
+    return this.code.text !== this.original;
+  }
+
+  async #read() {
+    const response = await send("GET", `/cluster${this.target.path}`, { accept: yaml });
+    return withoutManagedFields(await response.text());
   }
 
   /** Shows the object as the server has it. */
   async load() {
-    render(this.result, busy("The object is being read."));
+    render(this.result, busy("Loading…"));
     try {
-      const response = await send("GET", `/cluster${this.target.path}`, { accept: yaml });
-      this.original = withoutManagedFields(await response.text());
-      this.area.value = this.original;
-      this.reviewing.disabled = false;
+      this.begin(await this.#read());
       render(this.result);
     } catch (error) {
       render(this.result, failed(error));
     }
   }
 
+  async #reload() {
+    if (!this.hasUnsavedChanges || await confirmDiscard()) await this.load();
+  }
+
   /** Begins with a text in place of an object. */
   begin(text) {
-    this.original = "";
-    this.area.value = text;
+    this.code.text = text;
+    this.original = this.code.text;
+    this.reviewed = null;
     this.reviewing.disabled = false;
   }
 
-  #write(query) {
+  #edited() {
+    this.#withdrawStaleReview();
+    this.hint();
+  }
+
+  /** @returns whether the text has changed since its review */
+  #withdrawStaleReview() {
+    if (this.reviewed === null || this.reviewed === this.code.text) return false;
+    this.reviewed = null;
+    render(this.result, h("p.hint", { role: "status" }, "The text has changed. Review it again."));
+    return true;
+  }
+
+  async #write(body, query) {
     const { method, path } = this.target;
-    return send(
+    const response = await send(
       method,
       `/cluster${path}?fieldManager=martlet-console&fieldValidation=Strict${query}`,
-      { body: this.area.value, type: yaml, accept: yaml },
+      { body, type: yaml, accept: yaml },
     );
+    return withoutManagedFields(await response.text());
   }
 
   /** Asks the server what the object would become. */
   async review() {
-    render(this.result, busy("The server tries the change."));
+    const { text } = this.code;
+    const isUpdate = this.target.method === "PUT";
+    this.reviewed = text;
+    render(this.result, busy("Running a server-side dry run…"));
     try {
-      const after = withoutManagedFields(await (await this.#write("&dryRun=All")).text());
-      const lines = hunks(diff(this.original, after).filter(({ text }) => !/^ {2}(resourceVersion|generation):/.test(text)));
-      render(this.result, lines.length
-        ? [h("pre.diff", { "aria-label": "The change" }, lines.map((line) => (line
-          ? h(
-            "span",
-            { class: line.kind },
-            `${{ same: " ", old: "-", new: "+" }[line.kind]} ${line.text}\n`,
-          ) : h("span.gap", {}, "…\n")))),
-        h(
-          "div.buttons",
-          {},
-          h("button.primary", { onclick: () => this.apply() }, "Apply"),
-          h("button", { onclick: () => render(this.result) }, "Go on editing"),
-        )]
-        : h("p.hint", {}, "Nothing would change."));
+      const before = isUpdate ? await this.#read() : "";
+      const after = await this.#write(text, "&dryRun=All");
+      if (this.reviewed !== text) return;
+      // Without a resourceVersion, an update would also overwrite changes made after the review. The result has one.
+      const body = isUpdate && !/^ {2}resourceVersion: "?\d/m.test(text) ? after : text;
+      const lines = hunks(diff(before, after).filter((line) => !/^ {2}(resourceVersion|generation):/.test(line.text)));
+      render(this.result, lines.length ? this.#difference(lines, body) : h("p.hint", {}, "Nothing would change."));
     } catch (error) {
-      render(
-        this.result,
-        failed(error),
-        error.code === 409 && h(
-          "p.hint",
-          {},
-          "Somebody else has changed the object since. Load the newest, and make your change again.",
-        ),
-      );
+      if (this.reviewed === text) this.#fail(error);
     }
   }
 
-  async apply() {
+  #difference(lines, body) {
+    return [
+      h("pre.diff", { "aria-label": "Changes" }, lines.map((line) => (line
+        ? h("span", { class: line.kind }, `${{ same: " ", old: "-", new: "+" }[line.kind]} ${line.text}\n`)
+        : h("span.gap", {}, "…\n")))),
+      h("div.buttons", {},
+        h("button.primary", { onclick: () => this.#apply(body) }, "Apply"),
+        h("button", { onclick: () => { this.reviewed = null; render(this.result); } }, "Keep editing")),
+    ];
+  }
+
+  async #apply(body) {
+    if (this.#withdrawStaleReview()) return;
+    const { text } = this.code;
+    this.reviewed = null;
+    render(this.result, busy("Applying…"));
+    // The text is replaced afterwards, so edits in the meantime would be lost.
+    this.area.readOnly = true;
     try {
-      const object = await (await this.#write("")).text();
-      render(this.result, h("p.hint", { role: "status" }, "Applied."));
-      this.saved(object);
+      await this.#write(body, "");
+      this.original = text;
+      render(this.result);
+      await this.saved();
     } catch (error) {
-      render(this.result, failed(error));
+      this.#fail(error);
     }
+    this.area.readOnly = false;
+  }
+
+  /** The error stays while the user corrects the text. */
+  #fail(error) {
+    this.reviewed = null;
+    const isConflict = error.code === 409 && this.target.method === "PUT";
+    render(this.result, failed(error),
+      isConflict && h("p.hint", {}, "The object has changed since you opened it. Reload it, and make your change again."));
   }
 
   /** Shows the fields that can stand at the cursor. */
@@ -115,7 +158,7 @@ export class Editor {
         fields.slice(0, fieldsMax).map((field, index) => h("button.quiet", { "data-key": field.name, onclick: this.completions[index] },
           h("b", {}, field.name), ` ${field.type}`, h("small", {}, field.description.split(/(?<=\.) /)[0]))));
     } catch (error) {
-      render(this.fields, h("p.hint", {}, `No help for fields: ${error.message}`));
+      render(this.fields, h("p.hint", {}, `Field help is unavailable: ${error.message}`));
     }
   }
 
@@ -128,7 +171,7 @@ export class Editor {
       area.selectionStart,
       "end",
     );
-    this.hint();
+    area.dispatchEvent(new Event("input"));
   }
 
   #key(event) {

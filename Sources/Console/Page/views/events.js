@@ -22,7 +22,7 @@ export class Events {
     this.end = follow(`/api/v1/${namespace ? `namespaces/${encodeURIComponent(namespace)}/` : ""}events`, this.events,
       { fields, isEverywhere: !namespace, query: selector ? { fieldSelector: selector } : {} });
     this.isOfOne = Boolean(name);
-    render(this.element, busy("The events are being read."));
+    render(this.element, busy("Loading events…"));
   }
 
   #schedule() {
@@ -30,11 +30,12 @@ export class Events {
   }
 
   #show() {
-    if (!this.events.isComplete) return;
+    if (this.events.error) render(this.element, h("p.hint", {}, this.events.error.message));
+    if (this.events.error || !this.events.isComplete) return;
     const events = [...this.events.items.values()].sort((a, b) => (timeOf(a) < timeOf(b) ? 1 : -1)).slice(0, this.max);
     render(this.element, events.length
       ? table("Events", [], events.map((event) => this.#row(event)))
-      : h("p.hint", {}, "No events are kept."));
+      : h("p.hint", {}, "No events."));
   }
 
   #row(event) {
@@ -42,7 +43,7 @@ export class Events {
     return h("tr", { "data-key": Collection.key(event) },
       h("td", {}, age(timeOf(event))),
       !this.isOfOne && h("td", {}, `${kind} ${name}`),
-      h("td", { class: event.type === "Warning" ? "bad" : "" }, event.reason, event.count > 1 && ` ×${event.count}`),
+      h("td.word", { class: event.type === "Warning" ? "bad" : "" }, event.reason, event.count > 1 && ` ×${event.count}`),
       h("td", {}, event.message));
   }
 

@@ -1,13 +1,14 @@
-// Finds nodes, pods, workloads and kinds by a part of their name.
+// Finds namespaces, nodes, pods, workloads and kinds by a part of their name.
 import { h, render } from "../lib/dom.js";
 import { link } from "../lib/router.js";
-import { resources } from "../model/discovery.js";
+import { namespacesOf, resources } from "../model/discovery.js";
 
 const resultsMax = 12;
 
 /** Everything that can be found, as {text, kind, address}. */
-function* candidates({ cluster }, kinds) {
-  for (const view of ["nodes", "strategies", "workloads", "resources", "cluster"]) yield {
+function* candidates(application, kinds) {
+  const { cluster } = application;
+  for (const view of [...cluster.hasNodes ? ["nodes", "strategies"] : [], "workloads", "resources", "cluster"]) yield {
     text: view,
     kind: "view",
     address: link([view]),
@@ -17,7 +18,12 @@ function* candidates({ cluster }, kinds) {
     kind: kind.group || "core",
     address: link(["resources", kind.group || "core", kind.version, kind.resource]),
   };
-  for (const node of cluster.nodes.values()) yield {
+  for (const namespace of namespacesOf(application)) yield {
+    text: namespace,
+    kind: "namespace",
+    address: link(["resources"], { namespace }),
+  };
+  for (const node of cluster.knownNodes) yield {
     text: node.name,
     kind: "node",
     address: link(["nodes"], { node: node.name }),
@@ -37,7 +43,7 @@ function* candidates({ cluster }, kinds) {
   for (const pod of cluster.pods.values()) yield {
     text: pod.key,
     kind: "pod",
-    address: link(["nodes"], { pod: pod.key }),
+    address: cluster.hasNodes ? link(["nodes"], { pod: pod.key }) : link(["pod", pod.namespace, pod.name]),
   };
 }
 
@@ -61,7 +67,7 @@ export function openFinder(application) {
   const list = h("ul", { role: "listbox", id: "finder-results", "aria-label": "Results" });
   const input = h("input", {
     type: "search",
-    placeholder: "A pod, a node, a workload, a kind…",
+    placeholder: "Pod, workload, node, namespace or resource",
     "aria-label": "Find",
     autocomplete: "off",
     spellcheck: "false",
@@ -89,7 +95,7 @@ export function openFinder(application) {
     render(list, results.map((result, index) => h("li", {
       role: "option", id: `finder-${index}`, "aria-selected": String(index === selected), onclick: () => choose(result),
     }, h("span", {}, result.text), h("small", {}, result.kind))),
-    results.length === 0 && h("li.none", {}, "Nothing has such a name."));
+    results.length === 0 && h("li.none", {}, "No matches."));
     input.setAttribute("aria-activedescendant", results.length ? `finder-${selected}` : "");
   };
   dialog.addEventListener("close", () => dialog.remove());

@@ -14,7 +14,7 @@ export class Log {
       h(
         "label.field",
         {},
-        h("span", {}, "Lines with"),
+        h("span", {}, "Filter"),
         h(
           "input",
           { type: "search", oninput: (event) => { this.filter = event.target.value.toLowerCase(); this.#fill(); } },
@@ -27,7 +27,7 @@ export class Log {
           "input",
           { type: "checkbox", onchange: (event) => { this.isPrevious = event.target.checked; this.start(); } },
         ),
-        h("span", {}, "of the container before its restart"),
+        h("span", {}, "Previous container"),
       ),
       h(
         "label.field",
@@ -36,7 +36,7 @@ export class Log {
           "input",
           { type: "checkbox", onchange: (event) => this.view.classList.toggle("wrapped", event.target.checked) },
         ),
-        h("span", {}, "wrap"),
+        h("span", {}, "Wrap lines"),
       )),
     this.note, this.view);
     this.start();
@@ -51,15 +51,15 @@ export class Log {
       tailLines: 1000,
       ...(this.isPrevious ? { previous: true } : { follow: true })
     });
-    render(this.note, "The log is being read.");
+    render(this.note, "Loading the log…");
     this.end = openLines(`${this.path}/log?${query}`, (lines) => this.#add(lines), (error) => {
       this.end = null;
-      render(this.note, error ? failed(error) : this.lines.length ? "The log has ended." : "The log is empty.");
+      render(this.note, error ? failed(error) : this.lines.length ? "End of the log." : "The log is empty.");
     });
   }
 
   #add(lines) {
-    if (!this.lines.length) render(this.note, this.isPrevious ? "" : "New lines appear by themselves.");
+    if (!this.lines.length) render(this.note, this.isPrevious ? "" : "Following the log.");
     this.lines.push(...lines);
     const surplus = this.lines.length - linesMax;
     if (surplus > 0) this.lines.splice(0, surplus);

@@ -2,6 +2,7 @@
 import { ApiError, create, get, merge, pathOf } from "../lib/api.js";
 import { h } from "../lib/dom.js";
 import { count } from "../lib/format.js";
+import { evictable, lossesOf, replacementsOf } from "../model/drain.js";
 import { simulate } from "../model/simulation.js";
 import { ask, failed, say } from "./parts.js";
 
@@ -11,7 +12,7 @@ export async function cordon(node, isCordoned) {
   try {
     await merge(nodePath(node.name), { spec: { unschedulable: isCordoned || null } });
     say(
-      isCordoned ? `No new pods come to ${node.name}.` : `${node.name} takes new pods again.`,
+      isCordoned ? `Cordoned ${node.name}.` : `Uncordoned ${node.name}.`,
       () => cordon(node, !isCordoned),
     );
   } catch (error) {
@@ -20,43 +21,58 @@ export async function cordon(node, isCordoned) {
 }
 
 /** What the scheduler expects of a drain, in a sentence. */
-async function forecast(node) {
+async function forecast(node, evicted) {
   try {
-    const { summary, pods = [] } = await simulate({ drain: [node.name] });
-    const lost = pods.filter((pod) => !pod.node);
+    const { pods = [] } = await simulate({ drain: [node.name] });
+    const { scheduled, pending } = replacementsOf(evicted, pods);
     return [
-      h("p", {}, `${count(summary.moved, "pod")} would move to other nodes.`),
-      lost.length > 0 && h("p.bad", {}, `${count(lost.length, "pod")} would find no other node: `,
-        lost.slice(0, 5).map(({ name, message }) => `${name} (${message})`).join("; ")),
+      scheduled.length > 0 && h("p", {}, `${count(scheduled.length, "pod")} would be rescheduled on other nodes.`),
+      pending.length > 0 && h("p.bad", {}, `${count(pending.length, "pod")} would fit on no other node: `,
+        pending.slice(0, 5).map(({ name, message }) => `${name} (${message})`).join("; ")),
     ];
   } catch (error) {
-    return h("p.hint", {}, `What would become of the pods can't be said: ${error.message}`);
+    return h("p.hint", {}, `No forecast is available: ${error.message}`);
   }
 }
 
+async function podsToEvict(node) {
+  const { items } = await get(`/api/v1/pods?fieldSelector=${encodeURIComponent(`spec.nodeName=${node.name}`)}`);
+  return evictable(items);
+}
+
 export async function drain(node) {
-  const pods = [...node.pods.values()].filter((pod) => !pod.owner.startsWith("DaemonSet/") && !pod.owner.startsWith("Node/"));
-  const alone = pods.filter((pod) => !pod.owner);
+  let reviewed;
+  try {
+    reviewed = await podsToEvict(node);
+  } catch (error) {
+    ask(`Cannot drain ${node.name}`, failed(error), { action: "Close" });
+    return;
+  }
+  const { unmanaged, withLocalData } = lossesOf(reviewed);
   const progress = h("p", { role: "status" });
   const result = await ask(`Drain ${node.name}?`, [
-    h("p", {}, `It takes no new pods, and its ${count(pods.length, "pod")} are evicted. Those of DaemonSets stay.`),
-    await forecast(node),
-    alone.length > 0 && h("p.bad", {}, `Nobody makes these pods anew: ${alone.map((pod) => pod.key).join(", ")}`),
+    h("p", {}, `This cordons the node and evicts ${count(reviewed.length, "pod")}. DaemonSet pods and static pods stay.`),
+    reviewed.length > 0 && await forecast(node, reviewed),
+    unmanaged.length > 0 && h("p.bad", {}, `These pods have no controller, and will not be recreated: ${unmanaged.join(", ")}`),
+    withLocalData.length > 0 && h("p.bad", {}, `These pods lose their emptyDir data: ${withLocalData.join(", ")}`),
     progress,
   ].flat(), {
     action: "Drain", kind: "danger",
     act: async () => {
       await merge(nodePath(node.name), { spec: { unschedulable: true } });
-      let done = 0;
-      for (const pod of pods) {
-        await evict(pod, (reason) => { progress.textContent = `${pod.name} waits: ${reason}`; });
-        done += 1;
-        progress.textContent = `${done} of ${pods.length} evicted`;
+      // Pods may have arrived while the dialog was open. They are evicted too, unless that loses something.
+      const pods = await podsToEvict(node);
+      const known = new Set(reviewed.map(({ metadata }) => metadata.uid));
+      const [surprise] = Object.values(lossesOf(pods.filter(({ metadata }) => !known.has(metadata.uid)))).flat();
+      if (surprise) throw new ApiError(0, `${surprise} has arrived since the review. The node is cordoned; start the drain again.`);
+      for (const [index, { metadata }] of pods.entries()) {
+        await evict(metadata, (reason) => { progress.textContent = `Waiting to evict ${metadata.name}: ${reason}`; });
+        progress.textContent = `${index + 1} of ${pods.length} evicted`;
       }
-      return true;
+      return `Evicted ${count(pods.length, "pod")} from ${node.name}.`;
     },
   });
-  if (result) say(`${node.name} is drained.`);
+  if (result) say(result);
 }
 
 /** Evicts a pod, and tries again while its disruption budget forbids it. */
@@ -76,5 +92,3 @@ async function evict(pod, wait) {
   }
   throw new ApiError(0, "The drain was stopped. The node stays cordoned.");
 }
-
-export const nodeEvents = (name) => get(`/api/v1/events?fieldSelector=${encodeURIComponent(`involvedObject.name=${name}`)}`);

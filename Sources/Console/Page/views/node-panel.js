@@ -8,7 +8,7 @@ import { chip, facts, meter } from "./parts.js";
 
 const podsMax = 200;
 
-export function nodePanel(node, { about }) {
+export function nodePanel(node, { cluster, rights }) {
   const pods = [...node.pods.values()].sort((a, b) => (b.requests.cpu ?? 0) - (a.requests.cpu ?? 0) || (a.key < b.key ? -1 : 1));
   const broken = (node.conditions ?? []).filter(({ type, status }) => (type === "Ready") !== (status === "True"));
   return [
@@ -26,9 +26,10 @@ export function nodePanel(node, { about }) {
         {},
         `${amount(name, node.requested(name))} of ${amount(name, node.allocatable[name] ?? 0)}`,
       ))),
-    !about.readOnly && h("div.buttons", {},
+    rights.may("patch", { resource: "nodes", name: node.name }) && h("div.buttons", {},
       h("button", { onclick: () => cordon(node, !node.isCordoned) }, node.isCordoned ? "Uncordon" : "Cordon"),
-      h("button", { onclick: () => drain(node) }, "Drain…")),
+      !cluster.onlyNamespace && rights.may("create", { resource: "pods", subresource: "eviction" })
+        && h("button", { onclick: () => drain(node) }, "Drain…")),
     facts([
       ["Zone", node.zone],
       ["Address", node.address],

@@ -6,7 +6,7 @@ import { chip } from "./parts.js";
 
 const rowsMax = 500;
 
-export const stateOf = (node) => [...node.problems, ...(node.isCordoned ? ["cordoned"] : [])].join(", ") || "ready";
+export const stateOf = (node) => [...node.problems, ...(node.isCordoned ? ["SchedulingDisabled"] : [])].join(", ") || "Ready";
 
 export function nodeTable(nodes) {
   const collator = new Intl.Collator("en", { numeric: true });
@@ -21,7 +21,7 @@ export function nodeTable(nodes) {
           {},
           [
             "Node",
-            "State",
+            "Status",
             "Zone",
             "CPU",
             "Memory",
@@ -41,7 +41,7 @@ export function nodeTable(nodes) {
     rows.length > rowsMax && h(
       "p.hint",
       {},
-      `${count(rows.length - rowsMax, "more node")}. Find one by its name with /.`,
+      `${count(rows.length - rowsMax, "more node")}. Press / to find a node by name.`,
     ),
   ];
 }

@@ -3,28 +3,16 @@ import { h, render } from "../lib/dom.js";
 import { amount, count, percent } from "../lib/format.js";
 import { link, route, setParameters } from "../lib/router.js";
 import { grouped } from "../picture/grid.js";
-import { Palette } from "../picture/colors.js";
 import { Picture } from "../picture/picture.js";
+import { Coloring } from "./legend.js";
 import { nodePanel } from "./node-panel.js";
 import { nodeTable } from "./node-table.js";
-import { busy, meter, select } from "./parts.js";
+import { busy, failed, meter, select } from "./parts.js";
 import { Placement } from "./placement.js";
 
 const zone = "topology.kubernetes.io/zone";
 /** A label with more values than this makes too many groups. */
 const groupsMax = 60;
-export const palettes = { namespace: new Palette(), owner: new Palette() };
-export const colorBy = { namespace: (pod) => pod.namespace, owner: (pod) => `${pod.namespace}/${pod.owner}` };
-
-/** Namespaces have colours if there are several. */
-export function colorKind({ pods }) {
-  let first;
-  for (const pod of pods.values()) {
-    first ??= pod.namespace;
-    if (pod.namespace !== first) return "namespace";
-  }
-  return "owner";
-}
 
 /** Labels that divide the nodes into groups, with the zone first. */
 function groupings(nodes) {
@@ -57,7 +45,8 @@ const nodeTip = (node) => [
 export function open(main, application) {
   const { cluster } = application;
   const placement = new Placement(() => update());
-  let [hovered, timer, coloring, arranged] = [null, null, "namespace", {}];
+  let [hovered, timer, arranged] = [null, null, {}];
+  let coloring = new Coloring([]);
 
   const picture = new Picture("Nodes of the cluster, filled by their pods", {
     onNode: (node) => setParameters({ node: node.name, pod: "" }),
@@ -75,7 +64,7 @@ export function open(main, application) {
 
   function gauges(resource) {
     const names = ["cpu", "memory", ...cluster.devices, "pods"];
-    return h("div.gauges", { role: "group", "aria-label": "Show the requests of" }, names.map((name) => {
+    return h("div.gauges", { role: "group", "aria-label": "Size pods by their requests of" }, names.map((name) => {
       const { requested, allocatable } = cluster.total(name);
       const part = allocatable ? requested / allocatable : 0;
       return h("button.gauge", {
@@ -101,26 +90,26 @@ export function open(main, application) {
         (value) => setParameters({ by: value }),
       ),
       select(
-        "Order",
+        "Sort",
         [["", "name"], ["full", "fullest first"], ["free", "emptiest first"]],
         parameters.order ?? "",
         (value) => setParameters({ order: value }),
       ),
       select(
-        "Colour",
+        "Color",
         [["namespace", "namespace"], ["owner", "workload"]],
-        parameters.colour || colorKind(cluster),
+        coloring.kind,
         (value) => setParameters({ colour: value }),
       ),
       h("label.field", {}, h("span", {}, "Highlight"), h("input", {
         type: "search",
         value: parameters.find ?? "",
-        placeholder: "pods by name",
+        placeholder: "pod name",
         oninput: (event) => setParameters({ find: event.target.value }),
       })),
-      h("div.joined", { role: "group", "aria-label": "Size of the boxes" },
+      h("div.joined", { role: "group", "aria-label": "Zoom" },
         h("button", { onclick: () => picture.zoom(1 / 1.25), "aria-label": "Smaller", title: "Smaller (-)" }, "−"),
-        h("button", { onclick: () => picture.fit(), title: "All at once (0)" }, "Fit"),
+        h("button", { onclick: () => picture.fit(), title: "Fit all nodes (0)" }, "Fit"),
         h("button", { onclick: () => picture.zoom(1.25), "aria-label": "Larger", title: "Larger (+)" }, "+")),
       h(
         "button",
@@ -134,12 +123,14 @@ export function open(main, application) {
 
   function showWaiting() {
     const pods = [...cluster.waiting.values()];
+    if (cluster.refusals.pods) return render(waiting, failed(cluster.refusals.pods));
     if (!cluster.hasPods) return render(
       waiting,
-      cluster.pods.size > 0 && busy(`${percent(cluster.part)} of the pods have been read.`),
+      cluster.pods.size > 0 && busy(`Loading pods: ${percent(cluster.part)} read`),
     );
-    return render(waiting, pods.length > 0 && [
-      h("strong", {}, `${count(pods.length, "pod")} ${pods.length === 1 ? "waits" : "wait"} for a node`),
+    const partial = cluster.onlyNamespace && h("p", {}, `The nodes show only the pods in ${cluster.onlyNamespace}, and may be fuller.`);
+    return render(waiting, partial || null, pods.length > 0 && [
+      h("strong", {}, count(pods.length, "pending pod")),
       pods.slice(0, 6).map((pod) => h(
         "button.chip",
         { "data-key": pod.key, onclick: () => setParameters({ pod: pod.key, node: "" }) },
@@ -148,22 +139,8 @@ export function open(main, application) {
       pods.length > 6 && h("span", {}, `and ${pods.length - 6} more`)]);
   }
 
-  /** The names with the most pods, with their colours. */
-  function showLegend(palette, nameOf, find) {
-    const sizes = new Map();
-    for (const pod of cluster.pods.values()) sizes.set(nameOf(pod), (sizes.get(nameOf(pod)) ?? 0) + 1);
-    const names = [...sizes].sort((a, b) => b[1] - a[1]).slice(0, 10);
-    render(legend, names.map(([name, size]) => h("button.key", {
-      "data-key": name,
-      "aria-pressed": String(find === name),
-      onclick: () => setParameters({ find: find === name ? "" : name }),
-    }, h("i", { style: { background: palette.of(name) } }), name, h("small", {}, size.toLocaleString("en")))));
-  }
-
   function isLitBy(parameters, selected) {
-    const find = (parameters.find ?? "").toLowerCase();
-    if (find) return (pod) => pod.key.toLowerCase().includes(find)
-      || `${pod.namespace}/${pod.owner}`.toLowerCase().includes(find);
+    if (parameters.find) return coloring.matcher(parameters.find);
     const like = hovered ?? (selected?.node ? selected : null);
     if (!like?.owner) return null;
     return (pod) => pod.owner === like.owner && pod.namespace === like.namespace;
@@ -186,11 +163,10 @@ export function open(main, application) {
   function draw() {
     const { parameters } = route();
     const resource = parameters.size || "cpu";
-    const kind = parameters.colour || coloring;
     const selected = cluster.pods.get(parameters.pod);
     picture.show(groupsFor(parameters, resource), {
-      resource, colorOf: (pod) => palettes[kind].of(colorBy[kind](pod)), isLit: isLitBy(parameters, selected),
-      marks: placement.marks, selected, selectedNode: parameters.node,
+      resource, colorOf: (pod) => coloring.of(pod), isLit: isLitBy(parameters, selected),
+      marks: placement.marks, selected, selectedNode: parameters.node ?? selected?.node,
     });
   }
 
@@ -201,13 +177,13 @@ export function open(main, application) {
     const { parameters } = route();
     const nodes = cluster.knownNodes;
     const resource = parameters.size || "cpu";
-    coloring = colorKind(cluster);
-    const kind = parameters.colour || coloring;
+    coloring = new Coloring(cluster.pods.values(), parameters.colour);
     const selected = cluster.pods.get(parameters.pod);
-    palettes.namespace.learn([...new Set([...cluster.pods.values()].map((pod) => pod.namespace))].sort());
+    bar.hidden = !nodes.length;
+    legend.hidden = !nodes.length;
     render(bar, gauges(resource), controls(parameters, groupings(nodes)));
-    showWaiting();
-    showLegend(palettes[kind], colorBy[kind], parameters.find);
+    if (cluster.hasNodes) showWaiting();
+    render(legend, coloring.keys(parameters.find, (find) => setParameters({ find })));
     placement.select(selected);
     picture.element.hidden = Boolean(parameters.table) || !nodes.length;
     if (nodes.length) draw();
@@ -215,7 +191,7 @@ export function open(main, application) {
     const node = cluster.nodes.get(parameters.node);
     side.hidden = !selected && !node && !parameters.pod;
     render(side, selected ? placement.panel(application) : node ? nodePanel(node, application)
-      : parameters.pod && cluster.hasPods && h("p.hint", {}, `There is no pod ${parameters.pod}.`),
+      : parameters.pod && cluster.hasPods && h("p.hint", {}, `Pod ${parameters.pod} was not found.`),
     !side.hidden && h("button.close", { "aria-label": "Close", onclick: close }, "×"));
   }
 
@@ -226,15 +202,15 @@ export function open(main, application) {
   }
 
   function empty() {
-    if (!cluster.hasNodes && cluster.refusal) return h("div.empty", {}, h("h2", {}, "You may not see the nodes"),
+    if (cluster.refusals.nodes) return h("div.empty", {}, h("h2", {}, "You may not list nodes"),
       h("p", {}, h("a", { href: link(["workloads"]) }, "Workloads"), " shows your pods."));
-    if (!cluster.hasNodes) return busy("The nodes are being read.");
+    if (!cluster.hasNodes) return busy("Loading nodes…");
     return h("div.empty", {}, h("h2", {}, "This cluster has no nodes yet"),
-      h("p", {}, "Simulate three, which run no containers:"), h("pre", {}, "martlet-nodes --count 3"),
+      h("p", {}, "Add three simulated nodes, which run no containers:"), h("pre", {}, "martlet-nodes --count 3"),
       h(
         "p",
         {},
-        "Or let a machine join as a real node. This prints the command for it:",
+        "Or print the command that joins a real node:",
       ), h("pre", {}, "martlet token create --print-join-command"));
   }
 

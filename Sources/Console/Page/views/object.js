@@ -1,4 +1,4 @@
-// One object: its YAML and its events.
+// One object: its summary, its events and its YAML.
 import { pathOf, remove } from "../lib/api.js";
 import { h, render } from "../lib/dom.js";
 import { go, link, route } from "../lib/router.js";
@@ -6,8 +6,9 @@ import { resources } from "../model/discovery.js";
 import { Editor } from "./editor.js";
 import { Events } from "./events.js";
 import { ask, busy, failed, say } from "./parts.js";
+import { summaryOf } from "./summary.js";
 
-export function open(main, { about }) {
+export function open(main, { about, rights }) {
   const root = h("div.page.wide");
   main.append(root);
   let [shown, editor, events] = ["", null, null];
@@ -20,6 +21,7 @@ export function open(main, { about }) {
     const place = { group: kind.group, version, resource };
     const apiVersion = kind.group ? `${kind.group}/${version}` : version;
     events?.close();
+    editor = null;
     if (creation) {
       const home = kind.namespaced ? creation : undefined;
       editor = new Editor({ ...kind, version }, { method: "POST", path: pathOf({ ...place, namespace: home }) }, {
@@ -30,11 +32,18 @@ export function open(main, { about }) {
       return render(root, h("h1", {}, `New ${kind.kind}`), editor.element);
     }
     const path = pathOf({ ...place, namespace, name });
-    editor = new Editor(
-      { ...kind, version },
-      { method: "PUT", path },
-      { isReadOnly: about.readOnly, saved: () => editor.load() },
-    );
+    const address = shown;
+    const [mayUpdate, mayDelete] = await Promise.all(["update", "delete"]
+      .map((verb) => kind.verbs.includes(verb) && rights.ask(verb, { group: kind.group, resource, namespace, name })));
+    if (address !== shown) return undefined;
+    const summary = h("div.summary", { "data-own": "true" });
+    const summarize = () => summaryOf(path).then((parts) => render(summary, parts), (error) => render(summary, failed(error)));
+    editor = new Editor({ ...kind, version }, { method: "PUT", path }, {
+      isReadOnly: !mayUpdate,
+      saved: () => { say("Applied."); summarize(); return editor.load(); },
+    });
+    const yaml = h("div", { "data-own": "true" });
+    const showYAML = () => { render(yaml, editor.element); editor.load(); };
     events = new Events({ name, namespace, kind: kind.kind });
     render(root,
       h(
@@ -47,24 +56,27 @@ export function open(main, { about }) {
         "div.title",
         {},
         h("h1", {}, name),
-        !about.readOnly && kind.verbs.includes("delete") && h(
+        mayDelete && h(
           "button",
           { onclick: () => removeObject(kind, path, name) },
           "Delete…",
         ),
       ),
-      h("h2", {}, "Events"), events.element, h("h2", {}, "YAML"), editor.element);
-    return editor.load();
+      summary, h("h2", {}, "Events"), events.element, h("h2", {}, "YAML"), yaml);
+    if (resource === "secrets" && !kind.group) render(yaml, h("button", { onclick: showYAML }, "Reveal the Secret's data"));
+    else showYAML();
+    return summarize();
   }
 
   async function removeObject(kind, path, name) {
     const done = await ask(
       `Delete ${kind.kind} ${name}?`,
-      h("p", {}, "This can't be undone."),
+      h("p", {}, "This cannot be undone."),
       { action: "Delete", kind: "danger", act: () => remove(path) },
     );
     if (!done) return;
-    say(`${name} is being deleted.`);
+    editor = null;
+    say(`Deleting ${name}.`);
     history.back();
   }
 
@@ -73,10 +85,12 @@ export function open(main, { about }) {
       const { parts, parameters } = route();
       if (shown === `${parts} ${parameters.new}`) return;
       shown = `${parts} ${parameters.new}`;
-      render(root, busy("The object is being read."));
+      render(root, busy("Loading…"));
       start(parts.slice(1), parameters.new).catch((error) => render(root, failed(error)));
     },
+    hasUnsavedChanges: () => editor?.hasUnsavedChanges,
     close() {
+      shown = "";
       events?.close();
     },
   };

@@ -1,6 +1,6 @@
 // Parts that several views have.
 import { h } from "../lib/dom.js";
-import { percent } from "../lib/format.js";
+import { percent, sentence } from "../lib/format.js";
 
 /** A bar that is full to a part from 0 to 1.
  *
@@ -17,8 +17,8 @@ export const busy = (text) => h("p.busy", { role: "status" }, text);
 
 /** What went wrong, and what helps. */
 export function failed(error, action = "") {
-  const missing = error.code === 403 ? " Ask an administrator of the cluster for this right." : "";
-  return h("p.failed", { role: "alert" }, action && `${action}: `, error.message, missing);
+  const missing = error.code === 403 && error.reason !== "Console" ? " Ask a cluster administrator for this permission." : "";
+  return h("p.failed", { role: "alert" }, action && `${action}: `, missing ? sentence(error.message) : error.message, missing);
 }
 
 /** Names and values, as a list that screen readers know. Values that are missing are left out. */
@@ -83,6 +83,13 @@ export function ask(title, content, { action = "OK", kind = "primary", act = asy
     dialog.showModal();
   });
 }
+
+/** Resolves to whether the user agrees to lose their edits. */
+export const confirmDiscard = () => ask(
+  "Discard your changes?",
+  h("p", {}, "Your edits have not been applied."),
+  { action: "Discard", kind: "danger" },
+);
 
 /** Says for a few seconds what was done, with a way back if there is one. */
 export function say(text, undo) {

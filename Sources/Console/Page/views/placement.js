@@ -1,12 +1,15 @@
-// Why a pod is where it is, and what speaks against other nodes: in the panel, and on the boxes of the picture.
+// Why a pod is where it is, and what rules out other nodes: in the panel, and on the boxes of the picture.
 import { get, pathOf } from "../lib/api.js";
 import { h } from "../lib/dom.js";
 import { amount, count } from "../lib/format.js";
 import { link } from "../lib/router.js";
+import { bestNodes, decidingParts } from "../model/scores.js";
+import { feasibleNodes, verdict } from "../model/verdict.js";
 import { Palette } from "../picture/colors.js";
 import { busy, chip, facts, failed } from "./parts.js";
 
-const nodesShown = 5;
+/** The reason why a pod is pending can change without a change of the pod. */
+const refreshMilliseconds = 5000;
 const partColors = new Palette();
 
 export class Placement {
@@ -16,7 +19,8 @@ export class Placement {
   }
 
   forget() {
-    [this.pod, this.status, this.error, this.marks] = [null, null, null, null];
+    Object.assign(this, { pod: null, object: null, status: null, error: null, marks: null });
+    clearTimeout(this.timer);
     this.abort?.abort();
   }
 
@@ -24,33 +28,52 @@ export class Placement {
     this.forget();
   }
 
-  /** Explains a pod from now on, or nothing. Asks again when the pod gets another node. */
+  /** Explains a pod from now on, or nothing. Asks again when the pod gets another node or phase. */
   select(pod) {
-    if (pod?.key === this.pod?.key && pod?.node === this.pod?.node) return;
+    if (["key", "node", "phase"].every((field) => pod?.[field] === this.pod?.[field])) return;
     this.forget();
     if (!pod) return;
     this.pod = pod;
     this.abort = new AbortController();
-    const { signal } = this.abort;
-    const path = pathOf({
-      group: "scheduling.martlet.dev",
-      resource: "podplacements",
-      namespace: pod.namespace,
-      name: pod.name,
-    });
-    get(path, { signal }).then(({ status }) => {
-      this.status = status;
-      this.marks = marksOf(status);
-      this.changed();
-    }, (error) => {
-      if (signal.aborted) return;
-      this.error = error;
-      this.changed();
-    });
+    this.#load(this.abort.signal);
   }
 
-  panel({ cluster, about }) {
-    const { pod, status } = this;
+  async #load(signal) {
+    const { namespace, name, phase } = this.pod;
+    const [object, placement] = await Promise.allSettled([
+      get(pathOf({ resource: "pods", namespace, name }), { signal }),
+      get(pathOf({ group: "scheduling.martlet.dev", resource: "podplacements", namespace, name }), { signal }),
+    ]);
+    if (signal.aborted) return;
+    this.object = object.value ?? null;
+    this.status = placement.value?.status ?? null;
+    this.error = object.reason ?? placement.reason ?? null;
+    this.marks = this.status && marksOf(this.status);
+    if (phase === "Pending") this.timer = setTimeout(() => this.#load(signal), refreshMilliseconds);
+    this.changed();
+  }
+
+  /** The sentence about the pod. It needs only the pod if there is no PodPlacement. */
+  answer() {
+    if (this.object) return h("p.answer", {}, verdict(this.object, this.status));
+    return this.error ? failed(this.error) : busy("Asking the scheduler…");
+  }
+
+  /** The scores of the best nodes, and the reasons against the others. */
+  details() {
+    const { object, status, error } = this;
+    if (!object) return null;
+    if (!status) return h("p.hint", {}, `No details for each node: ${error.message}`);
+    const feasible = feasibleNodes(status);
+    const rejected = (status.nodes ?? []).filter((node) => node.score === undefined);
+    return [
+      feasible.length > 0 && scores(feasible, status),
+      rejected.length > 0 && [h("h3", {}, `It does not fit on ${count(rejected.length, "node")}`), reasons(rejected)],
+    ];
+  }
+
+  panel({ cluster }) {
+    const { pod } = this;
     const now = cluster.pods.get(pod.key) ?? pod;
     return [
       h("h2", {}, pod.name),
@@ -64,87 +87,50 @@ export class Placement {
           now.owner,
         ),
         chip(now.problem || now.phase, now.problem ? "bad" : "")),
-      this.error ? unexplained(this.error) : status ? explanation(status, now) : busy("The scheduler is asked."),
+      this.answer(),
+      this.details(),
       facts(Object.entries(now.requests).map(([name, value]) => [
-        `requests ${name}`,
+        `Requested ${name}`,
         amount(name, value),
       ]).concat([["Restarts", now.restarts || ""]])),
-      h("p.buttons", {}, h("a.button", { href: link(["pod", pod.namespace, pod.name]) }, "Logs and more"),
+      h("p.buttons", {}, h("a.button", { href: link(["pod", pod.namespace, pod.name]) }, "Details and logs"),
         now.node && h("a.button", { href: link(["nodes"], { node: now.node }) }, now.node)),
-      about.readOnly && null,
     ];
   }
 }
 
-function unexplained(error) {
-  if (error.code === 404) return h("p.hint", {}, "This cluster does not explain placements; Martlet's scheduler does.");
-  return failed(error, "The placement can't be explained");
-}
-
-/** What is written on the boxes: the score of each node, or that the pod doesn't fit. */
-function marksOf({ nodes = [] }) {
-  const scores = nodes.filter((node) => node.score !== undefined).map((node) => node.score);
-  const [least, most] = [Math.min(...scores), Math.max(...scores)];
-  return new Map(nodes.map((node) => [node.name, node.score === undefined
+/** What is written on the boxes: the score of each node, or that the pod doesn't fit. Only the best get a frame. */
+function marksOf(status) {
+  const best = new Set(bestNodes(feasibleNodes(status), status.node).map(({ name }) => name));
+  return new Map((status.nodes ?? []).map(({ name, score }) => [name, score === undefined
     ? { text: "✕", isRejected: true }
-    : {
-      text: String(node.score),
-      strength: most > least ? 0.15 + 0.85 * ((node.score - least) / (most - least)) : 1,
-    }]));
+    : { text: String(score), isBest: best.has(name) }]));
 }
 
-function explanation(status, pod) {
-  const fitting = (status.nodes ?? []).filter((node) => node.score !== undefined);
-  const rejected = (status.nodes ?? []).filter((node) => node.score === undefined);
-  return [
-    h("p.answer", {}, sentence(status, fitting, pod)),
-    fitting.length > 0 && scores(fitting, status),
-    rejected.length > 0 && [h("h3", {}, `${count(rejected.length, "node")} can't take it`), reasons(rejected)],
-  ];
-}
-
-function sentence(status, fitting, pod) {
-  const { node, totalNodes, smallestChange, message } = status;
-  if (message && !fitting.length) return `No node can take it: ${message}.`;
-  if (!fitting.length) {
-    const help = smallestChange ? ` The smallest change that would help: ${smallestChange}.` : "";
-    return `It fits on none of the ${count(totalNodes, "node")}.${help}`;
-  }
-  const best = fitting[0];
-  if (!node) return `It fits on ${count(fitting.length, "node")} and waits for its turn. ${best.name} is the best.`;
-  const own = fitting.find((one) => one.name === node);
-  if (!own) return `It runs on ${node}. Today it would not be placed there any more.`;
-  const by = `for the strategy ${status.strategy}`;
-  if (fitting.length === 1) return `It runs on ${node}, the only node that it fits on.`;
-  if (own.score >= best.score) {
-    const equal = fitting.filter((one) => one.score === own.score).length - 1;
-    return `It runs on ${node}, the best of ${fitting.length} nodes ${by}${equal ? `, as good as ${count(equal, "other")}` : ""}.`;
-  }
-  return `It runs on ${node}. Placed anew, ${best.name} would be better ${by}: the cluster has changed since.`;
-}
-
-/** The best nodes and the pod's own, with the parts of their scores. */
-function scores(fitting, { node }) {
-  const shown = fitting.slice(0, nodesShown);
-  const own = fitting.find((one) => one.name === node);
-  if (own && !shown.includes(own)) shown[nodesShown - 1] = own;
-  const most = Math.max(1, ...shown.map((one) => one.score));
-  const parts = [...new Set(shown.flatMap((one) => Object.keys(one.scores ?? {})))].sort();
-  partColors.learn(parts);
+/** The best nodes and the pod's own. The bars show only the parts of the scores that differ. */
+function scores(feasible, { node }) {
+  const shown = bestNodes(feasible, node);
+  // If the best nodes are tied, the bars show their lead over the others.
+  const isTied = decidingParts(shown).size === 0;
+  const floors = decidingParts(isTied ? feasible : shown);
+  const leadOf = (one) => [...floors].map(([part, floor]) => [part, (one.scores?.[part] ?? 0) - floor]);
+  const most = Math.max(1, ...shown.map((one) => leadOf(one).reduce((sum, [, lead]) => sum + lead, 0)));
+  partColors.learn(floors.keys());
   return [
     h("table.scores", {},
       h("caption", {}, "Scores of the best nodes"),
-      h("tbody", {}, shown.map((one) => scoreRow(one, one.name === node, parts, most)))),
-    h("p.parts", {}, parts.map((part) => h("span", {}, h("i", { style: { background: partColors.of(part) } }), part))),
+      h("tbody", {}, shown.map((one) => scoreRow(one, one.name === node, leadOf(one), most)))),
+    floors.size > 0 && h("p.parts", {}, "Lead in",
+      [...floors.keys()].map((part) => h("span", {}, h("i", { style: { background: partColors.of(part) } }), part))),
   ];
 }
 
-function scoreRow({ name, score, scores: own = {} }, isOwn, parts, most) {
-  const width = (part) => `${(100 * Math.max(0, own[part] ?? 0)) / most}%`;
-  return h("tr", { class: isOwn ? "own" : "" },
+function scoreRow({ name, score, scores: parts = {} }, isOwn, leads, most) {
+  const title = Object.entries(parts).map(([part, value]) => `${part} ${value}`).join("\n");
+  return h("tr", { class: isOwn ? "own" : "", title },
     h("th", { scope: "row" }, h("a", { href: link(["nodes"], { node: name }) }, name)),
-    h("td", {}, h("span.stack", { title: parts.map((part) => `${part} ${own[part] ?? 0}`).join("\n") },
-      parts.map((part) => h("i", { style: { width: width(part), background: partColors.of(part) } })))),
+    h("td", {}, leads.length > 0 && h("span.stack", {},
+      leads.map(([part, lead]) => h("i", { style: { width: `${(100 * lead) / most}%`, background: partColors.of(part) } })))),
     h("td.number", {}, String(score)));
 }
 
@@ -159,5 +145,5 @@ function reasons(rejected) {
   return h("ul.reasons", {}, [...groups].sort((a, b) => b[1].length - a[1].length).map(([text, nodes]) => h("li", {},
     h("strong", {}, text),
     h("span", {}, nodes.length > 3 ? count(nodes.length, "node") : nodes.map(({ name }) => name).join(", ")),
-    nodes[0].change && h("small", {}, `would fit with: ${nodes[0].change}`))));
+    nodes[0].change && h("small", {}, `It would fit on ${nodes[0].name} with: ${nodes[0].change}`))));
 }

@@ -4,11 +4,12 @@ import { h, render } from "../lib/dom.js";
 import { Collection, follow } from "../lib/follow.js";
 import { age, bytes, count, cpu } from "../lib/format.js";
 import { go, link, route, setParameters } from "../lib/router.js";
-import { ownerOf, problemOf } from "../model/pod.js";
+import { ownerOf, podOf, problemOf } from "../model/pod.js";
 import { usage } from "../model/usage.js";
 import { Events } from "./events.js";
 import { Log } from "./log.js";
-import { ask, busy, chip, facts, say, select, table } from "./parts.js";
+import { ask, busy, chip, facts, failed, say, select, table } from "./parts.js";
+import { Placement } from "./placement.js";
 import { Terminal } from "./terminal.js";
 
 const stateOf = ({ state = {} }) => {
@@ -16,7 +17,7 @@ const stateOf = ({ state = {} }) => {
   return [
     detail.reason || name,
     name === "running" && `for ${age(detail.startedAt)}`,
-    name === "terminated" && `with ${detail.exitCode}, ${age(detail.finishedAt)} ago`,
+    name === "terminated" && `with exit code ${detail.exitCode}, ${age(detail.finishedAt)} ago`,
     detail.message,
   ].filter(Boolean).join(" ");
 };
@@ -30,10 +31,11 @@ function containerRow({ name, image }, statuses) {
     h("td", {}, status?.restartCount > 0 && count(status.restartCount, "restart")));
 }
 
-export function open(main, { cluster, about }) {
+export function open(main, { cluster, rights }) {
   const root = h("div.page");
   main.append(root);
   usage.start(cluster);
+  const placement = new Placement(() => update());
   let [shown, pods, end, events, part] = ["", null, () => {}, null, { name: "", close() {} }];
 
   function start(namespace, name) {
@@ -64,11 +66,15 @@ export function open(main, { cluster, about }) {
     const { namespace, name, labels, creationTimestamp } = pod.metadata;
     const { nodeName } = pod.spec;
     const use = usage.pods.get(`${namespace}/${name}`);
+    const isPending = pod.status.phase === "Pending";
+    placement.select(isPending ? podOf(pod) : null);
+    const why = cluster.hasNodes && h("a", { href: link(["nodes"], { pod: `${namespace}/${name}` }) }, "Why this node?");
     return [
+      isPending && placement.answer(),
       facts([
-        ["Node", nodeName && h("a", { href: link(["nodes"], { pod: `${namespace}/${name}` }) }, `${nodeName}: why there?`)],
-        ["Address", pod.status.podIP],
-        ["Uses", use && `${cpu(use.cpu)} CPU, ${bytes(use.memory)}`],
+        ["Node", nodeName && [nodeName, " ", why]],
+        ["IP", pod.status.podIP],
+        ["Usage", use && `${cpu(use.cpu)} CPU, ${bytes(use.memory)}`],
         ["Age", age(creationTimestamp)],
         ["Labels", Object.entries(labels ?? {}).map(([key, value]) => chip(`${key}=${value}`))],
       ]),
@@ -80,11 +86,11 @@ export function open(main, { cluster, about }) {
 
   async function removePod(namespace, name) {
     const done = await ask(
-      `Delete the pod ${name}?`,
-      h("p", {}, "If a workload made it, that makes a new one."),
+      `Delete pod ${name}?`,
+      h("p", {}, "If it has a controller, the controller creates a replacement."),
       { action: "Delete", kind: "danger", act: () => remove(pathOf({ resource: "pods", namespace, name })) },
     );
-    if (done) { say(`${name} is being deleted.`); go(["workloads"], { namespace }); }
+    if (done) { say(`Deleting ${name}.`); go(["workloads"], { namespace }); }
   }
 
   function update() {
@@ -94,19 +100,20 @@ export function open(main, { cluster, about }) {
       start(namespace, name);
     }
     const pod = [...pods.items.values()][0];
+    if (pods.error) return render(root, failed(pods.error));
     if (!pod) return render(
       root,
       pods.isComplete ? h(
         "div.empty",
         {},
-        h("h2", {}, `There is no pod ${name}`),
+        h("h2", {}, `Pod ${name} was not found`),
         h(
           "p",
           {},
           "It may have been replaced. ",
           h("a", { href: link(["workloads"], { namespace }) }, `Workloads in ${namespace}`),
         ),
-      ) : busy("The pod is being read."),
+      ) : busy("Loading…"),
     );
     const tab = parameters.tab ?? "overview";
     const names = [...pod.spec.containers, ...pod.spec.initContainers ?? []].map((container) => container.name);
@@ -114,6 +121,12 @@ export function open(main, { cluster, about }) {
     if (tab === "overview") { part.close(); part = { name: "", close() {} }; }
     const problem = problemOf(pod);
     const owner = ownerOf(pod.metadata);
+    const target = { resource: "pods", namespace, name };
+    const tabs = [
+      "overview",
+      rights.may("get", { ...target, subresource: "log" }) && "logs",
+      rights.may("create", { ...target, subresource: "exec" }) && "terminal",
+    ].filter(Boolean);
     return render(root,
       h(
         "p",
@@ -127,8 +140,8 @@ export function open(main, { cluster, about }) {
         h("h1", {}, name),
         chip(problem || pod.status.phase, problem ? "bad" : ""),
         h("a", { href: link(["object", "core", "v1", "pods", namespace, name]) }, "YAML"),
-        !about.readOnly && h("button", { onclick: () => removePod(namespace, name) }, "Delete…")),
-      h("div.tabs", { role: "tablist" }, ["overview", "logs", "terminal"].filter((one) => one !== "terminal" || !about.readOnly).map((one) => h("button", {
+        rights.may("delete", target) && h("button", { onclick: () => removePod(namespace, name) }, "Delete…")),
+      h("div.tabs", { role: "tablist" }, tabs.map((one) => h("button", {
         role: "tab",
         "data-key": one,
         "aria-selected": String(one === tab),
@@ -149,6 +162,7 @@ export function open(main, { cluster, about }) {
       end();
       events?.close();
       part.close();
+      placement.close();
     },
   };
 }

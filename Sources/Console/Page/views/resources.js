@@ -1,10 +1,11 @@
 // Any resource, in the table that the server makes of it.
 import { pathOf } from "../lib/api.js";
 import { h, render } from "../lib/dom.js";
-import { Collection, follow } from "../lib/follow.js";
+import { Collection, follow, homeNamespace } from "../lib/follow.js";
 import { age, count } from "../lib/format.js";
 import { link, route, setParameters } from "../lib/router.js";
-import { resources } from "../model/discovery.js";
+import { toneOf } from "../model/cells.js";
+import { namespacesOf, resources } from "../model/discovery.js";
 import { busy, failed, search, select, table } from "./parts.js";
 
 const objectsMax = 5000;
@@ -17,7 +18,8 @@ class Rows extends Collection {
   }
 }
 
-export function open(main, { about, cluster }) {
+export function open(main, application) {
+  const { rights } = application;
   const root = h("div.page.wide");
   main.append(root);
   let [kinds, problem, rows, end, shown, timer] = [null, null, null, () => {}, "", null];
@@ -31,9 +33,7 @@ export function open(main, { about, cluster }) {
     if (shown === `${path} ${labels}`) return;
     end();
     shown = `${path} ${labels}`;
-    problem = null;
     rows = new Rows(schedule);
-    rows.missing = (error) => { problem = error; update(); };
     end = follow(path, rows, { isTable: true, max: objectsMax, isEverywhere: kind.namespaced && !namespace, query: labels ? { labelSelector: labels } : {} });
   }
 
@@ -50,8 +50,8 @@ export function open(main, { about, cluster }) {
         {
           type: "search",
           value: route().parameters.kind ?? "",
-          placeholder: "Kinds",
-          "aria-label": "Find a kind",
+          placeholder: "Filter",
+          "aria-label": "Filter resources",
           oninput: (event) => setParameters({ kind: event.target.value }),
         },
       ),
@@ -68,8 +68,8 @@ export function open(main, { about, cluster }) {
 
   function objects(kind) {
     const { parameters } = route();
-    if (problem) return failed(problem);
-    if (!rows.isComplete) return busy(`The ${kind.resource} are being read.`);
+    if (rows.error) return failed(rows.error);
+    if (!rows.isComplete) return busy(`Loading ${kind.resource}…`);
     const columns = (rows.definitions ?? []).map((column, index) => ({ ...column, index }))
       .filter((column) => !column.priority || parameters.wide);
     const hasNamespaces = kind.namespaced && !parameters.namespace;
@@ -93,7 +93,7 @@ export function open(main, { about, cluster }) {
       );
       return h(
         "td",
-        { class: typeof item.cells[index] === "number" ? "number" : "" },
+        { class: typeof item.cells[index] === "number" ? "number" : toneOf(name, item.cells[index]) },
         name === "Age" ? age(item.metadata.creationTimestamp) : String(item.cells[index] ?? ""),
       );
     };
@@ -111,24 +111,24 @@ export function open(main, { about, cluster }) {
         "p.hint",
         {},
         rows.items.size
-          ? "No name has these letters."
-          : `There are no ${kind.resource}${parameters.namespace ? ` in ${parameters.namespace}` : ""}.`,
+          ? "No names match."
+          : `No ${kind.resource} found${parameters.namespace ? ` in ${parameters.namespace}` : ""}.`,
       ),
       items.length > rowsMax && h(
         "p.hint",
         {},
-        `${count(items.length - rowsMax, "more row")}. Choose a namespace, labels or a name to see them.`,
+        `${count(items.length - rowsMax, "more row")}. Filter by namespace, labels or name to see them.`,
       ),
       rows.hasMore && h(
         "p.hint",
         {},
-        `These are the first ${objectsMax.toLocaleString("en")}, and they don't follow changes.`,
+        `Showing the first ${objectsMax.toLocaleString("en")} objects, without live updates.`,
       ),
     ];
   }
 
   function update() {
-    if (!kinds) return render(root, problem ? failed(problem) : busy("The kinds are being read."));
+    if (!kinds) return render(root, problem ? failed(problem) : busy("Loading API resources…"));
     const { parts: [, group, version, resource], parameters } = route();
     const name = resource ?? "pods";
     const kind = kinds.find((one) => one.resource === name && (one.group || "core") === (group ?? "core"));
@@ -138,28 +138,26 @@ export function open(main, { about, cluster }) {
         "div.columns",
         {},
         list(null),
-        h("section", {}, h("h1", {}, name), h("p.hint", {}, "The cluster does not serve this kind.")),
+        h("section", {}, h("h1", {}, name), h("p.hint", {}, "The cluster does not serve this resource.")),
       ),
     );
     select_({ ...kind, version: version ?? kind.version }, parameters);
-    const namespaces = [...new Set([...cluster.pods.values()].map((pod) => pod.namespace).concat(
-      parameters.namespace || [],
-      "default",
-      "kube-system",
-    ))].sort();
+    const home = parameters.namespace || homeNamespace();
+    const namespaces = [...new Set([...namespacesOf(application), home])].sort();
+    const target = { group: kind.group, resource: kind.resource, namespace: kind.namespaced ? home : undefined };
     return render(root, h("div.columns", {}, list(kind), h("section.objects", {},
       h(
         "div.title",
         {},
         h("h1", {}, kind.resource),
         h("p.hint", {}, rows.isComplete && count(rows.items.size, "object")),
-        !about.readOnly && kind.verbs.includes("create") && h(
+        kind.verbs.includes("create") && rights.may("create", target) && h(
           "a.button",
           { href: link(
             ["object", kind.group || "core", kind.version, kind.resource],
-            { new: parameters.namespace || (kind.namespaced ? "default" : "yes") },
+            { new: target.namespace ?? "yes" },
           ) },
-          "New…",
+          "Create…",
         )),
       h(
         "div.controls",

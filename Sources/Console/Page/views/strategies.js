@@ -9,7 +9,7 @@ import { simulate } from "../model/simulation.js";
 import { builtIn, configOf, strategyOf } from "../model/strategies.js";
 import { grouped } from "../picture/grid.js";
 import { Picture } from "../picture/picture.js";
-import { colorBy, colorKind, palettes } from "./nodes.js";
+import { Coloring } from "./legend.js";
 import { busy, chip, failed, say } from "./parts.js";
 
 /** Above this, a strategy is tried only when it is asked for. */
@@ -17,8 +17,6 @@ const podsTriedMax = 3000;
 
 export function open(main, { cluster, about }) {
   const policies = new Collection(() => update());
-  let isMissing = false;
-  policies.missing = () => { isMissing = true; update(); };
   const end = follow("/apis/scheduling.martlet.dev/v1/schedulingpolicies", policies);
   /** Results by strategy: {config, status, after, error, isRunning}. */
   const trials = new Map();
@@ -43,7 +41,8 @@ export function open(main, { cluster, about }) {
   const afterTitle = h("h2");
   const pictures = h("div.pictures", {},
     h("section", {}, beforeTitle, before.element), h("section", {}, afterTitle, after.element));
-  main.append(top, pictures);
+  const legend = h("div.legend");
+  main.append(top, pictures, legend);
 
   const policy = () => policies.items.get("default");
   /** The weights that were moved here; otherwise those of the policy, if it has this strategy. */
@@ -184,15 +183,15 @@ export function open(main, { cluster, about }) {
   }
 
   function update() {
-    if (isMissing && !policies.isComplete) {
+    if (policies.error || cluster.refusals.nodes) {
       pictures.hidden = true;
       return render(
         top,
         h(
           "div.empty",
           {},
-          h("h2", {}, "This cluster has no exchangeable strategies"),
-          h("p", {}, "Martlet's scheduler has them. All other views work here too."),
+          h("h2", {}, "Strategies are not available"),
+          failed(policies.error ?? cluster.refusals.nodes),
         ),
       );
     }
@@ -229,11 +228,11 @@ export function open(main, { cluster, about }) {
   function showPictures(selected, trial) {
     const label = "topology.kubernetes.io/zone";
     const by = cluster.knownNodes.some((node) => node.labels[label]) ? label : "";
-    palettes.namespace.learn([...new Set([...cluster.pods.values()].map((pod) => pod.namespace))].sort());
-    const kind = colorKind(cluster);
+    const coloring = new Coloring(cluster.pods.values());
+    render(legend, coloring.keys(route().parameters.find, (find) => setParameters({ find })));
     const look = {
       resource: "cpu",
-      colorOf: (pod) => palettes[kind].of(colorBy[kind](pod)),
+      colorOf: (pod) => coloring.of(pod),
       isLit: hovered
         && ((pod) => pod.key === hovered.key
           || Boolean(pod.owner) && pod.owner === hovered.owner && pod.namespace === hovered.namespace),

@@ -47,7 +47,7 @@ export class Terminal {
     this.socket.onmessage = ({ data }) => this.#receive(data);
     this.socket.onclose = () => { if (!this.note.childNodes.length) render(
       this.note,
-      h("p.hint", {}, "The shell has ended."),
+      h("p.hint", {}, "The shell has exited."),
     ); };
     this.decoder = new TextDecoder();
     this.observer = new ResizeObserver(() => this.#measure());

@@ -1,22 +1,22 @@
 // Scales, restarts, rolls back and deletes workloads, as kubectl does.
 import { ask as request, get, merge, pathOf, remove } from "../lib/api.js";
 import { h } from "../lib/dom.js";
-import { age } from "../lib/format.js";
+import { age, count } from "../lib/format.js";
 import { kinds } from "../model/workloads.js";
 import { ask, say } from "./parts.js";
 
-const pathTo = ({ kind, namespace, name }, subresource) => pathOf({
-  group: kinds[kind]?.group,
-  resource: kinds[kind]?.resource ?? "pods",
-  namespace,
-  name,
-  subresource,
-});
+/** The object of a workload, for paths and access reviews; null if only its pods are known. */
+export function targetOf({ kind, namespace, name, object }) {
+  if (kind === "Pod") return { resource: "pods", namespace, name };
+  return object.status ? { group: kinds[kind].group, resource: kinds[kind].resource, namespace, name } : null;
+}
+
+const pathTo = (one, subresource) => pathOf({ ...targetOf(one), subresource });
 const setReplicas = (one, replicas) => merge(pathTo(one, "scale"), { spec: { replicas } });
 
 export async function scale(one) {
   const old = one.wanted;
-  const replicas = await ask(`Scale ${one.name}`, h("label.field", {}, h("span", {}, "Pods"),
+  const replicas = await ask(`Scale ${one.name}`, h("label.field", {}, h("span", {}, "Replicas"),
     h("input", { name: "replicas", type: "number", min: 0, max: 10000, required: true, value: old, autofocus: true })), {
     action: "Scale",
     act: async (form) => {
@@ -26,20 +26,20 @@ export async function scale(one) {
     },
   });
   if (replicas !== undefined) say(
-    `${one.name} gets ${replicas} pods.`,
+    `Scaled ${one.name} to ${count(replicas, "replica")}.`,
     () => setReplicas(one, old).catch((error) => say(error.message)),
   );
 }
 
 export async function restart(one) {
-  const done = await ask(`Restart ${one.name}?`, h("p", {}, "Its pods are replaced one after the other, as in an update."), {
+  const done = await ask(`Restart ${one.name}?`, h("p", {}, "Its pods are replaced according to its update strategy."), {
     action: "Restart",
     act: () => merge(
       pathTo(one),
       { spec: { template: { metadata: { annotations: { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() } } } } },
     ),
   });
-  if (done) say(`${one.name} restarts.`);
+  if (done) say(`Restarting ${one.name}.`);
 }
 
 /** The earlier templates, newest first: {revision, created, images, apply()}. */
@@ -86,19 +86,19 @@ export async function rollBack(one) {
     say(`${one.name} has no earlier revision.`);
     return;
   }
-  const done = await ask(`Roll ${one.name} back`, h("fieldset", {}, h("legend", {}, "To the template of"),
+  const done = await ask(`Roll back ${one.name}`, h("fieldset", {}, h("legend", {}, "Revision"),
     earlier.map(({ revision, created, images }, index) => h("label.choice", {}, h("input", { type: "radio", name: "revision", value: revision, checked: index === 0 }),
       h("span", {}, `revision ${revision}, ${age(created)} ago`, h("small", {}, images.join(", ")))))), {
     action: "Roll back",
     act: (form) => earlier.find(({ revision }) => revision === Number(form.get("revision"))).apply(),
   });
-  if (done) say(`${one.name} gets its earlier template.`);
+  if (done) say(`Rolling back ${one.name}.`);
 }
 
 export async function removeWorkload(one) {
-  const text = one.pods.length > 1 ? `Its ${one.pods.length} pods end too.` : "This can't be undone.";
+  const text = one.pods.length > 1 ? `Its ${one.pods.length} pods are deleted too.` : "This cannot be undone.";
   const done = await ask(`Delete ${one.kind} ${one.name}?`, h("p", {}, text), {
     action: "Delete", kind: "danger", act: () => remove(pathTo(one), { propagationPolicy: "Background" }),
   });
-  if (done) say(`${one.name} is being deleted.`);
+  if (done) say(`Deleting ${one.name}.`);
 }

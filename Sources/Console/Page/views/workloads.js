@@ -3,9 +3,10 @@ import { h, render, svg } from "../lib/dom.js";
 import { age, bytes, count, cpu } from "../lib/format.js";
 import { link, route, setParameters } from "../lib/router.js";
 import { usage } from "../model/usage.js";
-import { kinds, Workloads } from "../model/workloads.js";
-import { busy, chip, meter, search, select } from "./parts.js";
-import { removeWorkload, restart, rollBack, scale } from "./workload-actions.js";
+import { healthOf, kinds, Workloads } from "../model/workloads.js";
+import { Events } from "./events.js";
+import { busy, chip, failed, meter, search, select } from "./parts.js";
+import { removeWorkload, restart, rollBack, scale, targetOf } from "./workload-actions.js";
 
 const rowsMax = 300;
 const podsMax = 100;
@@ -20,7 +21,7 @@ function line(points, name) {
 }
 
 function progress({ kind, wanted, ready, updated, object }) {
-  if (kind === "CronJob") {
+  if (kind === "CronJob" && object.status) {
     const { spec, status } = object;
     return [
       h("code", {}, spec.schedule),
@@ -43,32 +44,56 @@ function progress({ kind, wanted, ready, updated, object }) {
   ];
 }
 
-function podLine(pod) {
+function podLine(pod, hasNodes) {
   const restarts = pod.restarts > 0 ? `, ${count(pod.restarts, "restart")}` : "";
   return h("li", { "data-key": pod.key },
     h("a", { href: link(["pod", pod.namespace, pod.name]) }, pod.name),
     chip(pod.problem || pod.phase, pod.problem ? "bad" : ""),
     h("small", {}, `${pod.ready}/${pod.containers} ready${restarts}, ${age(pod.created)}`),
-    pod.node && h("a", { href: link(["nodes"], { pod: pod.key }), title: "Why is it there?" }, pod.node));
+    hasNodes && pod.node ? h("a", { href: link(["nodes"], { pod: pod.key }), title: "Why this node?" }, pod.node) : pod.node);
 }
 
 /** The pods below what made them, as the ReplicaSets of a Deployment, newest first. */
-function tree(one) {
+function tree(one, hasNodes) {
   const makers = [...new Set(one.pods.map((pod) => pod.maker))].sort().reverse();
   return makers.map((maker) => {
     const pods = one.pods.filter((pod) => pod.maker === maker).sort((a, b) => (a.key < b.key ? -1 : 1));
     const isShown = maker && maker !== `${one.kind}/${one.name}`;
     return h("div.tree", { "data-key": maker || "none" },
-      isShown && h("p", {}, maker), h("ul", {}, pods.slice(0, podsMax).map(podLine)));
+      isShown && h("p", {}, maker), h("ul", {}, pods.slice(0, podsMax).map((pod) => podLine(pod, hasNodes))));
   });
 }
 
-export function open(main, { cluster, about }) {
+export function open(main, { cluster, rights }) {
   const workloads = new Workloads(cluster, () => schedule());
   const root = h("div.page");
   main.append(root);
   usage.start(cluster);
   let timer = null;
+  /** The events of the open workload, if it has a problem: {key, events}. */
+  let inspected = null;
+
+  function inspect(one) {
+    const key = one?.problems.length ? one.key : undefined;
+    if (key === inspected?.key) return;
+    inspected?.events.close();
+    inspected = key ? { key, events: new Events(one, 5) } : null;
+  }
+
+  function buttons(one) {
+    const target = targetOf(one);
+    if (!target) return null;
+    const { canScale, canRestart } = kinds[one.kind] ?? {};
+    const { group = "core", resource, namespace, name } = target;
+    return h("div.buttons", {},
+      canScale && rights.may("patch", { ...target, subresource: "scale" }) && h("button", { onclick: () => scale(one) }, "Scale…"),
+      canRestart && rights.may("patch", target) && [
+        h("button", { onclick: () => restart(one) }, "Restart…"),
+        h("button", { onclick: () => rollBack(one) }, "Roll back…"),
+      ],
+      h("a.button", { href: link(["object", group, "v1", resource, namespace, name]) }, "YAML and events"),
+      rights.may("delete", target) && h("button", { onclick: () => removeWorkload(one) }, "Delete…"));
+  }
 
   /** Many objects may change at once, and the list takes some time. */
   function schedule() {
@@ -95,28 +120,14 @@ export function open(main, { cluster, about }) {
           {},
           last && [line(points, "cpu"), h("small", {}, `${cpu(last.cpu)} CPU, ${bytes(last.memory)}`)],
         )),
-      isOpen && h("div.inside", {}, !about.readOnly && h("div.buttons", {},
-        kinds[one.kind]?.canScale && h("button", { onclick: () => scale(one) }, "Scale…"),
-        kinds[one.kind]?.canRestart && h("button", { onclick: () => restart(one) }, "Restart…"),
-        kinds[one.kind]?.canRestart && h("button", { onclick: () => rollBack(one) }, "Roll back…"),
-        h(
-          "a.button",
-          { href: link([
-            "object",
-            kinds[one.kind]?.group ?? "core",
-            "v1",
-            kinds[one.kind]?.resource ?? "pods",
-            one.namespace,
-            one.name,
-          ]) },
-          "YAML and events",
-        ),
-        h("button", { onclick: () => removeWorkload(one) }, "Delete…")), tree(one)));
+      isOpen && h("div.inside", {},
+        buttons(one), one.messages.map((message) => h("p.bad", {}, message)), inspected?.events.element,
+        tree(one, cluster.hasNodes)));
   }
 
   function update() {
     const { parameters } = route();
-    if (!workloads.isComplete) return render(root, busy("The workloads are being read."));
+    if (!workloads.isComplete) return render(root, busy("Loading workloads…"));
     const all = workloads.all();
     const namespaces = [...new Set(all.map((one) => one.namespace))].sort();
     const find = (parameters.find ?? "").toLowerCase();
@@ -124,7 +135,8 @@ export function open(main, { cluster, about }) {
       (!parameters.namespace || namespace === parameters.namespace) && `${kind}/${name}`.toLowerCase().includes(find);
     const shown = all.filter(isFound)
       .sort((a, b) => (b.problems.length > 0) - (a.problems.length > 0) || (a.name < b.name ? -1 : 1));
-    const troubled = shown.filter((one) => one.problems.length).length;
+    const { unreadable } = workloads;
+    inspect(shown.find((one) => one.key === parameters.open));
     const groups = new Map();
     const isTroubled = new Set(shown.filter((one) => one.problems.length).map((one) => one.namespace));
     for (const namespace of namespaces.sort((a, b) => isTroubled.has(b) - isTroubled.has(a))) groups.set(namespace, []);
@@ -134,30 +146,29 @@ export function open(main, { cluster, about }) {
         "div.title",
         {},
         h("h1", {}, "Workloads"),
-        h(
-          "p.hint",
-          {},
-          troubled ? `${count(troubled, "workload")} with problems` : shown.length > 0 && "All run as they should.",
-        ),
+        h("p.hint", {}, healthOf(shown)),
       ),
+      unreadable.length > 0 && (all.length
+        ? h("p.hint", {}, `Not checked, because you cannot list them: ${unreadable.map(({ resource }) => resource).join(", ")}.`)
+        : failed(unreadable[0].error)),
       h(
         "div.controls",
         {},
         select(
           "Namespace",
-          [["", "all"], ...namespaces.map((name) => [name, name])],
+          [["", "all"], ...[...new Set(namespaces.concat(parameters.namespace || []))].map((name) => [name, name])],
           parameters.namespace ?? "",
           (value) => setParameters({ namespace: value }),
         ),
         search("Name", parameters.find, { oninput: (event) => setParameters({ find: event.target.value }) })),
-      !all.length && h(
+      !all.length && !unreadable.length && h(
         "div.empty",
         {},
-        h("h2", {}, "Nothing runs here yet"),
-        h("p", {}, "Begin with:"),
+        h("h2", {}, "No workloads yet"),
+        h("p", {}, "Create one:"),
         h("pre", {}, "kubectl create deployment web --image=nginx --replicas=3"),
       ),
-      all.length > 0 && !shown.length && h("p.hint", {}, "No workload has such a name."),
+      all.length > 0 && !shown.length && h("p.hint", {}, "No workloads match."),
       [...groups].filter(([, members]) => members.length).map(([namespace, members]) => h(
         "section.namespace",
         { "data-key": namespace },
@@ -167,7 +178,7 @@ export function open(main, { cluster, about }) {
       shown.length > rowsMax && h(
         "p.hint",
         {},
-        `${count(shown.length - rowsMax, "more workload")}. Choose a namespace or a name to see them.`,
+        `${count(shown.length - rowsMax, "more workload")}. Filter by namespace or name to see them.`,
       ));
   }
 
@@ -180,6 +191,7 @@ export function open(main, { cluster, about }) {
       endChanges();
       usage.listeners.delete(schedule);
       workloads.close();
+      inspect(null);
     },
   };
 }
