@@ -321,7 +321,10 @@ targets += group(
         cModule("CConsolePage"),
         module(
             "Console",
-            uses: "APIClient Authorization CConsolePage Encodings KubeClient Kubernetes PKI Transport WebSockets Wire"),
+            uses: """
+                APIClient APIErrors Authorization CConsolePage Encodings KubeClient Kubernetes PKI Scheduler Threads
+                Transport WebSockets Wire
+                """),
     ])
 targets += group(
     "tools/programs",

@@ -73,3 +73,10 @@ test("a shadow strategy is never promoted automatically", async () => {
   shadow("affinity");
   assert.deepEqual(page.takeRequest().json, { spec: { shadow: "affinity", promoteAfter: null } });
 });
+
+test("a plan starts with its strategy and its limit in one write", async () => {
+  const { page, startRebalancing } = await open();
+  startRebalancing(spread, { strategy: "bin-packing" }, 20);
+  assert.deepEqual(page.takeRequest().json.spec,
+    { strategy: "bin-packing", config: null, rebalance: { mode: "Apply", maxEvictionsPerHour: 20 } });
+});

@@ -3,11 +3,15 @@
 MARTLET_CONSOLE_PAGE is a folder with the page's files, if those in the program are not the newest.
 """
 import os
+import pathlib
 import signal
 import subprocess
+import time
 
 from browser import Browser
-from plane import BIN
+from plane import BIN, ControlPlane
+
+DEMO = pathlib.Path(__file__).resolve().parents[2] / "docs/demo"
 
 
 def install_strategies(folder):
@@ -18,6 +22,32 @@ def install_strategies(folder):
         library.write_bytes((BIN / library.name).read_bytes())
         library.chmod(0o755)
     return str(folder)
+
+
+def start_demo(folder):
+    """Returns a control plane with the nodes and the demo of tools/run, when all its replicas are ready."""
+    plane = ControlPlane(folder, "--simulated-nodes", "12", "--plugin-dir", install_strategies(folder / "plugins")).start()
+
+    def wait(condition):
+        end = time.monotonic() + 180
+        while not condition():
+            assert time.monotonic() < end, "the demo does not become ready"
+            time.sleep(0.2)
+
+    def are_ready():
+        workloads = [one for kind in ("deployments", "statefulsets") for one in plane.get(f"/apis/apps/v1/{kind}")["items"]]
+        return all(one["status"].get("readyReplicas") == one["spec"]["replicas"] for one in workloads)
+
+    try:
+        wait(lambda: sum(not node["spec"].get("taints") for node in plane.get("/api/v1/nodes")["items"]) == 12)
+        for name in ("three-tiers", "behind-the-shop", "other-teams"):
+            subprocess.run([BIN / "martlet-wire", "submit", "--kubeconfig", plane.kubeconfig, "-f", DEMO / f"{name}.yaml"],
+                           check=True, stdout=subprocess.DEVNULL)
+            wait(are_ready)
+    except BaseException:
+        plane.stop()
+        raise
+    return plane
 
 
 class Console:

@@ -75,6 +75,8 @@ def test_only_the_page_can_use_the_credentials(shown):
     assert answer(console, "/cluster/api", x_martlet_key="x" * 32)[0] == 401
     assert answer(console, "/cluster/api", host="rebound.example")[0] == 403
     assert answer(console, "/cluster/api", origin="http://127.0.0.1:1")[0] == 403
+    assert answer(console, "/local/podplacements?namespace=default&name=web", x_martlet_key=None)[0] == 401
+    assert answer(console, "/local/schedulingsimulations", "POST", "{")[0] == 400
     assert answer(console, "/", host="rebound.example")[0] == 403
     status, headers = answer(console, "/", x_martlet_key=None, origin=None)
     assert status == 200 and "script-src 'self'" in headers["content-security-policy"]
@@ -100,6 +102,7 @@ def test_the_browser_gets_the_key_in_a_file_for_this_user_only(console, tmp_path
 
 @pytest.mark.parametrize("flags, message", [
     (["--listen", "0.0.0.0:0"], "--listen takes a loopback address such as 127.0.0.1:8001, not 0.0.0.0:0"),
+    (["--plugin-dir", "/nowhere"], "--plugin-dir /nowhere: there is no such directory"),
     (["--kubeconfig", "/nowhere"], "--kubeconfig /nowhere: kubeconfig: cannot read /nowhere")])
 def test_bad_settings_are_refused(console, flags, message):
     done = subprocess.run([BIN / "martlet", "console", "--kubeconfig", console.plane.kubeconfig, *flags], capture_output=True, text=True)
@@ -147,13 +150,18 @@ def strategy(plane):
 def test_a_strategy_is_tried_chosen_and_given_up(shown):
     before = strategy(shown.console.plane)
     shown.go("strategies?try=bin-packing")
-    shown.wait_text("1 of 4", ".strategy[data-key=bin-packing]")
+    shown.wait_text("As pods are replaced", ".strategy[data-key=bin-packing]")
+    shown.click("Settings")
+    shown.run("document.querySelector('.weights [type=range]').focus()")
+    shown.press("ArrowRight")
+    shown.press("ArrowLeft")
+    assert shown.run("document.querySelector('.weights').open"), "the sliders stay while they are used"
     assert strategy(shown.console.plane) == before, "a trial changes nothing"
-    shown.click("Choose bin-packing")
+    shown.click("Use bin-packing for new pods")
     eventually(lambda: strategy(shown.console.plane) == "bin-packing")
-    shown.wait_text("Pods are placed by bin-packing")
+    shown.wait_text("Active strategy: bin-packing")
     shown.click("Undo: back to spread")
-    shown.wait_text("Pods are placed by spread")
+    shown.wait_text("Active strategy: spread")
     assert strategy(shown.console.plane) in (before, None, "spread")
 
 

@@ -1,3 +1,4 @@
+import APIClient
 public import KubeClient
 import Synchronization
 public import Transport
@@ -15,15 +16,18 @@ public final class ConsoleServer: Sendable {
         public var isReadOnly: Bool
         /// The program's version, which the page shows.
         public var version: String
+        /// The directory with the strategies for forecasts that the console computes.
+        public var pluginDirectory: String
         /// A folder with the page's files; nil for those in the program.
         public var pageFolder: String?
 
         public init(
             cluster: Kubeconfig, address: String, port: Int, isReadOnly: Bool, version: String,
-            pageFolder: String? = nil
+            pluginDirectory: String, pageFolder: String? = nil
         ) {
             (self.cluster, self.address, self.port) = (cluster, address, port)
             (self.isReadOnly, self.version, self.pageFolder) = (isReadOnly, version, pageFolder)
+            self.pluginDirectory = pluginDirectory
         }
     }
 
@@ -78,14 +82,16 @@ private final class ConsoleHandler: RequestHandler {
     private let settings: ConsoleServer.Settings
     private let gateway: ClusterGateway
     private let files: PageFiles
+    private let forecasts: LocalForecasts
 
     init(_ settings: ConsoleServer.Settings, _ gateway: ClusterGateway) {
         (self.settings, self.gateway) = (settings, gateway)
         files = PageFiles(folder: settings.pageFolder)
+        forecasts = LocalForecasts(client: HTTPAPIClient(gateway.http), pluginDirectory: settings.pluginDirectory)
     }
 
     func respond(to request: HTTPRequest) async -> HTTPResponse {
-        guard let access = access.withLock({ $0 }) else { return .failure(503, "the console starts") }
+        guard let access = access.withLock({ $0 }) else { return .failure(503, "the console is starting") }
         let path = request.target.prefix { $0 != "?" }
         let isOfCluster = path.hasPrefix(Self.clusterPath + "/")
         var response: HTTPResponse
@@ -93,6 +99,9 @@ private final class ConsoleHandler: RequestHandler {
             if isOfCluster || path == "/console" {
                 try access.check(request.headers)
                 response = isOfCluster ? await cluster(request) : about
+            } else if path.hasPrefix(LocalForecasts.pathPrefix) {
+                try access.check(request.headers)
+                response = await forecasts.respond(to: request)
             } else {
                 try access.checkHost(request.headers)
                 response = file(at: String(path), request.method)
@@ -132,7 +141,7 @@ private final class ConsoleHandler: RequestHandler {
                 || ReadOnlyRule.permits(request.method.name, query.target, hasBody: !request.body.isEmpty)
         else {
             return .failure(
-                403, "this console changes nothing, because it was started with --read-only", reason: "Console")
+                403, "the console was started with --read-only", reason: "Console")
         }
         guard let upgrade = request.upgrade else { return await gateway.respond(to: request, query) }
         guard upgrade.name.lowercased() == "websocket" else { return .failure(400, "only WebSockets are served") }

@@ -63,6 +63,9 @@ static const unsigned char file_model_discovery_js[] = {
 static const unsigned char file_model_drain_js[] = {
 #embed "../../Page/model/drain.js"
 };
+static const unsigned char file_model_forecasts_js[] = {
+#embed "../../Page/model/forecasts.js"
+};
 static const unsigned char file_model_metrics_js[] = {
 #embed "../../Page/model/metrics.js"
 };
@@ -71,6 +74,9 @@ static const unsigned char file_model_node_js[] = {
 };
 static const unsigned char file_model_openapi_js[] = {
 #embed "../../Page/model/openapi.js"
+};
+static const unsigned char file_model_plan_js[] = {
+#embed "../../Page/model/plan.js"
 };
 static const unsigned char file_model_pod_js[] = {
 #embed "../../Page/model/pod.js"
@@ -168,14 +174,26 @@ static const unsigned char file_views_parts_js[] = {
 static const unsigned char file_views_placement_js[] = {
 #embed "../../Page/views/placement.js"
 };
+static const unsigned char file_views_plan_review_js[] = {
+#embed "../../Page/views/plan-review.js"
+};
 static const unsigned char file_views_pod_js[] = {
 #embed "../../Page/views/pod.js"
+};
+static const unsigned char file_views_rebalancing_js[] = {
+#embed "../../Page/views/rebalancing.js"
 };
 static const unsigned char file_views_resources_js[] = {
 #embed "../../Page/views/resources.js"
 };
 static const unsigned char file_views_strategies_js[] = {
 #embed "../../Page/views/strategies.js"
+};
+static const unsigned char file_views_strategy_card_js[] = {
+#embed "../../Page/views/strategy-card.js"
+};
+static const unsigned char file_views_strategy_pictures_js[] = {
+#embed "../../Page/views/strategy-pictures.js"
 };
 static const unsigned char file_views_summary_js[] = {
 #embed "../../Page/views/summary.js"
@@ -211,9 +229,11 @@ static const struct console_file files[] = {
     {"model/cluster.js", file_model_cluster_js, sizeof file_model_cluster_js},
     {"model/discovery.js", file_model_discovery_js, sizeof file_model_discovery_js},
     {"model/drain.js", file_model_drain_js, sizeof file_model_drain_js},
+    {"model/forecasts.js", file_model_forecasts_js, sizeof file_model_forecasts_js},
     {"model/metrics.js", file_model_metrics_js, sizeof file_model_metrics_js},
     {"model/node.js", file_model_node_js, sizeof file_model_node_js},
     {"model/openapi.js", file_model_openapi_js, sizeof file_model_openapi_js},
+    {"model/plan.js", file_model_plan_js, sizeof file_model_plan_js},
     {"model/pod.js", file_model_pod_js, sizeof file_model_pod_js},
     {"model/policy.js", file_model_policy_js, sizeof file_model_policy_js},
     {"model/rights.js", file_model_rights_js, sizeof file_model_rights_js},
@@ -246,9 +266,13 @@ static const struct console_file files[] = {
     {"views/object.js", file_views_object_js, sizeof file_views_object_js},
     {"views/parts.js", file_views_parts_js, sizeof file_views_parts_js},
     {"views/placement.js", file_views_placement_js, sizeof file_views_placement_js},
+    {"views/plan-review.js", file_views_plan_review_js, sizeof file_views_plan_review_js},
     {"views/pod.js", file_views_pod_js, sizeof file_views_pod_js},
+    {"views/rebalancing.js", file_views_rebalancing_js, sizeof file_views_rebalancing_js},
     {"views/resources.js", file_views_resources_js, sizeof file_views_resources_js},
     {"views/strategies.js", file_views_strategies_js, sizeof file_views_strategies_js},
+    {"views/strategy-card.js", file_views_strategy_card_js, sizeof file_views_strategy_card_js},
+    {"views/strategy-pictures.js", file_views_strategy_pictures_js, sizeof file_views_strategy_pictures_js},
     {"views/summary.js", file_views_summary_js, sizeof file_views_summary_js},
     {"views/terminal.js", file_views_terminal_js, sizeof file_views_terminal_js},
     {"views/workload-actions.js", file_views_workload_actions_js, sizeof file_views_workload_actions_js},

@@ -72,6 +72,8 @@ function update(old, next) {
     if (old.data !== next.data) old.data = next.data;
     return;
   }
+  // The user opens and closes these.
+  if (old.nodeName === "DETAILS") next.open = old.open;
   for (const { name } of [...old.attributes]) if (!next.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of next.attributes) {
     if (name === "style") continue;

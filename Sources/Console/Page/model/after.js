@@ -1,5 +1,6 @@
 // The nodes as they would be after a simulation.
 import { ClusterNode } from "./node.js";
+import { isFinished } from "./pod.js";
 
 /** Returns copies of the nodes with the pods where the simulation has them, and the keys of the pods that moved. */
 export function nodesAfter(cluster, placements) {
@@ -13,6 +14,7 @@ export function nodesAfter(cluster, placements) {
   const places = new Map((placements ?? []).map((pod) => [`${pod.namespace}/${pod.name}`, pod]));
   const moved = new Set();
   for (const pod of cluster.pods.values()) {
+    if (isFinished(pod)) continue;
     const place = places.get(pod.key);
     const node = place ? place.node ?? "" : pod.node;
     if (place && place.node !== pod.node) moved.add(pod.key);

@@ -20,6 +20,8 @@ export class Cluster {
     this.version = 0;
     /** Changes when nodes come, go or get other labels. */
     this.shape = 0;
+    /** Changes when pods come, go or move, and when nodes change what they accept. Forecasts depend on it. */
+    this.epoch = 0;
     this.listeners = new Set();
     this.isAnnounced = false;
   }
@@ -72,7 +74,10 @@ export class Cluster {
   putNode(object) {
     const node = this.node(object.metadata.name);
     const [{ isKnown }, labels] = [node, JSON.stringify(node.labels)];
+    const offer = () => JSON.stringify([node.labels, node.allocatable, node.taints, node.problems, node.isCordoned]);
+    const offered = offer();
     node.read(object);
+    if (offered !== offer()) this.epoch += 1;
     if (!isKnown || labels !== JSON.stringify(node.labels)) this.shape += 1;
   }
 
@@ -80,6 +85,7 @@ export class Cluster {
     const node = this.nodes.get(name);
     if (!node) return;
     this.shape += 1;
+    this.epoch += 1;
     if (node.pods.size) node.isKnown = false;
     else this.nodes.delete(name);
     node.changed();
@@ -88,6 +94,7 @@ export class Cluster {
   putPod(pod) {
     const old = this.pods.get(pod.key);
     if (old && old.node !== pod.node) this.#leave(old);
+    if (["node", "phase", "isEnding", "requests"].some((field) => old?.[field] !== pod[field])) this.epoch += 1;
     this.pods.set(pod.key, pod);
     // A pod that has finished uses nothing of its node, and waits for none.
     if (isFinished(pod)) {
@@ -107,6 +114,7 @@ export class Cluster {
     const pod = this.pods.get(key);
     if (!pod) return;
     this.pods.delete(key);
+    this.epoch += 1;
     this.#leave(pod);
   }
 

@@ -51,6 +51,12 @@ export class ClusterNode {
     return this.labels[zoneLabel] ?? "";
   }
 
+  /** Whether it has a pod other than those that belong to the node: of a DaemonSet, or static. */
+  get isInUse() {
+    for (const { owner } of this.pods.values()) if (!/^(DaemonSet|Node)\//.test(owner)) return true;
+    return false;
+  }
+
   /** The sum of the pods' requests of a resource. */
   requested(resource) {
     if (!this.sums) {

@@ -13,8 +13,9 @@ function replacing(old, next) {
   return { ...Object.fromEntries(Object.keys(old ?? {}).map((name) => [name, null])), ...next };
 }
 
-async function write(policy, spec) {
-  const patch = { spec: { strategy: spec.strategy || null, config: replacing(policy?.spec?.config, spec.config) } };
+/** @param rebalance fields of spec.rebalance to set; undefined leaves it as it is */
+async function write(policy, spec, rebalance) {
+  const patch = { spec: { strategy: spec.strategy || null, config: replacing(policy?.spec?.config, spec.config), rebalance } };
   // A strategy is not compared with itself.
   if (policy?.spec?.shadow === spec.strategy) Object.assign(patch.spec, { shadow: null, promoteAfter: null });
   try {
@@ -28,7 +29,7 @@ async function write(policy, spec) {
         apiVersion: "scheduling.martlet.dev/v1",
         kind: "SchedulingPolicy",
         metadata: { name: "default" },
-        spec: { strategy, config },
+        spec: { strategy, config, rebalance },
       },
     );
   }
@@ -39,6 +40,11 @@ export async function choose(policy, spec) {
   const written = await write(policy, spec);
   localStorage.setItem(memory, JSON.stringify({ former: choice(policy?.spec), chosen: choice(written.spec) }));
 }
+
+/** Chooses a strategy and lets the scheduler execute its plan, in one write. */
+export const startRebalancing = (policy, spec, maxEvictionsPerHour) => write(policy, spec, { mode: "Apply", maxEvictionsPerHour });
+
+export const stopRebalancing = () => merge(`${collection}/default`, { spec: { rebalance: { mode: "Off" } } });
 
 /** The strategy before the last choice; null if there was none, or somebody has changed the policy since. */
 export function former(policy) {

@@ -76,14 +76,15 @@ export function drawBox(context, node, x, y, width, height, look) {
 
 function drawTiles(context, node, inner, look, ink) {
   const { tiles } = layout(node, look.resource, inner.w / inner.h);
-  const space = inner.w >= textWidthMin ? 1 : 0.5;
+  const hasText = inner.w >= textWidthMin;
+  const space = hasText ? 1 : 0.5;
   for (const { pod, x, y, w, h } of tiles) {
     const [left, top] = [inner.x + x * inner.w, inner.y + y * inner.h];
     const [across, down] = [Math.max(1, w * inner.w - space), Math.max(1, h * inner.h - space)];
     context.globalAlpha = look.isLit && !look.isLit(pod) ? 0.18 : pod.isEnding ? 0.45 : 1;
     context.fillStyle = look.colorOf(pod);
     context.fillRect(left, top, across, down);
-    if (across >= labelSizeMin.width && down >= labelSizeMin.height) drawLabel(context, pod, left, top, across);
+    if (hasText && across >= labelSizeMin.width && down >= labelSizeMin.height) drawLabel(context, pod, left, top, across);
     if (pod === look.selected) {
       context.strokeStyle = ink.text;
       context.lineWidth = 3;

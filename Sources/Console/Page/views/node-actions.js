@@ -16,7 +16,7 @@ export async function cordon(node, isCordoned) {
       () => cordon(node, !isCordoned),
     );
   } catch (error) {
-    ask(`${node.name} was not changed`, failed(error), { action: "Close" });
+    ask(`${node.name} was not changed`, failed(error), { action: null });
   }
 }
 
@@ -45,7 +45,7 @@ export async function drain(node) {
   try {
     reviewed = await podsToEvict(node);
   } catch (error) {
-    ask(`Cannot drain ${node.name}`, failed(error), { action: "Close" });
+    ask(`Cannot drain ${node.name}`, failed(error), { action: null });
     return;
   }
   const { unmanaged, withLocalData } = lossesOf(reviewed);

@@ -51,6 +51,7 @@ export function search(label, value, events) {
 
 /** Opens a dialog, and resolves to what `act` returns; to undefined if the dialog is closed without it.
  *
+ * @param action the text of the button that confirms; null for a dialog that only informs
  * @param act does the work while the dialog waits; the dialog shows its errors, and stays */
 export function ask(title, content, { action = "OK", kind = "primary", act = async () => true } = {}) {
   return new Promise((resolve) => {
@@ -74,7 +75,7 @@ export function ask(title, content, { action = "OK", kind = "primary", act = asy
         },
       },
       h("h2", { id: "dialog-title" }, title), content, problem,
-      h("div.buttons", {}, h("button", { type: "button", onclick: () => dialog.close() }, "Cancel"), confirm)));
+      h("div.buttons", {}, h("button", { type: "button", onclick: () => dialog.close() }, action ? "Cancel" : "Close"), action && confirm)));
     dialog.addEventListener("close", () => {
       dialog.remove();
       resolve(undefined);

@@ -4,6 +4,7 @@ import { h } from "../lib/dom.js";
 import { amount, count } from "../lib/format.js";
 import { link } from "../lib/router.js";
 import { bestNodes, decidingParts } from "../model/scores.js";
+import { explain } from "../model/simulation.js";
 import { feasibleNodes, verdict } from "../model/verdict.js";
 import { Palette } from "../picture/colors.js";
 import { busy, chip, facts, failed } from "./parts.js";
@@ -42,11 +43,11 @@ export class Placement {
     const { namespace, name, phase } = this.pod;
     const [object, placement] = await Promise.allSettled([
       get(pathOf({ resource: "pods", namespace, name }), { signal }),
-      get(pathOf({ group: "scheduling.martlet.dev", resource: "podplacements", namespace, name }), { signal }),
+      explain(this.pod, signal),
     ]);
     if (signal.aborted) return;
     this.object = object.value ?? null;
-    this.status = placement.value?.status ?? null;
+    this.status = placement.value ?? null;
     this.error = object.reason ?? placement.reason ?? null;
     this.marks = this.status && marksOf(this.status);
     if (phase === "Pending") this.timer = setTimeout(() => this.#load(signal), refreshMilliseconds);
@@ -69,6 +70,9 @@ export class Placement {
     return [
       feasible.length > 0 && scores(feasible, status),
       rejected.length > 0 && [h("h3", {}, `It does not fit on ${count(rejected.length, "node")}`), reasons(rejected)],
+      status.isLocal && h("p.hint", {}, `Computed by the console with the strategy ${status.strategy}. `,
+        "The cluster's scheduler may be configured differently.",
+        status.unreadable?.length > 0 && ` It ignores what you may not list: ${status.unreadable.join(", ")}.`),
     ];
   }
 

@@ -1,55 +1,52 @@
-// What another strategy would do, before it does it.
+// What another strategy and its rebalancing plan would do, before they do it.
 import { h, render } from "../lib/dom.js";
 import { Collection, follow } from "../lib/follow.js";
-import { age, count, percent } from "../lib/format.js";
-import { go, route, setParameters } from "../lib/router.js";
-import { nodesAfter } from "../model/after.js";
-import { choose, former, shadow, undo } from "../model/policy.js";
-import { simulate } from "../model/simulation.js";
+import { age, count } from "../lib/format.js";
+import { route, setParameters } from "../lib/router.js";
+import { Forecasts } from "../model/forecasts.js";
+import { consolidationOf, hourlyLimitOf, lossText } from "../model/plan.js";
+import { choose, former, shadow, startRebalancing, stopRebalancing, undo } from "../model/policy.js";
 import { builtIn, configOf, strategyOf } from "../model/strategies.js";
-import { grouped } from "../picture/grid.js";
-import { Picture } from "../picture/picture.js";
-import { Coloring } from "./legend.js";
-import { busy, chip, failed, say } from "./parts.js";
+import { busy, failed, say } from "./parts.js";
+import { reviewPlan } from "./plan-review.js";
+import { rebalancing } from "./rebalancing.js";
+import { strategyCard } from "./strategy-card.js";
+import { StrategyPictures } from "./strategy-pictures.js";
 
-/** Above this, a strategy is tried only when it is asked for. */
+/** Above this, a strategy is simulated only when it is asked for. */
 const podsTriedMax = 3000;
+/** Up to this, forecasts follow the cluster, with a delay in which more changes may come. */
+const podsFollowedMax = 500;
+const followMilliseconds = 3000;
+const lossesMax = 3;
+const policyTarget = { group: "scheduling.martlet.dev", resource: "schedulingpolicies", name: "default" };
 
-export function open(main, { cluster, about }) {
+export function open(main, { cluster, rights }) {
   const policies = new Collection(() => update());
   const end = follow("/apis/scheduling.martlet.dev/v1/schedulingpolicies", policies);
-  /** Results by strategy: {config, status, after, error, isRunning}. */
-  const trials = new Map();
+  const forecasts = new Forecasts(cluster, () => update());
+  /** Weights by strategy: those that the forecast uses, and those of a slider that is being moved. */
   const weights = new Map();
+  const draggedWeights = new Map();
+  let enteredLimit = null;
+  let timer = null;
+  let isClosed = false;
 
-  let hovered = null;
-  const tip = (pod, node) => [
-    h("strong", {}, pod?.name ?? node.name),
-    h("span", {}, pod ? `${pod.namespace} · ${node.name}` : percent(node.fullness("cpu"))),
-  ];
-  const actions = {
-    tip,
-    onNode: (node) => go(["nodes"], { node: node.name }),
-    onPod: (pod) => go(["nodes"], { pod: pod.key }),
-    // The pods of a workload are lit in both pictures, so that one sees where they go.
-    onHover: (pod) => { hovered = pod; update(); },
-  };
-  const before = new Picture("Nodes as they are", actions);
-  const after = new Picture("Nodes after the change", actions);
+  const pictures = new StrategyPictures(cluster, () => update());
   const top = h("div.strategies-top");
-  const beforeTitle = h("h2", {}, "Now");
-  const afterTitle = h("h2");
-  const pictures = h("div.pictures", {},
-    h("section", {}, beforeTitle, before.element), h("section", {}, afterTitle, after.element));
-  const legend = h("div.legend");
-  main.append(top, pictures, legend);
+  main.append(top, pictures.element);
 
   const policy = () => policies.items.get("default");
+  const mayChange = () => policies.isComplete && rights.may("patch", policyTarget);
+  const hourlyLimit = () => enteredLimit ?? hourlyLimitOf(policy());
+
   /** The weights that were moved here; otherwise those of the policy, if it has this strategy. */
   function configNow(name) {
-    if (weights.has(name)) return configOf(name, weights.get(name));
-    return name === strategyOf(policy()?.spec) ? policy()?.spec?.config : undefined;
+    const config = name === strategyOf(policy()?.spec) ? policy()?.spec?.config : undefined;
+    return weights.has(name) ? configOf(name, { ...config, ...weights.get(name) }) : config;
   }
+
+  const inputsOf = (name) => ({ strategy: name, config: configNow(name), consolidate: consolidationOf(policy(), hourlyLimit()) });
 
   const names = () => [...new Set([
     ...Object.keys(builtIn),
@@ -58,71 +55,68 @@ export function open(main, { cluster, about }) {
     route().parameters.try,
   ].filter(Boolean))];
 
-  async function tryOut(name) {
-    const trial = { isRunning: true, config: configNow(name), pods: cluster.pods.size };
-    trials.set(name, { ...trials.get(name), ...trial });
-    update();
-    try {
-      const status = await simulate({ strategy: name, config: trial.config });
-      if (trials.get(name)?.config !== trial.config) return;
-      trials.set(name, { config: trial.config, pods: trial.pods, status, after: nodesAfter(cluster, status.pods) });
-    } catch (error) {
-      trials.set(name, { config: trial.config, error });
-    }
+  function compute(name) {
+    forecasts.compute(inputsOf(name));
     update();
   }
 
-  function tryAll() {
-    if (!cluster.isComplete || !policies.isComplete || cluster.pods.size > podsTriedMax || !cluster.nodes.size) return;
-    for (const name of names()) if (!trials.has(name)) tryOut(name);
+  /** Computes the forecasts that are missing or have other inputs, one strategy at a time and the selected one first. */
+  function computeWanted(selected) {
+    const isRunning = names().some((name) => forecasts.of(name)?.isRunning);
+    const isWanted = (name) => cluster.pods.size <= podsTriedMax || name === selected && forecasts.of(name);
+    const next = [selected, ...names()].find((name) => isWanted(name) && !forecasts.has(inputsOf(name)));
+    if (next && !isRunning) forecasts.compute(inputsOf(next));
+    if (cluster.pods.size > podsFollowedMax || !names().some((name) => forecasts.isStale(name))) return;
+    timer ??= setTimeout(() => {
+      timer = null;
+      for (const name of names()) if (forecasts.isStale(name)) compute(name);
+    }, followMilliseconds);
   }
 
   function card(name, selected) {
-    const trial = trials.get(name);
-    const isCurrent = name === strategyOf(policy()?.spec);
-    const { summary } = trial?.status ?? {};
-    return h(
-      "button.strategy",
-      {
-        "data-key": name,
-        "aria-pressed": String(name === selected),
-        onclick: () => { setParameters({ try: name }); if (!trials.has(name)) tryOut(name); },
+    return strategyCard(name, forecasts.of(name), {
+      isSelected: name === selected,
+      isActive: policies.isComplete && name === (policy()?.status?.active?.id ?? strategyOf(policy()?.spec)),
+      isShadow: name === policy()?.spec?.shadow,
+      onclick: () => {
+        setParameters({ try: name });
+        if (!forecasts.has(inputsOf(name))) compute(name);
       },
-      h(
-        "span.strategy-name",
-        {},
-        name,
-        isCurrent && chip("in use", "good"),
-        name === policy()?.spec?.shadow && chip("compared"),
-      ),
-      h("small", {}, builtIn[name]?.about ?? "A strategy from the plugin directory."),
-      summary ? h("span.numbers", {},
-        number(`${summary.after.nodesInUse} of ${summary.after.nodes}`, "nodes in use"),
-        number(`${summary.after.cpuUtilization} %`, "their CPU"),
-        number(summary.moved, "pods move"), number(summary.unschedulable, "would wait", summary.unschedulable > 0))
-        : trial?.error ? h("span.bad", {}, "can't be tried") : h(
-          "span.hint",
-          {},
-          trial?.isRunning ? "is being tried…" : "Try it",
-        ));
+    });
   }
 
-  const number = (value, text, isBad) => h("span", { class: isBad ? "bad" : "" }, h("b", {}, String(value)), text);
+  function sliders(name) {
+    const defaults = builtIn[name]?.weights ?? {};
+    const current = { ...defaults, ...configNow(name), ...draggedWeights.get(name) };
+    return Object.keys(defaults).map((key) => h("label", { "data-key": `${name} ${key}` },
+      h("span", {}, key),
+      h("input", {
+        type: "range", min: 0, max: 100, value: current[key], "aria-label": key,
+        oninput: (event) => {
+          draggedWeights.set(name, { ...draggedWeights.get(name), [key]: Number(event.target.value) });
+          update();
+        },
+        onchange: () => {
+          weights.set(name, draggedWeights.get(name));
+          compute(name);
+        },
+      }),
+      h("output", {}, String(current[key]))));
+  }
 
-  function weightsOf(name) {
-    const defaults = builtIn[name]?.weights;
-    if (!defaults) return null;
-    const current = weights.get(name) ?? { ...defaults, ...configNow(name) };
-    return h("details.weights", { "data-key": `weights-${name}` },
-      h("summary", {}, "Weights"), Object.entries(current).map(([key, value]) => h("label", {},
-      h("span", {}, key), h("input", {
-        type: "range", min: 0, max: 100, value, "aria-label": key,
-        oninput: (event) => { weights.set(
-          name,
-          { ...current, ...weights.get(name), [key]: Number(event.target.value) },
-        ); update(); },
-        onchange: () => tryOut(name),
-      }), h("output", {}, String(value)))));
+  function settings(name) {
+    const setLimit = ({ target }) => {
+      if (!target.reportValidity()) return;
+      enteredLimit = target.valueAsNumber;
+      update();
+    };
+    return h("details.weights", { "data-key": "settings" },
+      h("summary", {}, "Settings"),
+      h("label", {}, h("span", {}, "Evictions per hour"),
+        h("input", { type: "number", min: 1, max: 1_000_000, required: true, value: hourlyLimit(), onchange: setLimit })),
+      h("label", {}, h("span", {}, "Another strategy"),
+        h("input", { placeholder: "name", onchange: (event) => setParameters({ try: event.target.value.trim() }) })),
+      sliders(name));
   }
 
   const act = (work, text, back) => async () => {
@@ -134,130 +128,114 @@ export function open(main, { cluster, about }) {
       say(error.message);
     }
   };
-  const goBack = act(() => undo(policy()), "The former strategy is in use again.");
+  const goBack = act(() => undo(policy()), "The previous strategy is restored.");
+  const stop = act(stopRebalancing, "Rebalancing is off. No more pods are evicted.");
 
-  function buttons(name) {
-    if (about.readOnly) return null;
-    const spec = { strategy: name, config: configNow(name) };
-    const isCurrent = name === strategyOf(policy()?.spec)
-      && JSON.stringify(spec.config) === JSON.stringify(policy()?.spec?.config);
-    const isShadow = policy()?.spec?.shadow === name;
-    const old = former(policy());
-    return h("div.buttons", {},
-      h(
-        "button.primary",
-        {
-          disabled: isCurrent,
-          onclick: act(() => choose(policy(), spec), `New pods are placed by ${name}. Running pods stay.`, goBack),
-        },
-        `Choose ${name}`,
-      ),
-      name !== strategyOf(policy()?.spec) && h("button", {
-        title: "The strategy decides nothing, and the policy counts where it would have decided differently",
-        onclick: act(
-          () => shadow(isShadow ? null : name),
-          isShadow ? "The comparison has ended." : `${name} is compared with each decision from now on.`,
-        ),
-      }, isShadow ? "End the comparison" : "Compare in the background"),
-      old && h("button", { onclick: goBack }, `Undo: back to ${strategyOf(old)}`));
+  async function review(name) {
+    const inputs = inputsOf(name);
+    const { outcome } = forecasts.of(name).plan;
+    const limit = hourlyLimit();
+    const starter = { hourlyLimit: limit, start: () => startRebalancing(policy(), inputs, limit) };
+    // Only a scheduler that simulates can also rebalance.
+    if (await reviewPlan(inputs, outcome, mayChange() && !outcome.isLocal ? starter : null)) say("Rebalancing has started.");
   }
 
-  function head() {
-    const { spec, status } = policy() ?? {};
-    const problem = (status?.conditions ?? []).find((condition) => condition.status === "False");
-    const compared = status?.shadow;
+  function policyButtons(name) {
+    const spec = { strategy: name, config: configNow(name) };
+    const isChosen = name === strategyOf(policy()?.spec);
+    const isCurrent = isChosen && JSON.stringify(spec.config) === JSON.stringify(policy()?.spec?.config);
+    const isShadow = policy()?.spec?.shadow === name;
+    const effect = policy()?.spec?.rebalance?.mode === "Apply" ? "Rebalancing uses it too." : "Running pods stay.";
+    const old = former(policy());
     return [
-      h(
-        "h1",
-        {},
-        `Pods are placed by ${strategyOf(spec)}`,
-        status?.active?.since && h("small", {}, ` for ${age(status.active.since)}`),
-      ),
-      problem && h("p.failed", {}, problem.message),
-      compared && h(
-        "p",
-        {},
-        `Compared with ${compared.id}: ${count(compared.decisions ?? 0, "decision")}, ${compared.differences ?? 0} of them different`,
-        compared.lastDifference && `. The last one: ${compared.lastDifference.pod} went to ${compared.lastDifference.node}, and not to ${compared.lastDifference.shadowNode}`, "."),
+      !isCurrent && h("button", { onclick: act(() => choose(policy(), spec), `New pods are scheduled by ${name}. ${effect}`, goBack) },
+        `Use ${name} for new pods`),
+      !isChosen && h("button", {
+        title: "A shadow decides nothing. The policy counts how often it would have chosen another node.",
+        onclick: act(() => shadow(isShadow ? null : name), isShadow ? "The shadow is removed." : `${name} runs as a shadow.`),
+      }, isShadow ? "Remove the shadow" : "Run as a shadow"),
+      old && h("button", { onclick: goBack }, `Undo: back to ${strategyOf(old)}`),
     ];
   }
 
-  function update() {
-    if (policies.error || cluster.refusals.nodes) {
-      pictures.hidden = true;
-      return render(
-        top,
-        h(
-          "div.empty",
-          {},
-          h("h2", {}, "Strategies are not available"),
-          failed(policies.error ?? cluster.refusals.nodes),
-        ),
-      );
-    }
-    pictures.hidden = !policies.isComplete || !cluster.nodes.size;
-    if (!policies.isComplete || !cluster.isComplete) return render(top, busy("The policy is being read."));
-    if (!cluster.nodes.size) return render(
-      top,
-      h("div.empty", {}, h("h2", {}, "There are no nodes to compare strategies on")),
-    );
-    const selected = route().parameters.try || names().find((name) => name !== strategyOf(policy()?.spec));
-    const trial = trials.get(selected);
-    render(
-      top,
-      head(),
-      h(
-        "div.strategy-cards",
-        { role: "group", "aria-label": "Strategies" },
-        names().map((name) => card(name, selected)),
-      ),
-      h("div.strategy-actions", {}, buttons(selected), weightsOf(selected), h("label.field", {},
-        h("span", {}, "Another strategy"),
-        h("input", { placeholder: "its name", onchange: (event) => setParameters({ try: event.target.value.trim() }) }))),
-      trial?.pods !== undefined && trial.pods !== cluster.pods.size && !trial.isRunning
-        && h(
-          "p.hint",
-          {},
-          "Pods have come or gone since. ",
-          h("button.quiet", { onclick: () => tryOut(selected) }, "Try again"),
-        ));
-    showPictures(selected, trial);
-    return tryAll();
+  function actions(name) {
+    const forecast = forecasts.of(name);
+    const isReady = forecast?.plan && forecasts.has(inputsOf(name)) && !forecast.isRunning;
+    return h("div.strategy-actions", {},
+      h("div.buttons", {},
+        h("button.primary", { disabled: !isReady, onclick: () => review(name) }, "Review the plan…"),
+        mayChange() && policyButtons(name),
+        forecasts.isStale(name) && (cluster.pods.size > podsFollowedMax)
+          && h("button.quiet", { onclick: () => compute(name) }, "The cluster has changed: simulate again")),
+      settings(name));
   }
 
-  function showPictures(selected, trial) {
-    const label = "topology.kubernetes.io/zone";
-    const by = cluster.knownNodes.some((node) => node.labels[label]) ? label : "";
-    const coloring = new Coloring(cluster.pods.values());
-    render(legend, coloring.keys(route().parameters.find, (find) => setParameters({ find })));
-    const look = {
-      resource: "cpu",
-      colorOf: (pod) => coloring.of(pod),
-      isLit: hovered
-        && ((pod) => pod.key === hovered.key
-          || Boolean(pod.owner) && pod.owner === hovered.owner && pod.namespace === hovered.namespace),
-    };
-    before.show(grouped(cluster.knownNodes, by), look);
-    const { before: old, after: next } = trial?.status?.summary ?? {};
-    render(beforeTitle, "Now", old && h("small", {}, ` ${count(old.nodesInUse, "node")} in use`));
-    render(
-      afterTitle,
-      `All pods placed anew by ${selected}`,
-      next && h("small", {}, ` ${count(next.nodesInUse, "node")} in use`),
-    );
-    if (trial?.after) after.show(grouped(trial.after.nodes, by), look);
-    after.element.style.opacity = trial?.isRunning || !trial?.after ? 0.35 : 1;
-    if (trial?.error) render(afterTitle, failed(trial.error, `${selected} can't be tried`));
+  function head() {
+    if (policies.error) return [
+      h("h1", {}, "Strategy forecasts"),
+      h("p.hint", {}, policies.error.code === 404 ? "This cluster has no SchedulingPolicy" : "You may not list SchedulingPolicies",
+        ", so these are forecasts only. They change nothing."),
+    ];
+    const { spec, status } = policy() ?? {};
+    const problem = (status?.conditions ?? []).find((condition) => condition.status === "False");
+    const { id, decisions = 0, differences = 0, lastDifference: last } = status?.shadow ?? {};
+    return [
+      h("h1", {}, `Active strategy: ${status?.active?.id ?? strategyOf(spec)}`,
+        status?.active?.since && h("small", {}, ` for ${age(status.active.since)}`)),
+      problem && h("p.failed", {}, problem.message),
+      id && h("p", {}, `The shadow ${id} differed in ${differences} of ${count(decisions, "decision")}.`,
+        last && ` Most recently, ${last.pod} went to ${last.node} instead of ${last.shadowNode}.`),
+      rebalancing(policy(), mayChange() && stop),
+    ];
+  }
+
+  /** What keeps the page from showing forecasts; null if nothing does. */
+  function obstacle() {
+    const refusal = cluster.refusals.nodes ?? cluster.refusals.pods;
+    if (refusal || cluster.onlyNamespace) return h("div.empty", {},
+      h("h2", {}, "Forecasts need the nodes and pods of the whole cluster"),
+      refusal ? failed(refusal) : h("p", {}, "You may not list pods in all namespaces."));
+    if (!cluster.isComplete || !policies.isComplete && !policies.error) return busy("Loading…");
+    return cluster.knownNodes.length ? null : h("div.empty", {}, h("h2", {}, "This cluster has no nodes yet"));
+  }
+
+  function update() {
+    if (isClosed) return;
+    const reason = obstacle();
+    pictures.element.hidden = Boolean(reason);
+    if (reason) {
+      render(top, reason);
+      return;
+    }
+    const { try: named, after } = route().parameters;
+    const selected = named || "bin-packing";
+    computeWanted(selected);
+    const forecast = forecasts.of(selected);
+    const result = after === "replaced" ? forecast?.replaced : forecast?.plan;
+    const losses = result?.outcome.lostRedundancy ?? [];
+    render(top, head(),
+      h("div.strategy-cards", { "data-key": "cards", role: "group", "aria-label": "Strategies" },
+        names().map((name) => card(name, selected))),
+      actions(selected),
+      forecast?.error && failed(forecast.error, `Cannot simulate ${selected}`),
+      result?.outcome.unreadable?.length > 0
+        && h("p.warn", {}, `The forecasts ignore what you may not list: ${result.outcome.unreadable.join(", ")}.`),
+      losses.length > 0 && h("p.bad", {}, `Lost redundancy: ${losses.slice(0, lossesMax).map(lossText).join("; ")}`,
+        losses.length > lossesMax ? `; and ${losses.length - lossesMax} more.` : "."));
+    const tabs = [["", "After rebalancing"], ["replaced", "After all pods are replaced"]].map(([value, text]) =>
+      h("button", { "aria-pressed": String(value === (after ?? "")), onclick: () => setParameters({ after: value }) }, text));
+    pictures.show(h("div.joined", { role: "group", "aria-label": "Forecast" }, tabs), result?.nodes, !forecasts.has(inputsOf(selected)));
   }
 
   const endChanges = cluster.onChange(update);
   return {
     update,
     close() {
+      isClosed = true;
+      clearTimeout(timer);
       end();
       endChanges();
-      before.close();
-      after.close();
+      pictures.close();
     },
   };
 }

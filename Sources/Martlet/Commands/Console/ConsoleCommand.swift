@@ -11,21 +11,23 @@ struct ConsoleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "console", abstract: "Show a cluster in the browser.",
         discussion: """
-            Serves a page to the browsers of this machine, and prints its address:
+            Serves a page to the browsers of this machine, and prints its URL:
 
                 martlet console
                 http://127.0.0.1:40123/?key=...
 
-            The page shows how full the nodes are, why pods run where they do, and what
-            another scheduling strategy would change. It works with any Kubernetes cluster,
-            and with the rights of the kubeconfig's user. Whoever has the address can use
-            these rights on this machine until Ctrl-C stops the console.
+            The page shows how full the nodes are, why pods run where they do, and which
+            nodes another scheduling strategy would free. It works with any Kubernetes
+            cluster, with the permissions of the kubeconfig's user. Anyone on this machine
+            who has the URL can use these permissions until Ctrl-C stops the console.
             """)
 
     @OptionGroup var cluster: KubeconfigOptions
     @Option(help: "Loopback address of the page. Port 0 selects a free port.") var listen = "127.0.0.1:0"
-    @Flag(name: .customLong("no-browser"), help: "Only print the address.") var isPrintedOnly = false
-    @Flag(name: .customLong("read-only"), help: "Refuse changes and terminals in pods.") var isReadOnly = false
+    @Flag(name: .customLong("no-browser"), help: "Only print the URL.") var isPrintedOnly = false
+    @Flag(name: .customLong("read-only"), help: "Reject changes and terminals in pods.") var isReadOnly = false
+    @Option(help: "Directory with the scheduling strategies, for forecasts on a cluster other than Martlet.")
+    var pluginDir: String?
     @Option(help: ArgumentHelp("Folder of the page's files, for its development.", visibility: .hidden))
     var pageFolder: String?
 
@@ -34,10 +36,12 @@ struct ConsoleCommand: AsyncParsableCommand {
         guard Self.isLoopback(host) else {
             throw SettingError("--listen", "takes a loopback address such as 127.0.0.1:8001, not \(listen)")
         }
+        if let pluginDir, !Files.exists(pluginDir) { throw SettingError("--plugin-dir", "\(pluginDir): there is no such directory") }
         let config: Kubeconfig = try await cluster.load()
         let signals = Signals(endsAtHangup: true)
         let settings = ConsoleServer.Settings(
             cluster: config, address: host, port: port, isReadOnly: isReadOnly, version: Martlet.version,
+            pluginDirectory: pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory),
             pageFolder: pageFolder)
         let console: ConsoleServer
         do throws(TLSError) { console = try ConsoleServer(settings) } catch {

@@ -1,0 +1,104 @@
+// Consolidation plans: what to ask the scheduler, and what its result means.
+import { count } from "../lib/format.js";
+
+/** @typedef {{namespace: string, name: string, from: string, to: string, makesRoomFor?: string, phase?: string}} Move */
+/** @typedef {{nodes: number, nodesInUse: number, cpuUtilization: number, gpus?: number, gpusOfNodesInUse?: number,
+ *   cost?: string}} Use */
+/** @typedef {{namespace: string, kind: string, name: string, replicas: number, topology: string, domain: string}} Loss */
+/** The status of a SchedulingSimulation. `isLocal` says that the console has computed it.
+ * @typedef {{moves?: Move[], freedNodes?: string[], keptNodes?: {name: string, reason: string, message: string}[],
+ *   lostRedundancy?: Loss[], pods?: {namespace: string, name: string, node?: string}[], isLocal?: boolean,
+ *   summary: {moved: number, unschedulable: number, minNodes?: number, before: Use, after: Use}}} Outcome */
+/** @typedef {{phase?: string, message?: string, plannedMoves?: number, completedMoves?: number, moves?: Move[],
+ *   evictions?: number, freedNodes?: number, evictionsLastHour?: number}} Progress */
+/** @typedef {{spec?: {rebalance?: {mode?: string, maxEvictionsPerHour?: number, maxEvictionsPerNode?: number}},
+ *   status?: {rebalance?: Progress}}} Policy */
+/** @typedef {{value: string, label: string, tone: "good" | "bad" | "", title?: string}} Figure */
+
+/** The default of spec.rebalance.maxEvictionsPerHour. */
+const evictionsPerHourDefault = 60;
+
+/** @param {Policy | undefined} policy */
+export const hourlyLimitOf = (policy) => policy?.spec?.rebalance?.maxEvictionsPerHour ?? evictionsPerHourDefault;
+
+/** The spec.consolidate that yields the moves which the rebalancer would make now.
+ *
+ * @param {Policy | undefined} policy
+ * @param {number} hourlyLimit */
+export function consolidationOf(policy, hourlyLimit) {
+  return {
+    maxEvictions: Math.max(0, hourlyLimit - (policy?.status?.rebalance?.evictionsLastHour ?? 0)),
+    maxEvictionsPerNode: policy?.spec?.rebalance?.maxEvictionsPerNode,
+  };
+}
+
+/** Where the pods are after a simulation: the pending ones that it schedules, and those that it moves.
+ *
+ * @param {Outcome} outcome */
+export function placementsOf({ pods = [], moves = [] }) {
+  return [...pods, ...moves.map(({ namespace, name, to }) => ({ namespace, name, node: to }))];
+}
+
+/** @param {Outcome} a
+ * @param {Outcome} b */
+export function haveSameMoves(a, b) {
+  /** @param {Outcome} outcome */
+  const text = ({ moves = [] }) => moves.map(({ namespace, name, from, to }) => `${namespace}/${name} ${from} ${to}`).sort().join();
+  return text(a) === text(b);
+}
+
+/** The moves in their order, grouped by what they achieve.
+ *
+ * @param {Outcome} outcome */
+export function stepsOf({ moves = [] }) {
+  /** @type {Map<string, Move[]>} */
+  const steps = new Map();
+  for (const move of moves) {
+    const goal = move.makesRoomFor ? `Make room for ${move.makesRoomFor}` : `Free ${move.from}`;
+    if (!steps.get(goal)?.push(move)) steps.set(goal, [move]);
+  }
+  return [...steps];
+}
+
+/** The numbers of a strategy's card.
+ *
+ * @param {Outcome} outcome
+ * @param {boolean} isPlan whether pods are evicted, and not replaced over time
+ * @returns {Figure[]} */
+export function figuresOf({ summary, lostRedundancy = [] }, isPlan) {
+  const { before, after, moved, unschedulable } = summary;
+  const losers = new Set(lostRedundancy.map(({ namespace, kind, name }) => `${namespace}/${kind}/${name}`));
+  /** @type {(Figure | false)[]} */
+  const figures = [
+    change(before.nodesInUse, after.nodesInUse, "nodes"),
+    Boolean(before.gpus) && change(before.gpusOfNodesInUse ?? 0, after.gpusOfNodesInUse ?? 0, "their GPUs"),
+    before.cost !== undefined && change(Number(before.cost), Number(after.cost ?? 0), "cost"),
+    isPlan
+      ? { value: moved.toLocaleString("en"), label: moved === 1 ? "eviction" : "evictions", tone: "" }
+      : { value: `${after.cpuUtilization}\u00a0%`, label: "their CPU", tone: "" },
+    {
+      value: losers.size.toLocaleString("en"),
+      label: "lose redundancy",
+      tone: losers.size ? "bad" : "",
+      title: lostRedundancy.map(lossText).join("\n") || "No workload ends up on one node or in one zone.",
+    },
+    unschedulable > 0 && { value: unschedulable.toLocaleString("en"), label: "pending", tone: "bad" },
+  ];
+  return figures.flatMap((figure) => figure || []);
+}
+
+/** @param {Loss} loss */
+export function lossText({ namespace, kind, name, replicas, topology, domain }) {
+  return `${kind} ${namespace}/${name}: all ${count(replicas, "replica")} ${topology === "Zone" ? "in" : "on"} ${domain}`;
+}
+
+/** A figure for which less is better.
+ *
+ * @param {number} before
+ * @param {number} after
+ * @param {string} label
+ * @returns {Figure} */
+function change(before, after, label) {
+  const [old, next] = [before, after].map((number) => number.toLocaleString("en", { maximumFractionDigits: 2 }));
+  return { value: old === next ? old : `${old} → ${next}`, label, tone: after < before ? "good" : "" };
+}

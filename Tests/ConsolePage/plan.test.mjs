@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { load } from "./support/page.mjs";
+
+const { consolidationOf, figuresOf, haveSameMoves, hourlyLimitOf, stepsOf } = await load("model/plan.js");
+
+const move = (name, from, to, makesRoomFor) => ({ namespace: "shop", name, from, to, makesRoomFor });
+const texts = (figures) => figures.map(({ value, label, tone }) => `${value} ${label} ${tone}`.trim());
+
+test("a plan gets what is left of the hourly limit, and the policy's limit per node", () => {
+  const policy = {
+    spec: { rebalance: { maxEvictionsPerHour: 10, maxEvictionsPerNode: 3 } },
+    status: { rebalance: { evictionsLastHour: 4 } },
+  };
+  assert.deepEqual(consolidationOf(policy, hourlyLimitOf(policy)), { maxEvictions: 6, maxEvictionsPerNode: 3 });
+  assert.equal(consolidationOf(policy, 2).maxEvictions, 0);
+  assert.equal(consolidationOf(undefined, hourlyLimitOf(undefined)).maxEvictions, 60);
+});
+
+test("the card of a plan has nodes, GPUs, cost and evictions", () => {
+  const before = { nodesInUse: 4, gpus: 16, gpusOfNodesInUse: 16, cost: "2.50" };
+  const after = { nodesInUse: 3, gpus: 16, cost: "1.25" };
+  assert.deepEqual(texts(figuresOf({ summary: { before, after, moved: 2, unschedulable: 0 } }, true)),
+    ["4 → 3 nodes good", "16 → 0 their GPUs good", "2.5 → 1.25 cost good", "2 evictions", "0 lose redundancy"]);
+});
+
+test("a workload that ends on one node and in one zone counts once", () => {
+  const use = { nodesInUse: 4, cpuUtilization: 50 };
+  const lostRedundancy = ["Node", "Zone"].map((topology) => ({ namespace: "a", kind: "Deployment", name: "web", replicas: 3, topology }));
+  const figures = figuresOf({ summary: { before: use, after: use, moved: 2995, unschedulable: 2 }, lostRedundancy }, false);
+  assert.deepEqual(texts(figures), ["4 nodes", "50\u00a0% their CPU", "1 lose redundancy bad", "2 pending bad"]);
+});
+
+test("moves are grouped by what they achieve", () => {
+  const moves = [move("w", "a", "b", "ml/train"), move("x", "c", "b"), move("y", "c", "a"), move("z", "d", "a")];
+  assert.deepEqual(stepsOf({ moves }).map(([goal, own]) => [goal, own.length]),
+    [["Make room for ml/train", 1], ["Free c", 2], ["Free d", 1]]);
+});
+
+test("another target makes another plan", () => {
+  assert.ok(haveSameMoves({ moves: [move("x", "a", "b")] }, { moves: [move("x", "a", "b")] }));
+  assert.ok(!haveSameMoves({ moves: [move("x", "a", "b")] }, { moves: [move("x", "a", "c")] }));
+  assert.ok(!haveSameMoves({ moves: [move("x", "a", "b")] }, {}));
+});
