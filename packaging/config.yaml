@@ -1,7 +1,7 @@
-# Settings of the service martlet: the flags of `martlet serve` (man martlet-serve), without dashes.
-# `systemctl restart martlet` puts them into effect.
+# Settings of the martlet service: the flags of `martlet serve` (man martlet-serve), without dashes.
+# `systemctl restart martlet` applies them.
 
-# The address of the API. 0.0.0.0:6443 serves other machines too.
+# The API server's address. 0.0.0.0:6443 serves other machines too.
 listen: 127.0.0.1:6443
 
 # Nodes to simulate. They run no containers.
