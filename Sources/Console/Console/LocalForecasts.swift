@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import Authorization
 import Encodings
 import Kubernetes
 import Scheduler

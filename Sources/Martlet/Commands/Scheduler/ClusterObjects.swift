@@ -54,10 +54,10 @@ struct ClusterObjects {
         }
         let listing: ClusterListing
         do throws(APIError) {
-            listing = try await ClusterListing(from: client) { Progress.show("Listing \($0): \($1)") }
+            listing = try await ClusterListing(from: client) { StatusLine.show("Listing \($0): \($1)") }
         } catch {
             await client.shutdown()
-            Progress.clear()
+            StatusLine.clear()
             let remedy: String = error.code == 403 ? "; use a kubeconfig that may list nodes and all pods" : ""
             throw StoreCommandError(description: "\(source): \(error.message)\(remedy)")
         }
@@ -106,8 +106,8 @@ struct ClusterObjects {
 
     private static func read(_ path: String, into dump: inout ClusterDump) throws {
         let name: String = path == "-" ? "standard input" : path
-        if path != "-" { Progress.show("Reading \(name)") }
-        defer { Progress.clear() }
+        if path != "-" { StatusLine.show("Reading \(name)") }
+        defer { StatusLine.clear() }
         let bytes: [UInt8]
         do throws(FileError) { bytes = try Files.read(path == "-" ? "/dev/stdin" : path, bytesMax: fileBytesMax) } catch {
             throw StoreCommandError(description: "\(error)")
@@ -141,7 +141,7 @@ struct ClusterObjects {
 }
 
 /// One line on a terminal that says what a command is doing.
-enum Progress {
+enum StatusLine {
     static func show(_ text: String) {
         guard isatty(STDERR_FILENO) == 1 else { return }
         let bytes = Array("\r\u{1b}[K\(text)".utf8)

@@ -63,7 +63,7 @@ extension SchedulerCommand {
 
         func run() async throws {
             var read = from.isEmpty ? try await ClusterObjects(of: cluster.load()) : try ClusterObjects(from: from)
-            defer { Progress.clear() }
+            defer { StatusLine.clear() }
             try read.checkNotEmpty()
             read.objects = read.objects.map(adopted)
             let stored = StoredCluster(
@@ -75,13 +75,13 @@ extension SchedulerCommand {
                 lines = try explanation(of: pod, in: stored, read.source)
             } else {
                 let simulator: StoredCluster.Simulator = stored.simulator(pricing: try pricing())
-                Progress.show("Planning")
+                StatusLine.show("Planning")
                 let advice = Advice(
                     of: read, try await forecasts(simulator), stored, pricedNodes: simulator.pricedNodes,
                     expectsPrices: !price.isEmpty || priceLabel != nil)
                 lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
             }
-            Progress.clear()
+            StatusLine.clear()
             var output = LineOutput()
             // A dump may have any characters in its names.
             for line in lines { try output.line(json ? line : line.filter { $0 >= " " }) }

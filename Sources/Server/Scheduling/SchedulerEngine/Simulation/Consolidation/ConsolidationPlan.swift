@@ -36,6 +36,8 @@ public struct ConsolidationPlan: Equatable, Sendable {
     public var freedNodes: [String] = []
     /// The nodes that stay in use, by name.
     public var keptNodes: [KeptNode] = []
+
+    public init() {}
 }
 
 /// A node that a plan does not free.
