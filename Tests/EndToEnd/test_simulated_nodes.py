@@ -97,6 +97,13 @@ def test_misspelled_annotations_are_reported(kubectl, namespace):
         f"The annotation {PREFIX}run-duraton of the pod", f"The annotation {PREFIX}strikt of namespace {namespace}"])
 
 
+def test_the_simulated_nodes_user_cannot_read_what_the_checks_read(plane):
+    kubectl = Kubectl(KUBECTLS["new"], plane)
+    for resource in ("namespaces", "secrets", "configmaps"):
+        done = kubectl.run("auth", "can-i", "get", resource, "--as=system:simulated-nodes", "--as-group=system:nodes")
+        assert done.stdout.startswith("no"), resource
+
+
 def test_the_flag_makes_all_pods_strict(tmp_path):
     plane = ControlPlane(tmp_path, "--simulated-nodes", "1", "--simulated-strict").start()
     kubectl = Kubectl(KUBECTLS["new"], plane)
@@ -130,8 +137,9 @@ def test_logs_come_from_annotations_and_are_followed_until_the_end(kubectl, name
 
 
 @new_kubectl
-def test_kubectl_run_ends(kubectl, namespace):
-    done = kubectl.run("-n", namespace, "run", "once", "--image=app", "--rm", "-i", "--restart=Never",
+@pytest.mark.parametrize("restart", ["Never", "Always"])
+def test_kubectl_run_ends(kubectl, namespace, restart):
+    done = kubectl.run("-n", namespace, "run", "once", "--image=app", "--rm", "-i", f"--restart={restart}",
                        f"--annotations={PREFIX}logs=done", "--", "true", stdin="")
     assert done.returncode == 0 and done.stdout.startswith("done\n"), done.stderr
 

@@ -11,7 +11,8 @@ struct KubeletChecksTests {
     /// has the events, and then the pod's status in strict mode.
     @Test(arguments: try Case.load("checks"))
     func finds(_ example: Case) throws {
-        let pod = try pod(spec: example.lines("spec").joined(separator: ", "), example.lines("annotations").first)
+        let metadata = ["annotations", "labels"].map { "\($0): {\(example.lines($0).joined())}" }
+        let pod = try pod(spec: example.lines("spec").joined(separator: ", "), metadata: metadata)
         var sources = PodSources()
         var problems = StartChecks(pod: pod).problems(&sources)
         while let reference = sources.wanted.first {
@@ -41,9 +42,9 @@ struct KubeletChecksTests {
         var sources = PodSources()
         let token = "{name: kube-api-access-x, projected: {sources: [{configMap: {name: kube-root-ca.crt}}]}}"
         let mount = "{name: kube-api-access-x, mountPath: /t}"
-        let plain = try pod(spec: "volumes: [\(token)], containers: [{name: c, image: c, volumeMounts: [\(mount)]}]", nil)
+        let plain = try pod(spec: "volumes: [\(token)], containers: [{name: c, image: c, volumeMounts: [\(mount)]}]")
         #expect(StartChecks(pod: plain).problems(&sources).isEmpty)
-        var running = try pod(spec: "containers: [{name: c, image: c, envFrom: [{secretRef: {name: s}}]}]", nil)
+        var running = try pod(spec: "containers: [{name: c, image: c, envFrom: [{secretRef: {name: s}}]}]")
         let place = NodeLocation(0, NodeTemplate())
         let step = SimulatedPod(pod: running, place: place, podIP: "10.128.0.1", now: Timestamp(seconds: 100)).step()
         if case .report(let status, _) = step { running.status = status }
@@ -81,21 +82,24 @@ struct KubeletChecksTests {
         }
     }
 
-    private func pod(spec: String, _ annotations: String?) throws -> CoreV1.Pod {
+    private func pod(spec: String, metadata: [String] = []) throws -> CoreV1.Pod {
         let text = """
             {apiVersion: v1, kind: Pod, spec: {\(spec)}, status: {phase: Pending},
-             metadata: {name: web, namespace: shop, uid: u1, annotations: {\(annotations ?? "")}}}
+             metadata: {\((["name: web, namespace: shop, uid: u1"] + metadata).joined(separator: ", "))}}
             """
         let object = try ObjectCodec.decode(Array(text.utf8), .yaml).object
         return try #require(CoreV1.Pod(object))
     }
 
     private func summary(_ status: CoreV1.PodStatus) -> String {
-        let states = (status.initContainerStatuses + status.containerStatuses).map { container in
+        let all = status.initContainerStatuses + status.containerStatuses + status.ephemeralContainerStatuses
+        let states = all.map { container in
             let running = container.ready ? "ready" : container.started == true ? "unready" : "starting"
-            return "\(container.name) \(container.state.waiting?.reason ?? container.state.terminated?.reason ?? running)"
+            return
+                "\(container.name) \(container.state.waiting?.reason ?? container.state.terminated?.reason ?? running)"
         }
         let conditions = status.conditions.filter { $0.status == "True" && $0.type != "PodScheduled" }.map(\.type)
-        return "\(status.phase): " + (states + conditions + [status.reason].filter { !$0.isEmpty }).joined(separator: ", ")
+        return "\(status.phase): "
+            + (states + conditions + [status.reason].filter { !$0.isEmpty }).joined(separator: ", ")
     }
 }

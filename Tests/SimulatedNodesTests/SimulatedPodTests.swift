@@ -26,6 +26,11 @@ struct SimulatedPodTests {
         func findings(_ phase: String, ready: Bool) -> [String: String] {
             pod.status.phase = phase
             pod.status.containerStatuses = [CoreV1.ContainerStatus { ($0.name, $0.ready) = ("main", ready) }]
+            let prepared = CoreV1.ContainerStatus {
+                $0.name = "prepare"
+                $0.state.terminated = CoreV1.ContainerStateTerminated()
+            }
+            pod.status.initContainerStatuses = phase == "Pending" ? [] : [prepared]
             var status = pod.status
             SimulatedPod(pod: pod, place: place, podIP: "10.0.0.1", now: Timestamp(seconds: 1))
                 .updateConditions(&status)

@@ -12,7 +12,11 @@ struct Help {
     /// The flags of ``ServerFlags`` that `--help` shows, for the commands that omit the others.
     static let commonServerFlags: [String: Set<String>] = [
         "serve": ["--config", "--etcd-servers", "--v"],
-        "dev": ["--config", "--feature-gates", "--v"],
+        "dev": [
+            "--config", "--feature-gates", "--node-cpu", "--node-labels", "--node-memory", "--node-pods",
+            "--node-zones",
+            "--simulated-strict", "--v",
+        ],
     ]
 
     init(_ given: [String]) {

@@ -70,8 +70,9 @@ struct Components: Sendable {
     private func simulatedNodes(informers: InformerSet?) -> [Service] {
         let logger = Logger(label: "nodes")
         let run: @Sendable (Int) async -> Void = { count in
+            // Nodes may not read namespaces, and authorizing a node's read of a Secret decodes all its pods.
             await SimulatedNodes(
-                count: count, shape: settings.nodeTemplate, clients: clients,
+                count: count, shape: settings.nodeTemplate, clients: clients, reader: clients(.server),
                 watching: informers.map { .through($0) } ?? .together, time: time, logger: logger
             ).run()
         }

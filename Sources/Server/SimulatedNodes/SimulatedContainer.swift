@@ -17,7 +17,8 @@ struct SimulatedContainer {
     static let backoffMax = Duration.seconds(300)
 
     /// - Parameter known: The last reported status.
-    init(_ known: CoreV1.ContainerStatus?, _ container: CoreV1.Container, of pod: SimulatedPod, isSidecar: Bool = false) {
+    init(_ known: CoreV1.ContainerStatus?, _ container: CoreV1.Container, of pod: SimulatedPod, isSidecar: Bool = false)
+    {
         self.isSidecar = isSidecar
         self.container = container
         self.pod = pod

@@ -50,8 +50,9 @@ public final class SimulatedNodes: Sendable {
     /// - Parameters:
     ///   - count: At most ``NodeTemplate/countMax``.
     ///   - clients: Returns a client for each node (`system:node:NAME`) and for ``watcher``.
+    ///   - reader: Reads the namespaces of pods, and the ConfigMaps and Secrets that pods name. By default, the watcher.
     public init(
-        count: Int, shape: NodeTemplate = NodeTemplate(), clients: ClientFactory,
+        count: Int, shape: NodeTemplate = NodeTemplate(), clients: ClientFactory, reader: (any APIClient)? = nil,
         watching: Watching = .together, time: any TimeSource = SystemTime(), logger: Logger
     ) {
         precondition((0...NodeTemplate.countMax).contains(count), "as many nodes have addresses")
@@ -81,7 +82,8 @@ public final class SimulatedNodes: Sendable {
         devices = SimulatedDevices(watcher: watcher, time: time, failures: failures, logger: logger) {
             [indexByName] in indexByName[$0].map { nodeClients[$0] }
         }
-        examiner = PodExaminer(shape: shape, watcher: watcher, time: time, failures: failures, logger: logger)
+        examiner = PodExaminer(
+            shape: shape, reader: reader ?? watcher, watcher: watcher, time: time, failures: failures, logger: logger)
         podWork = Workers(time: time)
         heartbeats = Workers(time: time)
         let blank = State(

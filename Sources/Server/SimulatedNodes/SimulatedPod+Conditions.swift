@@ -65,7 +65,7 @@ extension SimulatedPod {
         if status.phase == "Succeeded" { return Finding("PodCompleted", "") }
         if status.containerStatuses.contains(where: \.hasRun) { return Finding() }
         let complete = status.initContainerStatuses.filter(\.completesInitialization).map(\.name)
-        let waiting = status.phase == "Running" ? [] : pod.spec.initContainers.map(\.name).filter { !complete.contains($0) }
+        let waiting = pod.spec.initContainers.map(\.name).filter { !complete.contains($0) }
         if waiting.isEmpty { return Finding() }
         return Finding(
             Self.notInitialized, "containers with incomplete status: [\(waiting.joined(separator: " "))]")

@@ -132,10 +132,12 @@ struct SimulatedPod: Sendable {
             wakes = [runDuration].compactMap { $0 }
         }
         status.phase = phase(status.containerStatuses)
-        status.ephemeralContainerStatuses = pod.spec.ephemeralContainers.map { container in
-            let name = container.ephemeralContainerCommon.name
-            let known = status.ephemeralContainerStatuses.first { $0.name == name }
-            return known ?? started(name, container.ephemeralContainerCommon.image)
+        status.ephemeralContainerStatuses = pod.debugContainers.map { container in
+            let known = status.ephemeralContainerStatuses.first { $0.name == container.name }
+            if let known, known.state.waiting == nil { return known }
+            guard let held = heldStatus(container) else { return started(container.name, container.image) }
+            wakes.append(Self.retryInterval)
+            return held
         }
         if status.hasEnded {
             stopAll(&status)
@@ -169,10 +171,16 @@ struct SimulatedPod: Sendable {
             return (life.status, wake)
         }
         if let known, known.state.terminated?.exitCode == 0 { return (known, nil) }
-        guard let waiting = obstacle(of: container) else { return (completed(container), nil) }
+        guard let held = heldStatus(container) else { return (completed(container), nil) }
+        return (held, Self.retryInterval)
+    }
+
+    /// The status of a container that has never run and cannot be created; nil if it can.
+    private func heldStatus(_ container: CoreV1.Container) -> CoreV1.ContainerStatus? {
+        guard let waiting = obstacle(of: container) else { return nil }
         var status = waitingStatus(container, reason: waiting.reason)
         status.state.waiting = waiting
-        return (status, Self.retryInterval)
+        return status
     }
 
     /// Why a container cannot be created; nil if it can.

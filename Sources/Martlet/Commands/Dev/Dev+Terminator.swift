@@ -17,6 +17,7 @@ extension Dev {
         guard let start, (try? Dev.parse(Array(arguments[..<start]))) != nil else { return nil }
         let corrected = (arguments[..<start] + ["--"] + arguments[start...]).joined(separator: " ")
         return SettingError(
-            "martlet:", "Unexpected argument '\(arguments[start])'; put -- before the command: martlet dev \(corrected)")
+            "martlet:", "Unexpected argument '\(arguments[start])'; put -- before the command: martlet dev \(corrected)"
+        )
     }
 }

@@ -26,11 +26,6 @@ extension BuiltInObject {
                     $0.verbs = ["get", "list", "watch"]
                 },
                 RbacV1.PolicyRule {
-                    $0.apiGroups = [""]
-                    $0.resources = ["namespaces"]
-                    $0.verbs = ["get"]
-                },
-                RbacV1.PolicyRule {
                     $0.apiGroups = ["", "events.k8s.io"]
                     $0.resources = ["events"]
                     $0.verbs = ["create", "patch", "update"]

@@ -9,6 +9,7 @@ import Wire
 struct AdmissionChecks {
     let pod: CoreV1.Pod
 
+    static let systemLabel = "kubernetes.io/os"
     /// What a kubelet allows without `--allowed-unsafe-sysctls`.
     private static let safeSysctls: Set = [
         "kernel.shm_rmid_forced", "net.ipv4.ip_local_port_range", "net.ipv4.ip_local_reserved_ports",
@@ -32,6 +33,11 @@ struct AdmissionChecks {
             if !Self.safeSysctls.contains(dotted) {
                 return Self.rejection("SysctlForbidden", "forbidden sysctl: \(dotted.quoted) not allowlisted")
             }
+        }
+        if let wanted = pod.metadata.label(Self.systemLabel), wanted != system {
+            return Self.rejection(
+                "PodOSSelectorNodeLabelDoesNotMatch",
+                "Failed to admit pod as the `\(Self.systemLabel)` label doesn't match node label")
         }
         guard let wanted = pod.spec.os?.name, wanted != system else { return nil }
         return Self.rejection("PodOSNotSupported", "Failed to admit pod as the OS field doesn't match node OS")

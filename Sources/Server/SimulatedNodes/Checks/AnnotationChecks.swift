@@ -32,10 +32,7 @@ enum AnnotationChecks {
         let annotations = simulated(pod.metadata)
         guard !annotations.isEmpty else { return [] }
         var formats = podFormats
-        let containers =
-            (pod.spec.initContainers + pod.spec.containers).map(\.name)
-            + pod.spec.ephemeralContainers.map(\.ephemeralContainerCommon.name)
-        for name in containers { formats["logs.\(name)"] = .text }
+        for container in pod.allContainers { formats["logs.\(container.name)"] = .text }
         return problems(annotations, formats, of: "the pod")
     }
 

@@ -78,6 +78,10 @@ struct ContainerChecks {
             let reference = PodSources.Reference(kind: .secret, name: secret.localObjectReference.name)
             return try value(of: secret.key, in: reference, isOptional: secret.optional == true, &sources)
         }
+        if let name = source.resourceFieldRef?.containerName, !name.isEmpty, let error = pod.errorOfReference(to: name)
+        {
+            throw ConfigError(message: error)
+        }
         guard let path = source.fieldRef?.fieldPath, path.hasSuffix("']") else { return Self.anyValue }
         let key = String(path.drop { $0 != "'" }.dropFirst().dropLast(2))
         return (path.hasPrefix("metadata.labels") ? pod.metadata.label(key) : pod.metadata.annotation(key)) ?? ""
@@ -112,7 +116,9 @@ struct ContainerChecks {
             guard missing.isEmpty else {
                 throw ConfigError(message: "missing value for \(missing.sorted().joined(separator: ", "))")
             }
-            if path.hasPrefix("/") { throw ConfigError(message: "error SubPath `\(path)` must not be an absolute path") }
+            if path.hasPrefix("/") {
+                throw ConfigError(message: "error SubPath `\(path)` must not be an absolute path")
+            }
             if path.split(separator: "/").contains("..") {
                 throw ConfigError(message: "unable to provision SubPath `\(path)`: must not contain '..'")
             }

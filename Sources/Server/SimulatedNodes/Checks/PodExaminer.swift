@@ -16,8 +16,8 @@ final class PodExaminer: Sendable {
     }
 
     private let shape: NodeTemplate
-    /// Reads namespaces, which nodes may not.
-    private let watcher: any APIClient
+    /// Reads the namespaces of pods, and the ConfigMaps and Secrets that pods name.
+    private let reader: any APIClient
     private let failures: FailureLog
     private let logger: Logger
     /// Separate from other events, so that a burst of starting containers does not displace warnings.
@@ -25,9 +25,12 @@ final class PodExaminer: Sendable {
     /// The problems that have an event, by the pod's UID.
     private let reported = Mutex<[String: Set<PodProblem>]>([:])
 
-    init(shape: NodeTemplate, watcher: any APIClient, time: any TimeSource, failures: FailureLog, logger: Logger) {
+    init(
+        shape: NodeTemplate, reader: any APIClient, watcher: any APIClient, time: any TimeSource, failures: FailureLog,
+        logger: Logger
+    ) {
         self.shape = shape
-        self.watcher = watcher
+        self.reader = reader
         self.failures = failures
         self.logger = logger
         warnings = EventRecorder(client: watcher, component: "kubelet", time: time, logger: logger, failures: failures)
@@ -49,12 +52,12 @@ final class PodExaminer: Sendable {
         if pod.status.startTime == nil, let rejection = try await admissionProblem(pod, client, pods) {
             problems.insert(rejection, at: 0)
         }
-        problems += try await startProblems(pod, client)
+        problems += try await startProblems(pod)
         var isStrict = false
         if problems.contains(where: { $0.effect != .eventOnly }) {
             var setting = Self.strictSetting(pod.metadata)
             let name = pod.metadata.namespace
-            if setting == nil, case .found(let namespace) = try await read(CoreV1.Namespace.self, nil, name, watcher) {
+            if setting == nil, case .found(let namespace) = try await read(CoreV1.Namespace.self, nil, name, reader) {
                 setting = Self.strictSetting(namespace.metadata)
                 problems += AnnotationChecks.problems(of: namespace)
             }
@@ -72,7 +75,9 @@ final class PodExaminer: Sendable {
         _ pod: CoreV1.Pod, _ client: any APIClient, _ pods: Informer
     ) async throws(APIError) -> PodProblem? {
         let checks = AdmissionChecks(pod: pod)
-        if let problem = checks.problem(onSystem: shape.labels["kubernetes.io/os"] ?? "linux") { return problem }
+        if let problem = checks.problem(onSystem: shape.labels[AdmissionChecks.systemLabel] ?? "linux") {
+            return problem
+        }
         guard !pod.status.isScheduled else { return nil }
         let name = pod.spec.nodeName
         if checks.selectsNodes, case .found(let node) = try await read(CoreV1.Node.self, nil, name, client),
@@ -84,7 +89,7 @@ final class PodExaminer: Sendable {
         return checks.problem(beside: pods.views(CoreV1.Pod.self, .node, name).filter { $0.isAdmitted(before: pod) })
     }
 
-    private func startProblems(_ pod: CoreV1.Pod, _ client: any APIClient) async throws(APIError) -> [PodProblem] {
+    private func startProblems(_ pod: CoreV1.Pod) async throws(APIError) -> [PodProblem] {
         let namespace = pod.metadata.namespace
         var sources = PodSources()
         while true {
@@ -94,10 +99,10 @@ final class PodExaminer: Sendable {
                 let content: PodSources.Content
                 switch reference.kind {
                 case .configMap:
-                    content = try await read(CoreV1.ConfigMap.self, namespace, reference.name, client)
+                    content = try await read(CoreV1.ConfigMap.self, namespace, reference.name, reader)
                         .content { PodSources.Content($0) }
                 case .secret:
-                    content = try await read(CoreV1.Secret.self, namespace, reference.name, client)
+                    content = try await read(CoreV1.Secret.self, namespace, reference.name, reader)
                         .content { PodSources.Content($0) }
                 }
                 sources.record(content, of: reference)

@@ -36,16 +36,32 @@ extension CoreV1.Pod {
     /// `web_default(UID)`, as in a kubelet's messages.
     var kubeletName: String { "\(metadata.name)_\(metadata.namespace)(\(metadata.uid))" }
 
+    /// A kubelet's message if a `resourceFieldRef` names a container that the pod does not have.
+    func errorOfReference(to container: String) -> String? {
+        (spec.containers + spec.initContainers).contains { $0.name == container }
+            ? nil : "container \(container) not found"
+    }
+
+    /// The ephemeral containers, which have the same fields as others.
+    var debugContainers: [CoreV1.Container] {
+        spec.ephemeralContainers.map { CoreV1.Container(unchecked: $0.ephemeralContainerCommon.tree) }
+    }
+
+    var allContainers: [CoreV1.Container] { spec.initContainers + spec.containers + debugContainers }
+
     /// An event from the pod's node about the pod, or about one of its containers.
-    func note(_ severity: EventNote.Severity, _ reason: String, _ message: String, container: String? = nil) -> EventNote
+    func note(_ severity: EventNote.Severity, _ reason: String, _ message: String, container: String? = nil)
+        -> EventNote
     {
         var reference = CoreV1.ObjectReference(to: tree)
-        if let container {
-            let isInit = spec.initContainers.contains { $0.name == container }
-            reference.fieldPath = "spec.\(isInit ? "initContainers" : "containers"){\(container)}"
-        }
+        if let container { reference.fieldPath = "spec.\(list(of: container)){\(container)}" }
         var note = EventNote(severity, about: reference, reason, message)
         note.host = spec.nodeName
         return note
+    }
+
+    private func list(of container: String) -> String {
+        if spec.containers.contains(where: { $0.name == container }) { return "containers" }
+        return spec.initContainers.contains { $0.name == container } ? "initContainers" : "ephemeralContainers"
     }
 }

@@ -15,8 +15,8 @@ struct StartChecks {
             problems += VolumeChecks(pod: pod).problems(&sources)
             problems += [pullSecretProblem(&sources), hostnameProblem].compactMap { $0 }
         }
-        let statuses = status.initContainerStatuses + status.containerStatuses
-        for container in pod.spec.initContainers + pod.spec.containers {
+        let statuses = status.initContainerStatuses + status.containerStatuses + status.ephemeralContainerStatuses
+        for container in pod.allContainers {
             let known = statuses.first { $0.name == container.name }
             let checks = ContainerChecks(container: container, pod: pod)
             let isToBeCreated = known.map { $0.state.waiting != nil || $0.runsOtherImage(than: container) } ?? true

@@ -11,15 +11,16 @@ struct VolumeChecks {
     /// Admission adds this volume to every pod, and a controller publishes its ConfigMap in every namespace.
     private static let tokenVolumePrefix = "kube-api-access-"
 
-    /// Finds missing ConfigMaps, Secrets and keys.
+    /// Finds missing ConfigMaps, Secrets, keys and containers.
     func problems(_ sources: inout PodSources) -> [PodProblem] {
         var problems: [PodProblem] = []
         for volume in pod.spec.volumes where !volume.name.hasPrefix(Self.tokenVolumePrefix) {
             let projections = volume.volumeSource.projections
-            guard !projections.isEmpty, isMounted(volume.name) else { continue }
+            let containers = volume.volumeSource.referencedContainers
+            guard !projections.isEmpty || !containers.isEmpty, isMounted(volume.name) else { continue }
             var errors: [String] = []
-            for projection in projections {
-                if let error = projection.error(&sources), !errors.contains(error) { errors.append(error) }
+            for error in projections.map({ $0.error(&sources) }) + containers.map(pod.errorOfReference) {
+                if let error, !errors.contains(error) { errors.append(error) }
             }
             guard !errors.isEmpty else { continue }
             let text = errors.count == 1 ? errors[0] : "[\(errors.joined(separator: ", "))]"
@@ -92,6 +93,12 @@ private struct Projection {
 }
 
 extension CoreV1.VolumeSource {
+    /// The containers whose requests or limits become files.
+    fileprivate var referencedContainers: [String] {
+        let files: [CoreV1.DownwardAPIVolumeFile] = projected?.sources.flatMap { $0.downwardAPI?.items ?? [] } ?? []
+        return ((downwardAPI?.items ?? []) + files).compactMap { $0.resourceFieldRef?.containerName }
+    }
+
     fileprivate var projections: [Projection] {
         var all: [Projection?] = []
         if let map = configMap {

@@ -55,7 +55,9 @@ extension SimulatedCommand {
         let place = "the annotation \(Self.annotation) of pod \(pod.metadata.name)"
         let entries: [Entry]
         do { entries = try Self.entries(script) } catch { throw .badRequest("\(place) is invalid: \(error)") }
-        guard pod.runningID(of: container) != nil else { throw .badRequest("container not found (\(container.quoted))") }
+        guard pod.runningID(of: container) != nil else {
+            throw .badRequest("container not found (\(container.quoted))")
+        }
         let command = query.all("command").joined(separator: " ")
         let entry = entries.first { ($0.container ?? container) == container && Self.matches(command, $0.pattern) }
         guard let entry else {
@@ -66,7 +68,8 @@ extension SimulatedCommand {
 
     private static func entries(_ script: String) throws -> [Entry] {
         let list = try Value(yaml: Array(script.utf8))
-        let file = Value.map(ValueMap([("apiVersion", .string("martlet/v1")), ("kind", .string("Exec")), ("exec", list)]))
+        let file = Value.map(
+            ValueMap([("apiVersion", .string("martlet/v1")), ("kind", .string("Exec")), ("exec", list)]))
         let maps = try ConfigurationMap(file: file, kind: "Exec", group: "martlet", versions: ["v1"], fields: ["exec"])
             .maps("exec", fields: ["command", "container", "stdout", "stderr", "exitCode"])
         return try maps.map { map in

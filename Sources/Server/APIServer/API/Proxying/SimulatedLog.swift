@@ -8,11 +8,13 @@ extension APIServer {
     private static let followInterval = Duration.milliseconds(500)
 
     /// Responds with the log of a container on a simulated node. A followed log ends with the container.
+    ///
+    /// The log of an interactive container ends at once: kubectl follows it when it cannot attach, and would never exit.
     func simulatedLog(of pod: CoreV1.Pod, _ container: String, _ options: LogOptions) throws(APIError) -> APIResponse {
         let log = try pod.simulatedLog(of: container, options, now: registry.environment.now())
         let bytes = Array(log.utf8.prefix(options.bytesMax ?? .max))
         guard options.follows, !options.isPrevious, bytes.count < options.bytesMax ?? .max,
-            let id = pod.runningID(of: container)
+            let id = pod.runningID(of: container), !pod.isInteractive(container)
         else { return APIResponse(status: 200, contentType: "text/plain", body: .bytes(bytes)) }
         let namespace = pod.metadata.namespace
         let name = pod.metadata.name
@@ -37,6 +39,11 @@ extension CoreV1.Pod {
     func runningID(of name: String) -> String? {
         guard let known = containerStatus(name), known.state.running != nil else { return nil }
         return known.containerID
+    }
+
+    fileprivate func isInteractive(_ name: String) -> Bool {
+        spec.containers.contains { $0.name == name && $0.stdin }
+            || spec.ephemeralContainers.map(\.ephemeralContainerCommon).contains { $0.name == name && $0.stdin }
     }
 
     private func containerStatus(_ name: String) -> CoreV1.ContainerStatus? {
@@ -69,7 +76,8 @@ extension CoreV1.Pod {
             ?? "Simulated: nothing runs, so there is no output. A real node would run \(whatRuns(in: name))."
         var lines = text.utf8.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         if lines.last?.isEmpty == true { lines.removeLast() }
-        return lines.suffix(options.tailLines ?? .max).map { "\(time)\(String(decoding: $0, as: UTF8.self))\n" }.joined()
+        return lines.suffix(options.tailLines ?? .max).map { "\(time)\(String(decoding: $0, as: UTF8.self))\n" }
+            .joined()
     }
 
     /// `busybox:1.36 with sh -c "sleep 60"`
