@@ -35,6 +35,7 @@ build_static() {
     PKG_CONFIG_PATH=$static build_martlet release swift_build -c release
 }
 
+strategy_header=Sources/SchedulerPlugins/CSchedulerABI/include/martlet_scheduler.h
 # The files keep their relative paths, so that the links between them work.
 documents=(README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md LICENSE SECURITY.md docs examples proto)
 
@@ -42,10 +43,11 @@ install_documents() { # prefix
     local to=$1/share/doc/martlet
     mkdir -p "$to"
     tar -C "$here" --exclude '.*' --exclude __pycache__ --mode u=rwX,go=rX -cf - "${documents[@]}" \
-        | tar -C "$to" --no-same-owner -xpf -
+        "$strategy_header" | tar -C "$to" --no-same-owner -xpf -
     # Minimal systems do not install share/doc.
     install -D -m 0644 -t "$1/share/martlet/demo" "$here"/docs/demo/*.yaml
     install -m 0644 -t "$1/share/martlet" "$here/proto/martlet/bulk/v1/bulk.proto"
+    install -D -m 0644 -t "$1/include" "$here/$strategy_header"
 }
 
 # Installs a release under a prefix, whose files may lie below another root for now.

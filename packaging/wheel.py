@@ -20,7 +20,7 @@ import zipfile
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SOURCES = ROOT / "packaging/python"
 #: What the wheel has of the prefix. Wheels cannot have symbolic links, so entry points provide the other names.
-INSTALLED = ["bin/martlet", "lib/martlet/plugins", "share/martlet", "share/doc/martlet"]
+INSTALLED = ["bin/martlet", "include", "lib/martlet/plugins", "share/martlet", "share/doc/martlet"]
 #: The binary needs glibc 2.36, and no other library.
 TAG = f"py3-none-manylinux_2_36_{os.uname().machine}"
 METADATA = """\

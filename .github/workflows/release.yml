@@ -52,11 +52,12 @@ jobs:
             echo "::error::the tag is $GITHUB_REF_NAME, but the binary has the version $version"
             exit 1
           fi
-          "$RUNNER_TEMP/venv/bin/python" -c "import martlet; martlet.Cluster(apply=martlet.DEMO).stop()"
+          "$RUNNER_TEMP/venv/bin/python" -c "import martlet; martlet.Cluster(nodes=12, apply=martlet.DEMO).stop()"
           echo "archive=packages/martlet-$version-linux-x86_64.tar.xz" >>"$GITHUB_OUTPUT"
       - uses: ./
         with:
           archive: ${{ steps.wheel.outputs.archive }}
+          nodes: 12
           strict: true
           apply: docs/demo
       - run: kubectl --namespace shop wait deployments --all --for condition=Available --timeout 120s

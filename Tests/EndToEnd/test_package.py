@@ -201,10 +201,13 @@ def test_the_service_from_installation_to_removal(machine, tmp_path):
 
 
 def test_the_archive_runs_where_it_is_unpacked(machine):
-    archive = next(pathlib.Path(PACKAGES).glob("martlet-*.tar.*"))
+    archive = next(pathlib.Path(PACKAGES).glob("martlet-*.tar.xz"))
     subprocess.run(["tar", "-C", machine.root / "opt", "-xf", archive], check=True)
     folder = next((machine.root / "opt").iterdir())
     assert sorted(program.name for program in (folder / "bin").iterdir()) == PROGRAMS
+    for name in ("docs/testing.md", "docs/demo/three-tiers.yaml", "share/martlet/demo/three-tiers.yaml",
+                 "share/martlet/bulk.proto", "include/martlet_scheduler.h", "examples/bulk/c/create_pods.c"):
+        assert (folder / name).is_file(), name
     needed = machine("ldd", f"/opt/{folder.name}/bin/martlet")
     names = {line.split()[0].split("/")[-1].split(".")[0] for line in needed.splitlines()}
     assert names <= {"linux-vdso", "ld-linux-x86-64", "ld-linux-aarch64", "libc", "libm"}, needed
@@ -224,6 +227,8 @@ def test_one_file_is_all_three_programs(machine):
             "cat", f"/usr/share/bash-completion/completions/{program}")
         manual = machine("gzip", "-cd", f"/usr/share/man/man1/{program}.1.gz")
         assert manual.startswith(f'.TH "{program.upper()}" 1 ')
+    machine("ls", "/usr/share/doc/martlet/docs/testing.md", "/usr/share/martlet/demo/three-tiers.yaml",
+            "/usr/share/martlet/bulk.proto", "/usr/include/martlet_scheduler.h")
     pod = machine("martlet-wire", "decode", "--json", stdin="k8s\0\n\t\n\x02v1\x12\x03Pod")
     assert json.loads(pod)["kind"] == "Pod"
 

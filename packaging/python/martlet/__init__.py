@@ -5,10 +5,11 @@
     with martlet.Cluster(apply=["deploy/"], strict=True) as cluster:
         print(cluster.kubeconfig)
 
-pytest finds the fixtures `martlet_cluster` and `martlet_module_cluster` without an import. `martlet.bulk` has the client.
+pytest finds the fixtures `martlet_cluster` and `martlet_module_cluster` without an import.
+`martlet.bulk` has the client.
 """
 
 from martlet.cluster import Cluster, ClusterError
-from martlet.files import BINARY, DEMO, DOCS, PROTO
+from martlet.files import BINARY, DEMO, DOCS, INCLUDE, PROTO
 
-__all__ = ["BINARY", "DEMO", "DOCS", "PROTO", "Cluster", "ClusterError"]
+__all__ = ["BINARY", "DEMO", "DOCS", "INCLUDE", "PROTO", "Cluster", "ClusterError"]

@@ -6,9 +6,11 @@ _PREFIX = Path(__file__).resolve().parent / "prefix"
 
 #: Acts as martlet-wire or martlet-nodes if it is started with that name.
 BINARY = _PREFIX / "bin/martlet"
-#: A directory with the manifests of a small shop.
+#: A directory with manifests that fill twelve nodes.
 DEMO = _PREFIX / "share/martlet/demo"
 #: The manual.
 DOCS = _PREFIX / "share/doc/martlet/docs"
+#: A directory with martlet_scheduler.h, the interface of scheduling strategies.
+INCLUDE = _PREFIX / "include"
 #: The definition of the bulk service.
 PROTO = _PREFIX / "share/martlet/bulk.proto"

@@ -16,6 +16,14 @@ def pytest_configure(config: pytest.Config) -> None:
         "markers", "martlet(nodes=3, strict=False, apply=[], flags=[]): settings of the test's Martlet cluster")
 
 
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    fixtures = getattr(item, "fixturenames", ())
+    if "martlet_module_cluster" in fixtures and "martlet_cluster" not in fixtures and any(
+            not isinstance(node, pytest.Module) for node, _ in item.iter_markers_with_node("martlet")):
+        pytest.fail("a test's marker cannot change martlet_module_cluster: set pytestmark = pytest.mark.martlet(...) "
+                    "in the module, or use martlet_cluster", pytrace=False)
+
+
 def _cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     """A new Martlet cluster, with $KUBECONFIG set. The marker `martlet` has its settings."""
     settings = {}

@@ -3,7 +3,7 @@
     from martlet.bulk import Client, Selection
 
     with Client() as client:
-        client.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": f"map-{n}"}} for n in range(10_000))
+        client.create({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": f"map-{n}"}} for n in range(1000))
         print(len(client.read(Selection("v1", "configmaps")).objects))
 """
 

@@ -35,19 +35,18 @@ def read(config: Kubeconfig) -> Credentials:
 def impersonation(user: Section) -> list[tuple[str, str]]:
     """Returns the gRPC metadata for the fields `as`, `as-uid`, `as-groups` and `as-user-extra`."""
     pairs = [("impersonate-user", user.text("as")), ("impersonate-uid", user.text("as-uid"))]
-    pairs += [("impersonate-group", group) for group in user.fields.get("as-groups") or []]
-    for key, values in (user.fields.get("as-user-extra") or {}).items():
+    pairs += [("impersonate-group", group) for group in user.texts("as-groups")]
+    extra = user.section("as-user-extra")
+    for key in extra.fields:
         if urllib.parse.quote(key, safe="") != key:
             raise KubeconfigError(f"{user.file}: gRPC cannot send the key {key!r} of as-user-extra")
-        pairs += [(f"impersonate-extra-{key.lower()}", value) for value in values]
+        pairs += [(f"impersonate-extra-{key.lower()}", value) for value in extra.texts(key)]
     return [(name, value) for name, value in pairs if value]
 
 
 def _run_plugin(config: Kubeconfig) -> Credentials:
     file = config.user.file
-    if not isinstance(config.user.fields["exec"], dict):
-        raise KubeconfigError(f"{file}: exec must be a map")
-    plugin = Section(config.user.fields["exec"], file)
+    plugin = config.user.section("exec")
     command = plugin.text("command")
     if os.sep in command:
         command = str(file.parent / command)
@@ -57,10 +56,10 @@ def _run_plugin(config: Kubeconfig) -> Credentials:
         authority = base64.b64encode(config.cluster.data("certificate-authority") or b"").decode()
         spec["cluster"] = {"server": config.cluster.text("server"), "certificate-authority-data": authority}
     request = {"apiVersion": plugin.text("apiVersion"), "kind": "ExecCredential", "spec": spec}
-    environment = {variable["name"]: variable["value"] for variable in plugin.fields.get("env") or []}
+    environment = {variable.text("name"): variable.text("value") for variable in plugin.sections("env")}
     try:
         done = subprocess.run(
-            [command, *map(str, plugin.fields.get("args") or [])], stdout=subprocess.PIPE, check=True,
+            [command, *plugin.texts("args")], stdout=subprocess.PIPE, check=True,
             stdin=None if is_interactive else subprocess.DEVNULL,
             env={**os.environ, **environment, "KUBERNETES_EXEC_INFO": json.dumps(request)})
     except OSError as error:

@@ -28,6 +28,24 @@ class Section:
             raise KubeconfigError(f"{self.file}: {name} must be a string")
         return value
 
+    def texts(self, name: str) -> list[str]:
+        values = self.fields.get(name) or []
+        if not isinstance(values, list) or not all(isinstance(value, str) for value in values):
+            raise KubeconfigError(f"{self.file}: {name} must be a list of strings")
+        return values
+
+    def section(self, name: str) -> "Section":
+        fields = self.fields.get(name) or {}
+        if not isinstance(fields, dict):
+            raise KubeconfigError(f"{self.file}: {name} must be a map")
+        return Section(fields, self.file)
+
+    def sections(self, name: str) -> list["Section"]:
+        listed = self.fields.get(name) or []
+        if not isinstance(listed, list) or not all(isinstance(fields, dict) for fields in listed):
+            raise KubeconfigError(f"{self.file}: {name} must be a list of maps")
+        return [Section(fields, self.file) for fields in listed]
+
     def file_content(self, name: str) -> bytes | None:
         """Reads the file that a field names; None if the field is not set."""
         return _read(self.file.parent / self.text(name)) if self.text(name) else None
@@ -64,12 +82,12 @@ def load(path: str | os.PathLike[str] | None, context: str | None) -> Kubeconfig
         raise KubeconfigError("no kubeconfig was found: pass its path, or set KUBECONFIG")
     sections: dict[tuple[str, str], Section] = {}
     for file in files:
-        document = _parse(file)
-        context = context or Section(document, file).text("current-context")
+        document = Section(_parse(file), file.absolute())
+        context = context or document.text("current-context")
         for kind in ("cluster", "user", "context"):
-            for name, fields in _entries(document, kind, file):
+            for entry in document.sections(f"{kind}s"):
                 # The first file that has a name wins.
-                sections.setdefault((kind, name), Section(fields, file.absolute()))
+                sections.setdefault((kind, entry.text("name")), entry.section(kind))
     place = ", ".join(map(str, files))
 
     def find(kind: str, name: str) -> Section:
@@ -124,11 +142,3 @@ def _parse(file: Path) -> dict[str, Any]:
     if not isinstance(document, dict):
         raise KubeconfigError(f"{file} is not a kubeconfig")
     return document
-
-
-def _entries(document: dict[str, Any], kind: str, file: Path) -> list[tuple[str, dict[str, Any]]]:
-    listed = document.get(f"{kind}s") or []
-    if not isinstance(listed, list) or not all(
-            isinstance(entry, dict) and isinstance(entry.get(kind) or {}, dict) for entry in listed):
-        raise KubeconfigError(f"{file}: {kind}s must be a list of maps with name and {kind}")
-    return [(str(entry.get("name")), entry.get(kind) or {}) for entry in listed]

@@ -1,0 +1,261 @@
+"""The bulk client against a server that can be restarted."""
+import base64
+import itertools
+import json
+import re
+import subprocess
+import sys
+from contextlib import closing
+
+import martlet
+import pytest
+import yaml
+from martlet.bulk import (
+    BulkError, Client, Create, Delete, KubeconfigError, Patch, RejectedError, Selection, Snapshot, Target, Update,
+)
+
+WIDGETS = yaml.safe_load("""
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata: {name: widgets.example.com}
+spec:
+  group: example.com
+  scope: Namespaced
+  names: {kind: Widget, plural: widgets}
+  versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]
+""")
+
+
+class Server:
+    """`martlet serve`, which keeps its address and its data."""
+
+    def __init__(self, directory):
+        self.directory = directory
+        self.kubeconfig = directory / "data/admin.kubeconfig"
+        self.address = "127.0.0.1:0"
+        (directory / "tokens.csv").write_text("admin-token,admin,1,system:masters\n")
+        self.launch()
+        self.address = re.match(r"ready https://(\S+)", self.process.stdout.readline())[1]
+
+    def launch(self):
+        self.process = subprocess.Popen(
+            ["martlet", "serve", "--data-dir=data", "--token-auth-file=tokens.csv", "--listen", self.address],
+            cwd=self.directory, stdout=subprocess.PIPE, text=True)
+
+    def kill(self):
+        self.process.kill()
+        self.process.communicate()
+
+    def restart(self):
+        """Returns before the server is ready."""
+        self.kill()
+        self.launch()
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    server = Server(tmp_path_factory.mktemp("server"))
+    yield server
+    server.kill()
+
+
+@pytest.fixture
+def client(server, request):
+    """Its objects are in a new namespace."""
+    with Client(server.kubeconfig, batch_size=10, retry_seconds=120) as client:
+        client.namespace = re.sub("[^a-z0-9]+", "-", request.node.name)[:50].strip("-")
+        client.create([{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": client.namespace}}])
+        yield client
+
+
+def config_map(name=None, **data):
+    metadata = {"name": name} if name else {"generateName": "map-"}
+    return {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {**metadata, "labels": {"test": "yes"}}, "data": data}
+
+
+def maps(client):
+    return Selection("v1", "configmaps", client.namespace, label_selector="test")
+
+
+def names(client):
+    return sorted(found["metadata"]["name"] for found in client.read(maps(client)).objects)
+
+
+# Writing
+
+def test_operations_on_one_object_keep_their_order(client):
+    target = Target("v1", "configmaps", "a")
+    outcomes = client.write([
+        Create(config_map("a", n="1")), Delete(target), Create(config_map("a", n="2")), Update(config_map("a", n="3")),
+        Patch(target, {"data": {"m": "ü"}}),
+        Patch(target, [{"op": "test", "path": "/data/n", "value": "3"}], "json")])
+    assert [outcome.code for outcome in outcomes] == [201, 200, 201, 200, 200, 200]
+    assert client.read(maps(client)).objects[0]["data"] == {"n": "3", "m": "ü"}
+
+
+def test_batches_stay_below_the_limit_of_a_message(client):
+    client.create(config_map(text="x" * 900_000) for _ in range(10))
+    assert len(names(client)) == 10
+
+
+def test_objects_can_follow_their_namespace_and_definition(client):
+    metadata = {"name": "a", "namespace": "widgets"}
+    objects = [
+        {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "widgets"}}, WIDGETS,
+        {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": metadata},
+        {"apiVersion": "v1", "kind": "Pod", "metadata": metadata,
+         "spec": {"containers": [{"name": "a", "image": "a"}]}}]
+    assert [outcome.code for outcome in client.apply(objects)] == [201] * 4
+    assert len(client.read(Selection("example.com/v1", "widgets"), Selection("v1", "pods", "widgets")).objects) == 2
+
+
+def test_rejected_objects_are_named(client):
+    objects = [config_map("a"), config_map("B"), {**config_map("c"), "dta": {}}]
+    with pytest.raises(RejectedError, match="3 of 3 operations"):
+        client.create(objects, atomic=True)
+    client.create(objects[:1], dry_run=True)
+    assert names(client) == []
+    with pytest.raises(RejectedError, match=r'(?s)operation 1: .*"B" is invalid.*operation 2: .*"dta"') as raised:
+        client.create(objects)
+    assert [outcome.index for outcome in raised.value.rejected] == [1, 2]
+    assert names(client) == ["a"]
+
+
+def test_warnings_of_the_server_are_not_lost(server, client):
+    with Client(server.kubeconfig, field_validation="Warn") as lenient, pytest.warns(match='unknown field "dta"'):
+        lenient.create([{**config_map("a"), "dta": {}}], namespace=client.namespace)
+
+
+def test_a_run_is_resumed_without_duplicates(client):
+    first = client.create([config_map()] * 15, run_id="run")
+    second = client.create([config_map()] * 25, run_id="run")
+    assert [outcome.uid for outcome in second[:15]] == [outcome.uid for outcome in first]
+    assert len(names(client)) == 25
+
+
+def test_writing_continues_after_a_restart(server, client):
+    def objects():
+        yield from [config_map()] * 25
+        server.restart()
+        yield from [config_map()] * 25
+
+    assert sorted(outcome.name for outcome in client.create(objects())) == names(client)
+    assert len(names(client)) == 50
+
+
+def test_a_json_patch_is_not_repeated_and_retries_end(server, client):
+    with Client(server.kubeconfig, retry_seconds=0.2) as impatient:
+        impatient.read(maps(client))
+        server.kill()
+        try:
+            with pytest.raises(BulkError, match="has a JSON patch"):
+                client.write([Patch(Target("v1", "configmaps", "a"), [], "json")])
+            with pytest.raises(BulkError) as raised:
+                impatient.read(maps(client))
+            assert raised.value.status == "UNAVAILABLE"
+        finally:
+            server.launch()
+    assert names(client) == []
+
+
+# Following
+
+def test_following_continues_after_a_restart(server, client):
+    client.create([config_map("a")])
+    with closing(client.follow(maps(client), timeout=300)) as events:
+        assert [found["metadata"]["name"] for found in next(events).objects] == ["a"]
+        server.restart()
+        client.write([Create(config_map("b")), Delete(Target("v1", "configmaps", "b"))])
+        assert [(change.type, change.object["metadata"]["name"]) for change in itertools.islice(events, 2)] == [
+            ("ADDED", "b"), ("DELETED", "b")]
+
+
+def test_following_begins_at_a_version_or_with_a_new_snapshot(server, client):
+    version = client.read(maps(client)).resource_version
+    client.create([config_map("a"), config_map("b")])
+    assert next(client.follow(maps(client), resource_version=version, timeout=300)).type == "ADDED"
+    subprocess.run(["martlet", "store", "compact", "--kubeconfig", server.kubeconfig], check=True)
+    server.restart()
+    event = next(client.follow(maps(client), resource_version=version, timeout=300))
+    assert isinstance(event, Snapshot) and len(event.objects) == 2
+    with pytest.raises(TimeoutError):
+        next(client.follow(maps(client), resource_version=event.resource_version, timeout=0.1))
+
+
+# Kubeconfigs
+
+def cluster_of(server):
+    return yaml.safe_load(server.kubeconfig.read_text())["clusters"][0]["cluster"]
+
+
+def kubeconfig(server, **user):
+    return {
+        "current-context": "test", "contexts": [{"name": "test", "context": {
+            "cluster": "test", "user": "test", "namespace": "kube-public"}}],
+        "clusters": [{"name": "test", "cluster": cluster_of(server)}],
+        "users": [{"name": "test", "user": user}]}
+
+
+def save(directory, document):
+    (directory / "kubeconfig").write_text(yaml.safe_dump(document))
+    return directory / "kubeconfig"
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("dump", [yaml.safe_dump, lambda document: json.dumps(document, indent="\t")])
+def test_kubeconfigs_are_read_as_editors_save_them(server, tmp_path, encoding, dump):
+    (tmp_path / "config").write_text(dump(kubeconfig(server, token="admin-token")), encoding, newline="\r\n")
+    with Client(tmp_path / "config") as client:
+        assert client.create([config_map()])[0].namespace == "kube-public"
+
+
+def test_files_are_merged_and_paths_are_relative(server, tmp_path, monkeypatch):
+    document = kubeconfig(server, tokenFile="token")
+    cluster = document["clusters"][0]["cluster"]
+    (tmp_path / "ca.crt").write_bytes(base64.b64decode(cluster.pop("certificate-authority-data")))
+    cluster["certificate-authority"] = "ca.crt"
+    (tmp_path / "token").write_text("admin-token\n")
+    (tmp_path / "users").write_text(json.dumps({"users": document.pop("users")}))
+    monkeypatch.setenv("KUBECONFIG", f"{save(tmp_path, document)}:{tmp_path}/missing:{tmp_path}/users")
+    with Client() as client:
+        assert client.read(Selection("v1", "namespaces", names=["default"])).objects
+
+
+def test_a_credential_plugin_runs_again_when_its_token_is_rejected(server, tmp_path):
+    (tmp_path / "token").write_text("expired")
+    script = f"import json; print(json.dumps({{'status': {{'token': open('{tmp_path}/token').read()}}}}))"
+    plugin = {"apiVersion": "client.authentication.k8s.io/v1", "command": sys.executable, "args": ["-c", script]}
+    with Client(save(tmp_path, kubeconfig(server, exec=plugin))) as client:
+        with pytest.raises(BulkError, match="UNAUTHENTICATED"):
+            client.create([config_map()])
+        (tmp_path / "token").write_text("admin-token")
+        assert client.create([config_map()])[0].code == 201
+
+
+def test_impersonation_applies(server, tmp_path):
+    with Client(save(tmp_path, kubeconfig(server, token="admin-token", **{"as": "nobody"}))) as client:
+        with pytest.raises(RejectedError, match='User "nobody" cannot create'):
+            client.create([config_map()])
+
+
+@pytest.mark.parametrize("user, context, message", [
+    ({"auth-provider": {"name": "oidc"}}, None, "does not support auth-provider"),
+    ({"client-key-data": "?"}, None, "client-key-data is not valid base64"),
+    ({"tokenFile": "missing"}, None, "cannot read .*missing"),
+    ({"exec": {"command": "./missing", "installHint": "Install it."}}, None, "credential plugin .* Install it."),
+    ({"exec": {"command": "true", "env": {"A": "b"}}}, None, "env must be a list"),
+    ({"token": "admin-token", "as": "nobody", "as-groups": "admins"}, None, "as-groups must be a list"),
+    ({}, "other", "there is no context 'other'"),
+])
+def test_unusable_kubeconfigs_are_rejected(server, tmp_path, user, context, message):
+    with pytest.raises(KubeconfigError, match=message):
+        Client(save(tmp_path, kubeconfig(server, **user)), context=context)
+
+
+def test_a_wrong_ca_is_not_retried(server, tmp_path):
+    document = kubeconfig(server, token="admin-token")
+    with martlet.Cluster(nodes=0) as other:
+        cluster = cluster_of(other)
+    document["clusters"][0]["cluster"] = {**cluster, "server": f"https://{server.address}"}
+    with Client(save(tmp_path, document), retry_seconds=10**6) as client, pytest.raises(BulkError, match="UNAVAILABLE"):
+        client.read(Selection("v1", "pods"))

@@ -1,0 +1,117 @@
+"""Cluster and the pytest fixtures. Tests/EndToEnd/test_wheel.py runs this directory where the wheel is installed."""
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+
+import martlet
+import pytest
+from martlet.bulk import Selection, Snapshot
+
+pytest_plugins = ["pytester"]
+
+POD = """
+apiVersion: v1
+kind: Pod
+metadata: {name: web}
+spec:
+  containers:
+  - {name: web, image: web, envFrom: [{secretRef: {name: missing}}]}
+"""
+FIXTURES = """
+import os
+import pytest
+from martlet.bulk import Selection
+
+pytestmark = pytest.mark.martlet(nodes=1, apply="pod.yaml")
+seen = []
+
+
+def counts(cluster):
+    assert os.environ["KUBECONFIG"] == str(cluster.kubeconfig)
+    seen.append(cluster.kubeconfig)
+    return [len(cluster.bulk().read(Selection("v1", name)).objects) for name in ("nodes", "pods")]
+
+
+def test_module(martlet_module_cluster):
+    assert counts(martlet_module_cluster) == [1, 1]
+
+
+@pytest.mark.martlet(nodes=2)
+def test_own(martlet_cluster):
+    assert counts(martlet_cluster) == [2, 1]
+
+
+def test_module_again(martlet_module_cluster):
+    counts(martlet_module_cluster)
+    assert seen[0] == seen[2] != seen[1] and not seen[1].exists()
+
+
+@pytest.mark.martlet(nodes=2)
+def test_marker_without_effect(martlet_module_cluster):
+    pass
+"""
+
+
+def test_fixtures_last_for_a_test_or_a_module(pytester):
+    pytester.makefile(".yaml", pod=POD)
+    pytester.makepyfile(FIXTURES)
+    result = pytester.runpytest_subprocess("--strict-markers")
+    result.assert_outcomes(passed=3, errors=1)
+    result.stdout.fnmatch_lines(["*marker cannot change martlet_module_cluster*"])
+
+
+def test_strict_mode_and_flags(tmp_path):
+    (tmp_path / "pod.yaml").write_text(POD)
+    with martlet.Cluster(nodes=1, strict=True, flags=["--node-cpu", "16"]) as cluster:
+        cluster.apply(tmp_path / "pod.yaml", namespace="kube-public")
+        client = cluster.bulk()
+        assert client.read(Selection("v1", "nodes")).objects[0]["status"]["allocatable"]["cpu"] == "16"
+        for event in client.follow(Selection("v1", "pods", "kube-public"), timeout=120):
+            pod = event.objects[0] if isinstance(event, Snapshot) else event.object
+            if statuses := pod["status"].get("containerStatuses"):
+                break
+        assert statuses[0]["state"]["waiting"]["reason"] == "CreateContainerConfigError"
+    assert not cluster.kubeconfig.parent.exists()
+
+
+@pytest.mark.martlet(nodes=12, strict=True, apply=martlet.DEMO)
+def test_the_demo_runs_in_strict_mode(martlet_cluster):
+    deployments = {}
+    for event in martlet_cluster.bulk().follow(Selection("apps/v1", "deployments"), timeout=120):
+        for found in event.objects if isinstance(event, Snapshot) else [event.object]:
+            deployments[found["metadata"]["uid"]] = found["status"].get("readyReplicas", 0) >= found["spec"]["replicas"]
+        if all(deployments.values()):
+            break
+    assert len(deployments) > 3
+
+
+def test_errors_have_the_cause(martlet_cluster, tmp_path):
+    bad = tmp_path / "bad.yaml"
+    bad.write_text(POD.replace("{name: web}", "{name: Web}"))
+    with pytest.raises(martlet.ClusterError, match=r'bad\.yaml(:|, line )\d+.*"Web" is invalid'):
+        martlet_cluster.apply(bad)
+    with pytest.raises(martlet.ClusterError, match=r'did not start.*bad\.yaml(:|, line )\d+.*"Web" is invalid'):
+        martlet.Cluster(apply=bad)
+    with pytest.raises(martlet.ClusterError, match="--node-memory takes a quantity"):
+        martlet.Cluster(flags=["--node-memory=1GB"])
+
+
+def test_a_cluster_does_not_outlive_a_killed_process():
+    script = "import martlet; cluster = martlet.Cluster(); print(cluster.kubeconfig, flush=True); input()"
+    with subprocess.Popen([sys.executable, "-c", script], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        kubeconfig = pathlib.Path(os.fsdecode(process.stdout.readline().strip()))
+        assert kubeconfig.is_file()
+        process.send_signal(signal.SIGKILL)
+    deadline = time.monotonic() + 120
+    while kubeconfig.parent.exists():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+def test_the_package_has_the_other_files():
+    assert "service Bulk" in martlet.PROTO.read_text()
+    assert (martlet.DOCS / "python.md").is_file()
+    assert (martlet.INCLUDE / "martlet_scheduler.h").is_file()
