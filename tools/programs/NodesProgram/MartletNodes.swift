@@ -25,7 +25,7 @@ public struct MartletNodes: AsyncParsableCommand {
                 simulated.martlet.dev/exit-code: "1"         exit code of each container
                 simulated.martlet.dev/start-delay: 2s        time until the containers run
                 simulated.martlet.dev/termination-delay: 3s  time until a deleted pod has ended
-                simulated.martlet.dev/strict: "true"         as --simulated-strict; also on a namespace
+                simulated.martlet.dev/strict: "true"         as --simulated-strict
             """)
 
     @OptionGroup var cluster: KubeconfigOptions
