@@ -60,6 +60,14 @@ struct HelpTests {
         #expect(try printed("store", "--help-all").contains("\n  See 'martlet help store <subcommand>'"))
     }
 
+    @Test("wraps a long usage line between its flags")
+    func usage() throws {
+        let usage = try #require(HelpPage(try printed("store", "import", "--help"))).usage
+        let lines = usage.split(separator: "\n")
+        #expect(lines.count > 1 && lines.allSatisfy { $0.count <= 80 && $0.hasSuffix("]") }, "\(usage)")
+        #expect(usage.contains("[--etcd-snapshot <etcd-snapshot>]") && usage.contains("[--data-dir <data-dir>]"))
+    }
+
     @Test("has the version as a command and as a flag")
     func version() throws {
         #expect(try printed("version") == Martlet.version && printed("--version") == Martlet.version)

@@ -448,7 +448,7 @@ struct ConfigFileTests {
             ("tracing-config-file: a", "--tracing-config-file is not supported: Martlet writes no traces"),
             (
                 "{kind: KubeletConfiguration}",
-                "--config f: settings of the kind KubeletConfiguration are not built yet"
+                "--config f: settings of the kind KubeletConfiguration are not supported"
             ),
             ("a: b\n---\nc: d", "--config f: takes one document, found 2"),
         ])

@@ -58,7 +58,7 @@ enum ConfigFile {
         if case .null = settings { return [] }
         guard case .map(let map) = settings else { throw problem("takes a map of settings") }
         if let kind = map["kind"], case .string(let kind) = kind {
-            throw problem("settings of the kind \(kind) are not built yet")
+            throw problem("settings of the kind \(kind) are not supported")
         }
         var words: [String] = []
         for entry in map.entries {

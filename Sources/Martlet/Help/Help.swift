@@ -38,6 +38,7 @@ struct Help {
         for (command, common) in Self.commonServerFlags where page.usage.hasPrefix("USAGE: martlet \(command) ") {
             page.sections = arranged(page.sections, of: command, advanced: Self.serverFlags.subtracting(common))
         }
+        page.usage = HelpPage.wrapped(usage: page.usage)
         return page.description
     }
 

@@ -57,6 +57,20 @@ struct HelpPage: CustomStringConvertible {
         return lines.joined(separator: "\n")
     }
 
+    /// Wraps a usage line at ``columns``, between its optional arguments.
+    static func wrapped(usage: String) -> String {
+        let parts: [Substring] = usage.split(separator: " [")
+        var lines: [String] = parts.prefix(1).map(String.init)
+        for part in parts.dropFirst() {
+            if let last = lines.last, last.count + 2 + part.count < columns {
+                lines[lines.count - 1] += " [\(part)"
+            } else {
+                lines.append("         [\(part)")
+            }
+        }
+        return lines.joined(separator: "\n")
+    }
+
     /// Returns the long name of an entry's flag, such as `--data-dir`; nil for an argument or a subcommand.
     static func flag(of entry: String) -> String? {
         let words: [Substring] = entry.split { $0.isWhitespace || $0 == "," }

@@ -32,7 +32,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
     mutating func run() async throws {
         var serve = try Serve.parse([])
         do {
-            guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not built yet") }
+            guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not supported") }
             guard let servers = flags.etcdServers else { throw SettingError("--etcd-servers", "is needed") }
             let location = try await StoreLocation(at: servers)
             let host = bindAddress ?? (location == nil ? "0.0.0.0" : "127.0.0.1")

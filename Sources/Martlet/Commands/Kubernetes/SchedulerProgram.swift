@@ -20,7 +20,7 @@ struct SchedulerProgram: AsyncParsableCommand {
     @Option(help: "File with a KubeSchedulerConfiguration.") var config: String?
     @Option(help: "Directory with the libraries of scheduling strategies.") var pluginDir: String?
     @Option(
-        help: "Scheduling strategy, such as bin-packing. Default: that of the SchedulingPolicy, or spread without one.")
+        help: "Scheduling strategy, such as bin-packing. Default: the SchedulingPolicy's strategy, or else spread.")
     var strategy: String?
 
     mutating func run() async throws {

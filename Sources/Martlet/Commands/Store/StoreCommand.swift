@@ -109,7 +109,7 @@ struct StoreCommand: AsyncParsableCommand {
 
                         martlet serve --name \(name) --join \(answer["join"]) \\
                             --join-token \(answer["token"]) --peer-listen ADDRESS:PORT \\
-                            \(["--data-dir FOLDER --listen ADDRESS:PORT", answer["flags"]].filter { !$0.isEmpty }
+                            \(["--data-dir DIR --listen ADDRESS:PORT", answer["flags"]].filter { !$0.isEmpty }
                                 .joined(separator: " "))
 
                     The files in this command must exist on its machine with the same content as here. The member copies
