@@ -48,33 +48,14 @@ extension SchedulerCommand {
                 guard errno == EEXIST else { throw FileError("create the directory", name) }
                 throw StoreCommandError(description: "\(name) already exists; choose another name or remove it")
             }
-            let text = unsafe String(cString: strategy_template(template))
-            try write(text.split(separator: "\"example\"").joined(separator: "\"\(name)\""), to: source)
+            try write(text(of: template, replacing: "\"example\"", with: "\"\(name)\""), to: source)
             try write(unsafe String(cString: strategy_template(strategy_header)), to: "martlet_scheduler.h")
-            try write(makefile(source), to: "Makefile")
+            try write(text(of: strategy_makefile, replacing: "example", with: name), to: "Makefile")
             print("Created \(name)/\(source). Edit it, then run `make test` in \(name).")
         }
 
-        private func makefile(_ source: String) -> String {
-            let library = "libmartlet-\(name).so"
-            let build =
-                switch language {
-                case .c: "$(CC) -std=c11 -O2 -Wall -shared -fPIC $< -o $@"
-                case .rust: "rustc --edition 2021 -O --crate-type cdylib --crate-name strategy $< -o $@"
-                }
-            return """
-                MARTLET ?= martlet
-
-                # Martlet rejects a library that others can write to.
-                \(library): \(source) martlet_scheduler.h
-                \t\(build)
-                \tchmod go-w $@
-
-                .PHONY: test
-                test: \(library)
-                \t$(MARTLET) scheduler test \(library)
-
-                """
+        private func text(of template: strategy_file, replacing placeholder: String, with value: String) -> String {
+            unsafe String(cString: strategy_template(template)).split(separator: placeholder).joined(separator: value)
         }
 
         private func write(_ text: String, to file: String) throws(FileError) {
