@@ -38,7 +38,10 @@ import Testing
         (#"{"priceLabel": 1}"#, "refuses its configuration: a label key is not a string"),
         (#"{"priceLabel": ""}"#, #"selects "", which is not a label key"#),
         (#"{"priceLabel": "a b"}"#, #"selects "a b", which is not a label key"#),
-        (#"{"applicationLabel": "app"}"#, "refuses its configuration: the configuration is not an object of whole numbers"),
+        (
+            #"{"applicationLabel": "app"}"#,
+            "refuses its configuration: the configuration is not an object of whole numbers"
+        ),
     ])
     func readsALabelKey(config: String, complaint: String?) throws {
         let refusal = try PluginDirectory("bin-packing").refusal("bin-packing", config: config)

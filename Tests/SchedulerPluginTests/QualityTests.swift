@@ -13,6 +13,17 @@ import Testing
         #expect(packed.workloadsOnOneNode == 0 && packed.servicePodsPending == 0)
     }
 
+    /// With many pods, the engine reuses the scores of the first replica for the others.
+    @Test func theThirdReplicaTakesNoThirdNode() throws {
+        let nodes = ["a", "b", "c"].map { "node \($0) cpu=8 memory=16Gi" }
+        let running = (0..<100).map { "pod default/p\($0) cpu=10m memory=10Mi node=a" }
+        let replicas = (0..<3).map { "pod default/r\($0) cpu=1 memory=1Gi owner=rs replica" }
+        let host = host(try PluginDirectory("bin-packing").load("bin-packing"))
+        let bindings = try Script.play(nodes + running + replicas + ["run"], host: host).filter { $0.hasPrefix("bind") }
+        #expect(bindings.count == 3)
+        #expect(Set(bindings.map(\.last)).count == 2)
+    }
+
     /// The node of each pod of ten shops with 11 services of three replicas, by shop and service.
     private func shops(_ id: String, nodes: Int, cores: Int, config: String? = nil, _ words: (Int) -> String) throws
         -> [[[Substring]]]
@@ -37,7 +48,9 @@ import Testing
 
     @Test(arguments: ["label=app.kubernetes.io/part-of:SHOP", "label=shop:SHOP prefers-pods=100*host/shop:In:SHOP"])
     func affinityKeepsMostCallsOnTheirNode(words: String) throws {
-        let shops = try shops("affinity", nodes: 30, cores: 8) { words.replacingOccurrences(of: "SHOP", with: "s\($0)") }
+        let shops = try shops("affinity", nodes: 30, cores: 8) {
+            words.replacingOccurrences(of: "SHOP", with: "s\($0)")
+        }
         #expect(shops.joined().allSatisfy { Set($0).count > 1 })
         // Each replica of a service calls each replica of the next one.
         let calls = shops.flatMap { zip($0, $0.dropFirst()) }.flatMap { callers, callees in

@@ -12,16 +12,18 @@ struct AffinityStrategy: Strategy {
     var sameZone: Int64 = 4
     var leastAllocated: Int64 = 1
     var replicas: Int64 = 1
-    var rules = SoftRules(podTopologySpread: 30, interPodAffinity: 30, factor: 1)
+    var rules = SoftRules(weight: 30, factor: 1)
     /// The first one that a pod has names its application.
     var podLabels = [Self.bytes("app.kubernetes.io/part-of"), Self.bytes("app.kubernetes.io/instance")]
 
     /// The index of the pod's application label; nil if it has none.
     private var application: Int?
+    /// Whether the pod's own workload does not count as a part of its application.
+    private var ignoresReplicas = false
 
     private static var defaultWeight: Int64 { 3 }
-    /// Exceeds the sum of all other parts with their largest weights.
-    private static var replicasApart: Int64 { 1100 }
+    /// The first replicas of a workload select its nodes. Later ones follow only other workloads.
+    private static var leadingReplicas: Int64 { 3 }
 
     private static func bytes(_ text: StaticString) -> [UInt8] { text.withUTF8Buffer { unsafe Array($0) } }
 
@@ -50,6 +52,9 @@ struct AffinityStrategy: Strategy {
 
     mutating func prepare(_ input: StrategyInput) {
         application = input.firstPodLabel
+        if application != nil, input.isReplica {
+            ignoresReplicas = input.nodes.reduce(0) { $0 + input.ownerPods($1) } >= Self.leadingReplicas
+        }
         let weight = input.isReplica ? 0 : Self.defaultWeight
         sameOwner = input.hasOwner ? sameOwner ?? weight : 0
         sameGroup = input.hasGroup ? sameGroup ?? weight : 0
@@ -74,10 +79,16 @@ struct AffinityStrategy: Strategy {
         return overview
     }
 
+    /// The pods of the pod's application that attract it to a node.
+    @inline(__always)
+    private func applicationPods(_ label: Int, _ node: Int, _ input: StrategyInput) -> Int64 {
+        max(input.pods(withLabel: label, node) - (ignoresReplicas ? input.ownerPods(node) : 0), 0)
+    }
+
     /// The pods on a node that count for its zone.
     @inline(__always)
     private func relatedPods(_ node: Int, _ input: StrategyInput) -> Int64 {
-        if let application { return input.pods(withLabel: application, node) }
+        if let application { return applicationPods(application, node, input) }
         if sameGroup != 0 { return input.groupPods(node) }
         return sameOwner != 0 ? input.ownerPods(node) : 0
     }
@@ -85,7 +96,7 @@ struct AffinityStrategy: Strategy {
     @inline(__always)
     func include(_ node: Int, _ input: StrategyInput, _ overview: inout Overview) -> Int32 {
         let zoned = input.zone(of: node).map { overview.podsInZone[$0] } ?? 0
-        if let application { overview.application.include(input.pods(withLabel: application, node)) }
+        if let application { overview.application.include(applicationPods(application, node, input)) }
         overview.owner.include(input.ownerPods(node))
         overview.group.include(input.groupPods(node))
         overview.zone.include(zoned)
@@ -113,7 +124,7 @@ struct AffinityStrategy: Strategy {
             body(Part(name, weight: weight, raw: pods, normalized: range.moreIsBetter(pods)))
         }
         if let application {
-            attract("SameApplication", sameApplication, input.pods(withLabel: application, node), overview.application)
+            attract("SameApplication", sameApplication, applicationPods(application, node, input), overview.application)
         }
         attract("SameOwner", sameOwner, input.ownerPods(node), overview.owner)
         attract("SameGroup", sameGroup, input.groupPods(node), overview.group)
@@ -122,8 +133,10 @@ struct AffinityStrategy: Strategy {
             let owned = input.ownerPods(node)
             body(Part("Replicas", weight: replicas, raw: owned, normalized: overview.owner.lessIsBetter(owned)))
         }
-        rules.forEachPart(node, input, replicasApart: replicas > 0 ? Self.replicasApart : 0, body)
+        rules.forEachPart(node, input, body)
     }
+
+    func avoidedNode(_ input: StrategyInput) -> Int? { replicas > 0 ? input.crowdedNode : nil }
 
     /// First node: half full, with a pod of the same owner, 25 left. Second node: empty, 75 left.
     func selfTest() -> StaticString? {

@@ -2,15 +2,15 @@ import StrategyKit
 
 /// Places pods on as few nodes as possible, and keeps scarce resources such as GPUs usable.
 ///
-/// The parts in the order of their influence: replicas on more than one node; the pod's rules about other pods, and
-/// resources that would be stranded; the cost of using another node; and all others.
+/// The parts in the order of their influence: replicas on more than one node; the pod's soft rules, and resources that
+/// would be stranded; the cost of using another node; and all others.
 struct BinPackingStrategy: Strategy {
     typealias Overview = Void
 
     var fullness: Int64 = 20
     var shape: Int64 = 3
     var replicas: Int64 = 6
-    var rules = SoftRules(podTopologySpread: 100, interPodAffinity: 100, factor: 10)
+    var rules = SoftRules(weight: 60, factor: 15)
     var nodeLabels: [[UInt8]] = []
 
     private var scarcity = Scarcity()
@@ -19,12 +19,10 @@ struct BinPackingStrategy: Strategy {
 
     // With the largest weights, the sum of all parts is below MARTLET_SCORE_MAX.
 
-    /// Exceeds the sum of all other parts with their default weights.
-    private static var replicasApart: Int64 { 4800 }
     /// Points for stranding nothing. They are 0 for stranding ``strandedMax``, and double for the opposite.
     private static var strandingPoints: Double { 100_000 }
     private static var strandedMax: Double { 0.25 }
-    /// Exceeds the sum of fullness, shape, replicas, node affinity and taints with their default weights.
+    /// Exceeds the sum of fullness, shape and replicas with their default weights.
     private static var inUse: Int64 { 80 }
     /// With ``inUse``, an empty node of the largest size costs as much as stranding 6 % of it.
     private static var nodeCost: Int64 { 160 }
@@ -63,14 +61,14 @@ struct BinPackingStrategy: Strategy {
 
     @inline(__always)
     func forEachOwnPart(_ node: Int, _ input: StrategyInput, _ body: (Part) -> Void) {
-        let effect = scarcity.effect(on: node, input)
+        // A node could be removed if no other pod needs it.
+        let pods = input.podCount(node) - input.tiedPodCount(node)
+        let effect = scarcity.effect(on: node, isEmpty: pods <= 0, input)
         if scarcity.canStrand {
             let part = min(max(effect.stranded / Self.strandedMax, -1), 1)
             let points = Int64(Self.strandingPoints * (1 - part))
             body(Part("Stranding", weight: 1, raw: Int64(1000 * part * Self.strandedMax), normalized: points))
         }
-        // A node could be removed if no other pod needs it.
-        let pods = input.podCount(node) - input.tiedPodCount(node)
         body(Part("InUse", weight: Self.inUse, raw: pods, normalized: pods > 0 ? 100 : 0))
         let saving = pods > 0 ? 100 : Int64(100 * self.saving(node, input))
         body(Part("NodeCost", weight: Self.nodeCost, raw: 100 - saving, normalized: saving))
@@ -100,8 +98,10 @@ struct BinPackingStrategy: Strategy {
     func forEachComparedPart(
         _ node: Int, _ kept: Int32, _ input: StrategyInput, _ overview: Void, _ body: (Part) -> Void
     ) {
-        rules.forEachPart(node, input, replicasApart: replicas > 0 ? Self.replicasApart : 0, body)
+        rules.forEachPart(node, input, body)
     }
+
+    func avoidedNode(_ input: StrategyInput) -> Int? { replicas > 0 ? input.crowdedNode : nil }
 
     /// The least waste first, and then the fullest device.
     func score(device: Int, on node: Int, _ input: StrategyInput) -> Int32 {

@@ -11,11 +11,14 @@ struct Scarcity {
         var scarcity: Double
         /// Its part of a node's size. The sum over all rows is 1.
         var weight: Double
-        /// For extended resources and devices: the cpu and memory that pods need for one unit.
-        var cpu = 0.0
-        var memory = 0.0
+        /// What pods need of other rows for one unit of this one: cpu and memory for a GPU, and GPUs for a core.
+        var needs: [(row: Int, amount: Double)] = []
+        /// Whether the needs are those of running pods. Otherwise they are the proportions of the largest node.
+        var isLearned = true
         /// For devices: how much of one device pods request, and the fraction of the pods that do.
         var shares: [(share: Int32, fraction: Double)] = []
+
+        var isExtended: Bool { index >= StrategyInput.firstExtendedRow }
     }
 
     private var rows: [Row] = []
@@ -47,29 +50,40 @@ struct Scarcity {
             let weight = isExtended || index < 2 ? max(scarcity, Self.weightMin) : scarcity
             var row = Row(index: index, largest: mix.largest(index), scarcity: scarcity, weight: weight)
             if isExtended { Self.learnNeeds(&row, mix) }
+            if index < 2 { row.needs = Self.extendedNeeds(of: index, mix) }
             if weight > 0.01 { rows.append(row) }
         }
         let sum = rows.reduce(0) { $0 + $1.weight }
         for index in rows.indices { rows[index].weight /= sum }
     }
 
-    /// Falls steeply, because a resource that is a little less in demand than another does not run out.
+    /// Falls steeply, because a resource that is a little less in demand than another does not run out: to a half
+    /// for one percent less.
     private static func scarcity(_ utilization: Double, comparedWith highest: Double) -> Double {
         var scarcity = utilization < highest ? utilization / highest : 1
-        for _ in 0..<3 { scarcity *= scarcity }
+        for _ in 0..<6 { scarcity *= scarcity }
         return scarcity
+    }
+
+    /// The extended resources and devices that pods request for one unit of cpu or memory.
+    private static func extendedNeeds(of row: Int, _ mix: StrategyInput.Mix) -> [(row: Int, amount: Double)] {
+        guard mix.requested(row) > 0 else { return [] }
+        return mix.rows.filter { $0 >= StrategyInput.firstExtendedRow && mix.requested($0) > 0 }
+            .map { ($0, neededPart * mix.requested($0) / mix.requested(row)) }
     }
 
     private static func learnNeeds(_ row: inout Row, _ mix: StrategyInput.Mix) {
         var units = 0.0
         var pods = 0.0
+        var cpu = 0.0
+        var memory = 0.0
         for shape in mix.shapes where mix.request(shape, row.index) > 0 {
             let count = mix.pods(shape)
             let request = mix.request(shape, row.index)
             pods += count
             units += count * request
-            row.cpu += count * mix.request(shape, 0)
-            row.memory += count * mix.request(shape, 1)
+            cpu += count * mix.request(shape, 0)
+            memory += count * mix.request(shape, 1)
             let devices = mix.deviceCount(shape, row.index)
             guard devices > 0 else { continue }
             let share = Int32(min(request / Double(devices), 1) * StrategyInput.whole + 0.5)
@@ -79,21 +93,27 @@ struct Scarcity {
                 row.shares.append((share, count))
             }
         }
-        guard units > 0 else { return }
-        row.cpu *= neededPart / units
-        row.memory *= neededPart / units
+        row.isLearned = units > 0
+        if !row.isLearned {
+            units = row.largest
+            cpu = mix.largest(0)
+            memory = mix.largest(1)
+        }
+        row.needs = [(0, neededPart * cpu / units), (1, neededPart * memory / units)]
         for index in row.shares.indices { row.shares[index].fraction /= pods }
     }
 
     /// Whether nodes have extended resources or devices.
-    var canStrand: Bool { rows.last.map { $0.index >= StrategyInput.firstExtendedRow } ?? false }
+    var canStrand: Bool { rows.last?.isExtended ?? false }
 
     /// A node's resources, from 0 to 1.
     func size(of node: Int, _ input: StrategyInput) -> Double {
         var size = 0.0
         for index in rows.indices {
             // The mix may be older than the node.
-            size += rows[index].weight * min(input.amounts(row: rows[index].index, node).allocatable / rows[index].largest, 1)
+            size +=
+                rows[index].weight
+                * min(input.amounts(row: rows[index].index, node).allocatable / rows[index].largest, 1)
         }
         return size
     }
@@ -107,32 +127,40 @@ struct Scarcity {
     }
 
     @inline(__always)
-    func effect(on node: Int, _ input: StrategyInput) -> Effect {
+    func effect(on node: Int, isEmpty: Bool, _ input: StrategyInput) -> Effect {
         var effect = Effect()
         for index in rows.indices {
             let amounts = input.amounts(row: rows[index].index, node)
             let largest = rows[index].largest
-            effect.left += rows[index].weight * min(max(amounts.free - amounts.request, 0) / largest, 1)
-            guard rows[index].index >= StrategyInput.firstExtendedRow, amounts.free > 0 else { continue }
-            let units = starved(rows[index], amounts, node, input) + fragmented(rows[index], node, input)
-            effect.stranded += rows[index].scarcity * units / largest
+            effect.left += rows[index].weight * min(amounts.left / largest, 1)
+            guard !rows[index].needs.isEmpty, amounts.free > 0 else { continue }
+            let starved = starved(rows[index], amounts, node, input)
+            let units =
+                Self.worth(ofStarved: starved, rows[index], isEmpty: isEmpty)
+                + rows[index].scarcity * fragmented(rows[index], node, input)
+            effect.stranded += units / largest
         }
         return effect
     }
 
-    /// How many more free units would lack the cpu or memory that pods need with them.
+    @inline(__always)
+    private static func worth(ofStarved units: Double, _ row: Row, isEmpty: Bool) -> Double {
+        guard row.isExtended else { return weightMin * row.scarcity * units }
+        // A few pods say little about what will be scarce. Caution costs nothing in the choice among empty nodes.
+        let scarcity = row.isLearned ? row.scarcity : 0
+        return (isEmpty && units > 0 ? max(scarcity, weightMin) : scarcity) * units
+    }
+
+    /// How many more free units would lack the other resources that pods need with them.
     private func starved(_ row: Row, _ amounts: StrategyInput.Amounts, _ node: Int, _ input: StrategyInput) -> Double {
-        func unusable(_ free: Double, cpu: Double, memory: Double) -> Double {
-            var usable = free
-            if cpu < usable * row.cpu { usable = cpu / row.cpu }
-            if memory < usable * row.memory { usable = memory / row.memory }
-            return free - usable
+        var usableBefore = amounts.free
+        var usableAfter = amounts.left
+        for need in row.needs where need.amount > 0 {
+            let other = input.amounts(row: need.row, node)
+            usableBefore = min(usableBefore, other.free / need.amount)
+            usableAfter = min(usableAfter, other.left / need.amount)
         }
-        let cpu = input.amounts(row: 0, node)
-        let memory = input.amounts(row: 1, node)
-        return unusable(
-            max(amounts.free - amounts.request, 0), cpu: cpu.free - cpu.request, memory: memory.free - memory.request)
-            - unusable(amounts.free, cpu: cpu.free, memory: memory.free)
+        return (amounts.left - usableAfter) - (amounts.free - usableBefore)
     }
 
     /// How much more of the shared devices would be too small for pods, with the best choice of devices.
@@ -167,6 +195,7 @@ struct Scarcity {
         let free = input.free(of: device)
         let share = input.need(of: driver, on: node).share
         guard free >= share else { return 1 }
-        return rows.first { $0.index == input.firstDeviceRow + driver }.map { Self.loss(taking: share, of: free, $0) } ?? 0
+        return rows.first { $0.index == input.firstDeviceRow + driver }.map { Self.loss(taking: share, of: free, $0) }
+            ?? 0
     }
 }

@@ -4,15 +4,20 @@ public import CSchedulerABI
 public struct SoftRules {
     public var podTopologySpread: Int64
     public var interPodAffinity: Int64
-    public var nodeAffinity: Int64 = 20
-    public var taintToleration: Int64 = 30
-    /// The two rules between pods count so many times their weight.
+    public var nodeAffinity: Int64
+    public var taintToleration: Int64
+    private let devices: Int64
     private let factor: Int64
-    private static var devices: Int64 { 20 }
 
-    public init(podTopologySpread: Int64, interPodAffinity: Int64, factor: Int64) {
-        self.podTopologySpread = podTopologySpread
-        self.interPodAffinity = interPodAffinity
+    /// - Parameters:
+    ///   - weight: The default of each rule. Taints count half as much again, as in kube-scheduler.
+    ///   - factor: Each rule counts so many times its weight.
+    public init(weight: Int64, factor: Int64) {
+        podTopologySpread = weight
+        interPodAffinity = weight
+        nodeAffinity = weight
+        taintToleration = 3 * weight / 2
+        devices = weight
         self.factor = factor
     }
 
@@ -32,22 +37,18 @@ public struct SoftRules {
         return true
     }
 
-    /// - Parameter replicasApart: The weight of avoiding the node that has most of the workload's replicas.
     @inline(__always)
-    public func forEachPart(_ node: Int, _ input: StrategyInput, replicasApart: Int64, _ body: (Part) -> Void) {
+    public func forEachPart(_ node: Int, _ input: StrategyInput, _ body: (Part) -> Void) {
         func part(_ name: StaticString, _ weight: Int64, _ scores: UnsafePointer<Int32>?) {
             guard let scores = unsafe scores else { return }
             let score = unsafe Int64(scores[node])
-            body(Part(name, weight: weight, raw: score, normalized: score))
+            body(Part(name, weight: weight * factor, raw: score, normalized: score))
         }
-        unsafe part("PodTopologySpread", podTopologySpread * factor, input.pod.spread_scores)
-        unsafe part("InterPodAffinity", interPodAffinity * factor, input.pod.pod_affinity_scores)
+        unsafe part("PodTopologySpread", podTopologySpread, input.pod.spread_scores)
+        unsafe part("InterPodAffinity", interPodAffinity, input.pod.pod_affinity_scores)
         unsafe part("NodeAffinity", nodeAffinity, input.pod.node_affinity_scores)
         unsafe part("TaintToleration", taintToleration, input.pod.taint_scores)
-        unsafe part("DynamicResources", Self.devices, input.pod.device_scores)
-        let crowded = unsafe Int(input.pod.crowded_node)
-        guard crowded >= 0, replicasApart > 0 else { return }
-        body(Part("ReplicasApart", weight: replicasApart, raw: input.ownerPods(node), normalized: node == crowded ? 0 : 100))
+        unsafe part("DynamicResources", devices, input.pod.device_scores)
     }
 }
 
@@ -55,9 +56,13 @@ extension StrategyInput {
     /// Whether ``SoftRules`` has a part for the pod.
     @inline(__always)
     public var hasSoftRules: Bool {
-        unsafe pod.crowded_node >= 0 || pod.spread_scores != nil || pod.pod_affinity_scores != nil
-            || pod.node_affinity_scores != nil || pod.taint_scores != nil || pod.device_scores != nil
+        unsafe pod.spread_scores != nil || pod.pod_affinity_scores != nil || pod.node_affinity_scores != nil
+            || pod.taint_scores != nil || pod.device_scores != nil
     }
+
+    /// The node that would have more than two thirds of the workload's replicas with this pod.
+    @inline(__always)
+    public var crowdedNode: Int? { unsafe pod.crowded_node >= 0 ? Int(pod.crowded_node) : nil }
 
     /// Whether the pod's controller is a ReplicaSet, StatefulSet or ReplicationController.
     @inline(__always)

@@ -58,6 +58,8 @@ public protocol Strategy {
     func forEachComparedPart(
         _ node: Int, _ kept: Int32, _ input: StrategyInput,
         _ overview: Overview, _ body: (Part) -> Void)
+    /// The node that is used only if no other is feasible. Its score is 0, so all others must have a higher one.
+    func avoidedNode(_ input: StrategyInput) -> Int?
     /// The weights with which the score is the sum of Kubernetes' own scores; nil if it is not.
     var kubernetesWeights: martlet_weights? { get }
     /// Returns nil, or a sentence that describes an arithmetic error of this build.
@@ -73,6 +75,7 @@ extension Strategy {
     public mutating func select(label key: [UInt8]) {}
     public mutating func prepare(_ input: StrategyInput) {}
     public func score(device: Int, on node: Int, _ input: StrategyInput) -> Int32 { 0 }
+    public func avoidedNode(_ input: StrategyInput) -> Int? { nil }
 
     func prepared(for input: StrategyInput) -> Self {
         var copy = self
@@ -89,11 +92,7 @@ extension Strategy {
         for node in input.nodes where input.isFeasible(node) {
             unsafe input.notes[node] = ownScore(node, input)
         }
-        guard compares(input) else {
-            for node in input.nodes { unsafe scores[node] = input.notes[node] }
-            return
-        }
-        unsafe compareAll(input, scores)
+        unsafe completeScores(input, scores)
     }
 
     public func scoreSome(
@@ -103,11 +102,19 @@ extension Strategy {
         for index in dirty.indices {
             let node = unsafe Int(dirty[index])
             guard input.nodes.contains(node), input.isFeasible(node) else { continue }
-            let own = ownScore(node, input)
-            unsafe input.notes[node] = own
-            unsafe scores[node] = own
+            unsafe input.notes[node] = ownScore(node, input)
         }
-        if compares(input) { unsafe compareAll(input, scores) }
+        unsafe completeScores(input, scores)
+    }
+
+    /// Writes all scores, because the last ones may contain parts that no longer apply.
+    private func completeScores(_ input: StrategyInput, _ scores: UnsafeMutablePointer<Int32>) {
+        if compares(input) {
+            unsafe compareAll(input, scores)
+        } else {
+            unsafe scores.update(from: input.notes, count: input.nodes.count)
+        }
+        if let avoided = avoidedNode(input) { unsafe scores[avoided] = 0 }
     }
 
     private func compareAll(_ input: StrategyInput, _ scores: UnsafeMutablePointer<Int32>) {
@@ -143,7 +150,9 @@ extension Strategy {
         guard capacity > 0, unsafe step >= MemoryLayout<martlet_score_part>.size else { return 0 }
         let bytes = UnsafeMutableRawPointer(parts)
         var count = 0
+        var sum: Int64 = 0
         let write = { (part: Part) in
+            sum &+= part.weight &* part.normalized
             guard count < capacity else { return }
             // The host's struct may be larger than this one, so its size is the distance between elements.
             let place = unsafe (bytes + count * step)
@@ -157,7 +166,14 @@ extension Strategy {
             count += 1
         }
         forEachOwnPart(node, input, write)
-        guard compares(input) else { return count }
+        if compares(input) { explainComparison(node, input, write) }
+        if node == avoidedNode(input) {
+            write(Part("ReplicasApart", weight: 1, raw: input.ownerPods(node), normalized: -sum))
+        }
+        return count
+    }
+
+    private func explainComparison(_ node: Int, _ input: StrategyInput, _ write: (Part) -> Void) {
         var overview = overview(input)
         var kept: Int32 = 0
         for other in input.nodes where input.isFeasible(other) {
@@ -165,7 +181,6 @@ extension Strategy {
             if other == node { kept = number }
         }
         forEachComparedPart(node, kept, input, overview, write)
-        return count
     }
 }
 

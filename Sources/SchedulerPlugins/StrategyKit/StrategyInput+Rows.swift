@@ -16,6 +16,10 @@ extension StrategyInput {
         public var free = 0.0
         /// What the pod would take there.
         public var request = 0.0
+
+        /// What would remain free.
+        @inline(__always)
+        public var left: Double { max(free - request, 0) }
     }
 
     /// For cpu and memory, a container without a request counts with a default.
@@ -82,6 +86,9 @@ extension StrategyInput {
         /// The amount of the node that has most.
         public func largest(_ row: Int) -> Double { unsafe mix.largest[row] }
 
+        /// The sum of the requests of all pods.
+        public func requested(_ row: Int) -> Double { unsafe mix.requested[row] }
+
         /// The fraction of the cluster's amount that pods request.
         public func utilization(_ row: Int) -> Double {
             unsafe mix.allocatable[row] > 0 ? mix.requested[row] / mix.allocatable[row] : 0
@@ -89,6 +96,8 @@ extension StrategyInput {
 
         public func pods(_ shape: Int) -> Double { unsafe Double(mix.pods[shape]) }
         public func request(_ shape: Int, _ row: Int) -> Double { unsafe mix.requests[shape * rows.count + row] }
-        public func deviceCount(_ shape: Int, _ row: Int) -> Int32 { unsafe mix.device_counts[shape * rows.count + row] }
+        public func deviceCount(_ shape: Int, _ row: Int) -> Int32 {
+            unsafe mix.device_counts[shape * rows.count + row]
+        }
     }
 }

@@ -372,8 +372,9 @@ struct martlet_scheduler_plugin {
                      const struct martlet_pod *pod, int32_t *scores);
     /* As score, but scores still holds this strategy's answer to the last question about this
      * class, and since then nothing has changed but what is known of dirty_count nodes, and the
-     * domains they are in: dirty names them in no order, each once. May return MARTLET_ASK_AGAIN.
-     * May be NULL. */
+     * domains they are in: dirty names them in no order, each once. crowded_node, host_scores and
+     * the scores of soft rules compare nodes, so they may have changed for any node. May return
+     * MARTLET_ASK_AGAIN. May be NULL. */
     int32_t (*rescore)(void *instance, const struct martlet_nodes *nodes,
                        const struct martlet_pod *pod, const uint32_t *dirty, uint32_t dirty_count,
                        int32_t *scores);
