@@ -49,7 +49,8 @@ package struct ControlPlane {
             nowSeconds: time.now.seconds)
         let registry = try Registry(settings, tokenKeys, backend.store, time)
         let advisor = PlacementAdvisor(
-            time: time, pluginDirectory: settings.pluginDirectory, worker: .martlet(), configuration: settings.scheduler,
+            time: time, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
+            configuration: settings.scheduler,
             logger: Logger(label: "placements"))
         let startup = Startup()
         let server = try APIServer(

@@ -88,7 +88,9 @@ extension SchedulerCommand {
             lines.append("score of the best node for one more pod: \(node.score)")
             lines += node.scores.map { "  \($0.name): \($0.weight) x \($0.normalized) (\($0.raw))" }
             let sum = node.scores.reduce(0) { $0 &+ $1.weight &* $1.normalized }
-            if sum != node.score { lines.append("warning: the parts that explain returns add up to \(sum), not to the score") }
+            if sum != node.score {
+                lines.append("warning: the parts that explain returns add up to \(sum), not to the score")
+            }
             return lines
         }
 

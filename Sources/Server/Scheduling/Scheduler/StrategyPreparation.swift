@@ -67,7 +67,9 @@ struct StrategyPreparation: Sendable {
             }
             do throws(PluginRefusal) {
                 if role == .shadow { return .success(try plugins.loadContained(id, config: config, prepare: prepare)) }
-                if request.isChosenAnew { try plugins.tryContained(id, config: config, on: request.cluster) { time.uptime } }
+                if request.isChosenAnew {
+                    try plugins.tryContained(id, config: config, on: request.cluster) { time.uptime }
+                }
                 return .success(try plugins.load(id, config: config, prepare: prepare))
             } catch { return .failure(error) }
         } unless: { [time] in

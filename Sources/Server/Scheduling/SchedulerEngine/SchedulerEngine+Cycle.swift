@@ -121,7 +121,9 @@ extension SchedulerEngine {
             let filters =
                 isFree
                 ? nil : DomainFilters(podClass, against: against, cache.demand, table, &counters, &interPod)
-            let ofDevices = podClass.key.devices.map { deviceCaches.current(for: $0, drivers: listedDriverCount, deviceChanges, table) }
+            let ofDevices = podClass.key.devices.map {
+                deviceCaches.current(for: $0, drivers: listedDriverCount, deviceChanges, table)
+            }
             cache.apply(filters, ofDevices, in: devices, stamp, table)
         }
         if !nominations.isEmpty {

@@ -42,7 +42,8 @@ public import SchedulerEngine
         weights = unsafe Self.weights(table, instance)
         labelKeys = unsafe Self.labelKeys(table, instance)
         if let key = (labelKeys.ofNodes + labelKeys.ofPods).first(where: { !Self.isLabelKey($0) }) {
-            throw PluginRefusal(id: image.id, reason: "strategy \(image.id) selects \"\(key)\", which is not a label key")
+            throw PluginRefusal(
+                id: image.id, reason: "strategy \(image.id) selects \"\(key)\", which is not a label key")
         }
         guard let selfTest = unsafe table.self_test else { return }
         let tested = unsafe selfTest(instance, &error, UInt64(error.count - 1))
@@ -75,7 +76,8 @@ public import SchedulerEngine
         return weights
     }
 
-    private static func labelKeys(_ table: martlet_scheduler_plugin, _ instance: UnsafeMutableRawPointer?) -> LabelKeys {
+    private static func labelKeys(_ table: martlet_scheduler_plugin, _ instance: UnsafeMutableRawPointer?) -> LabelKeys
+    {
         guard let ask = unsafe table.label_keys else { return LabelKeys() }
         let count = Int(MARTLET_LABELS_MAX)
         let slots = UnsafeMutablePointer<UnsafePointer<CChar>?>.allocate(capacity: 2 * count)

@@ -152,7 +152,9 @@ extension PluginHost {
     public func narrow(_ input: StrategyInput, feasible: UnsafeMutablePointer<UInt8>) {
         guard let strategy else { return }
         let start = clock()
-        let isSuccess = call(strategy, .active) { Self.withLabels(of: strategy, in: input) { unsafe strategy.narrow($0, feasible) } }
+        let isSuccess = call(strategy, .active) {
+            Self.withLabels(of: strategy, in: input) { unsafe strategy.narrow($0, feasible) }
+        }
         guard let problem = problem(isSuccess, of: strategy, since: start, point: .filter) else { return }
         // Discards what the strategy wrote. The engine excludes infeasible nodes itself.
         for node in 0..<input.nodeCount { unsafe feasible[node] = 1 }

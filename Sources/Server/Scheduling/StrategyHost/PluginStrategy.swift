@@ -35,7 +35,8 @@ public protocol PluginStrategy: AnyObject, Sendable {
     /// Writes `pods.count` indices. - Returns: Whether the strategy succeeded.
     func order(_ pods: WaitingPods, into order: UnsafeMutablePointer<UInt32>) -> Bool
     /// Writes a score for each of the node's `count` devices. - Returns: Whether the strategy succeeded.
-    func scoreDevices(on node: Int, count: Int, _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>) -> Bool
+    func scoreDevices(on node: Int, count: Int, _ input: StrategyInput, into scores: UnsafeMutablePointer<Int32>)
+        -> Bool
     /// Returns the parts of one feasible node's score; nil if the strategy does not provide them.
     func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]?
 }

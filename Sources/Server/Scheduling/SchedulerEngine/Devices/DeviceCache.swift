@@ -119,7 +119,9 @@ struct DeviceCaches {
     mutating func current(
         for demand: DeviceDemand, drivers: Int, _ changes: DeviceChanges, _ table: borrowing NodeTable
     ) -> DeviceCache {
-        let cache = byDemand[demand].flatMap { $0.fits(drivers: drivers, table) ? $0 : nil } ?? make(demand, drivers: drivers, table)
+        let cache =
+            byDemand[demand].flatMap { $0.fits(drivers: drivers, table) ? $0 : nil }
+            ?? make(demand, drivers: drivers, table)
         uses += 1
         cache.lastUse = uses
         cache.synchronize(changes, table)

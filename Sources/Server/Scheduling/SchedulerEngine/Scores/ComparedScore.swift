@@ -49,7 +49,8 @@ struct ComparedScore {
     static let ignored = Int32.min
 
     init(
-        _ rule: SoftRule, _ weight: Int32, _ scale: Scale, _ numbers: Column<Int32>, _ feasible: Column<UInt8>, count: Int
+        _ rule: SoftRule, _ weight: Int32, _ scale: Scale, _ numbers: Column<Int32>, _ feasible: Column<UInt8>,
+        count: Int
     ) {
         (self.rule, self.weight, self.scale, self.numbers) = (rule, weight, scale, numbers)
         precondition(count <= numbers.count && count <= feasible.count)

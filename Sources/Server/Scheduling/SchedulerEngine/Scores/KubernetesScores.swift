@@ -16,7 +16,9 @@ struct KubernetesScores {
         func add(_ rule: SoftRule, _ scale: ComparedScore.Scale, _ numbers: Column<Int32>) {
             scores.append(ComparedScore(rule, rule.weight(weights), scale, numbers, feasible, count: count))
         }
-        if spreadsByDefault || !pod.isSpreadByDefault, let spread = PodTopologySpreadScore(pod, cache, table, &counters, &index) {
+        if spreadsByDefault || !pod.isSpreadByDefault,
+            let spread = PodTopologySpreadScore(pod, cache, table, &counters, &index)
+        {
             spread.write(to: numbers[0], count: count)
             add(.spread, .leastIsBest, numbers[0])
         }
@@ -77,7 +79,8 @@ struct KubernetesScores {
                 let number = score.numbers[node]
                 parts.append(
                     ScorePart(
-                        score.rule.name, score.weight, number == ComparedScore.ignored ? 0 : number, score.normalized(number)
+                        score.rule.name, score.weight, number == ComparedScore.ignored ? 0 : number,
+                        score.normalized(number)
                     ))
             }
             all.append((node, parts))

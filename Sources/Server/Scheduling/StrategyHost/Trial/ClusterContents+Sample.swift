@@ -55,7 +55,8 @@ extension ClusterContents {
             PodDescription(
                 name: PodName("", "trial-\(number)"), uid: "trial-\(number)", mayPreempt: false,
                 demand: NodeDemand(tolerations: [Toleration(operator: .exists)]),
-                requests: PodRequests(containers: [ContainerRequests(ResourceAmounts(milliCPU: 1, extended: extended))]))
+                requests: PodRequests(containers: [ContainerRequests(ResourceAmounts(milliCPU: 1, extended: extended))])
+            )
         }
     }
 }

@@ -62,12 +62,14 @@ struct TrialScenario {
         gpuCount += gpus
         if gpus > 0, isShared {
             let devices = (0..<gpus).map { index in
-                var device = DeviceDescription(name: "gpu-\(index)", capacity: ["percent": DeviceCapacity(DeviceAmount(100))])
+                var device = DeviceDescription(
+                    name: "gpu-\(index)", capacity: ["percent": DeviceCapacity(DeviceAmount(100))])
                 device.isShareable = true
                 return device
             }
             slices.append(
-                ResourceSliceDescription(driver: Self.driver, pool: node.name, nodes: .named(node.name), devices: devices))
+                ResourceSliceDescription(
+                    driver: Self.driver, pool: node.name, nodes: .named(node.name), devices: devices))
         } else if gpus > 0 {
             node.allocatable[Self.gpu] = Int64(gpus)
         }
@@ -81,7 +83,8 @@ struct TrialScenario {
         if shape.gpus > 0, !isShared { amounts[gpu] = Int64(shape.gpus) }
         let name = PodName("default", "task-\(number)")
         let requests = PodRequests(containers: [ContainerRequests(amounts)])
-        var arrival = Arrival(pod: PodDescription(name: name, uid: name.name, requests: requests), gpus: Double(shape.gpus))
+        var arrival = Arrival(
+            pod: PodDescription(name: name, uid: name.name, requests: requests), gpus: Double(shape.gpus))
         guard shape.gpus > 0, isShared else { return arrival }
         var choice = DeviceRequest.Choice(deviceClass: deviceClass, count: shape.gpus)
         choice.capacity = ["percent": DeviceAmount(shape.percent)]
@@ -117,7 +120,8 @@ struct TrialScenario {
         let amounts = ResourceAmounts(
             milliCPU: Int64(service % 8) * 100, memoryBytes: Int64(service % 6) << 27)
         return PodDescription(
-            name: PodName("default", "service-\(service)-\(number)"), uid: "\(number)", labels: ["app": "\(service)", "app.kubernetes.io/part-of": "\(service / 10)"],
+            name: PodName("default", "service-\(service)-\(number)"), uid: "\(number)",
+            labels: ["app": "\(service)", "app.kubernetes.io/part-of": "\(service / 10)"],
             demand: demand, requests: PodRequests(containers: [ContainerRequests(amounts)]), owner: "\(service)",
             isReplica: true)
     }

@@ -156,7 +156,8 @@ private struct Sizes {
 
     /// - Returns: The array in the shared memory; nil if there is none, or the memory is full.
     @discardableResult
-    private func array<Element>(_ field: inout UnsafePointer<Element>?, _ count: Int) -> UnsafeMutablePointer<Element>? {
+    private func array<Element>(_ field: inout UnsafePointer<Element>?, _ count: Int) -> UnsafeMutablePointer<Element>?
+    {
         guard let old = unsafe field else { return nil }
         guard unsafe isCopying else {
             let located: UnsafeMutablePointer<Element> = unsafe memory.array(at: Int(bitPattern: old))

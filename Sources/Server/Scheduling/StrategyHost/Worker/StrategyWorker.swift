@@ -54,7 +54,8 @@ public struct StrategyWorker {
                 let loaded = try PluginLoader(directory: directory).load(id, config: unsafe Array(bytes))
                 report.facts = WorkerReport.Facts(
                     version: loaded.version, sha256: loaded.sha256, reads: loaded.reads, narrows: loaded.narrows,
-                    orders: loaded.orders, scoresDevices: loaded.scoresDevices, weights: loaded.weights, labelKeys: loaded.labelKeys)
+                    orders: loaded.orders, scoresDevices: loaded.scoresDevices, weights: loaded.weights,
+                    labelKeys: loaded.labelKeys)
                 strategy = loaded
                 return true
             } catch {
