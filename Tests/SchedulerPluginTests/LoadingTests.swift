@@ -40,7 +40,7 @@ import Testing
         (#"{"priceLabel": "a b"}"#, #"selects "a b", which is not a label key"#),
         (
             #"{"applicationLabel": "app"}"#,
-            "refuses its configuration: the configuration is not an object of whole numbers"
+            "refuses its configuration: the configuration has an unknown setting"
         ),
     ])
     func readsALabelKey(config: String, complaint: String?) throws {

@@ -40,9 +40,10 @@
             strategy.select(label: unsafe Array(key.bytes))
             return nil
         }
-        guard let value = number() else { return "the configuration is not an object of whole numbers" }
-        guard value <= Self.valueMax else { return "a setting is not between 0 and 100" }
-        return strategy.set(name, to: value) ? nil : "the configuration has an unknown setting"
+        let value = number()
+        guard strategy.set(name, to: value ?? 0) else { return "the configuration has an unknown setting" }
+        guard let value else { return "the configuration is not an object of whole numbers" }
+        return value <= Self.valueMax ? nil : "a setting is not between 0 and 100"
     }
 
     private mutating func skipSpace() {
