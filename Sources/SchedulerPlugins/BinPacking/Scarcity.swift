@@ -41,12 +41,13 @@ struct Scarcity {
         }
         let basic = max(mix.utilization(0), mix.utilization(1))
         let highest = mix.rows.reduce(0) { max($0, mix.utilization($1)) }
+        let pods = mix.shapes.reduce(0) { $0 + mix.pods($1) }
         for index in mix.rows where mix.largest(index) > 0 {
             let isExtended = index >= StrategyInput.firstExtendedRow
             // Storage and pod slots count only as far as they are in demand.
             guard isExtended || index < 2 || mix.utilization(index) > 0 else { continue }
             // A rare device that has run out must not make all other devices look plentiful.
-            let scarcity = Self.scarcity(mix.utilization(index), comparedWith: isExtended ? basic : highest)
+            let scarcity = Self.scarcity(mix.utilization(index), comparedWith: isExtended ? basic : highest, pods: pods)
             let weight = isExtended || index < 2 ? max(scarcity, Self.weightMin) : scarcity
             var row = Row(index: index, largest: mix.largest(index), scarcity: scarcity, weight: weight)
             if isExtended { Self.learnNeeds(&row, mix) }
@@ -57,12 +58,13 @@ struct Scarcity {
         for index in rows.indices { rows[index].weight /= sum }
     }
 
-    /// Falls steeply, because a resource that is a little less in demand than another does not run out: to a half
-    /// for one percent less.
-    private static func scarcity(_ utilization: Double, comparedWith highest: Double) -> Double {
-        var scarcity = utilization < highest ? utilization / highest : 1
-        for _ in 0..<6 { scarcity *= scarcity }
-        return scarcity
+    /// A resource that is a little less in demand than another does not run out. The more pods there are, the more
+    /// reliable is a small difference: with a thousand pods, one percent less demand halves the scarcity.
+    private static func scarcity(_ utilization: Double, comparedWith highest: Double, pods: Double) -> Double {
+        guard utilization < highest else { return 1 }
+        let exponent = Int(min(max(2 * pods.squareRoot(), 1), 64))
+        let ratio = utilization / highest
+        return (0..<exponent).reduce(1) { scarcity, _ in scarcity * ratio }
     }
 
     /// The extended resources and devices that pods request for one unit of cpu or memory.
