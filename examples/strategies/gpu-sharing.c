@@ -18,76 +18,80 @@ static int32_t create(const char *config, uint64_t config_count, void **instance
     return MARTLET_FAILED;
 }
 
-/* How much of a node's free GPUs a random pod could not use, in whole GPUs, if the node had `cpu` left and `share` were
+/* How much of a node's free GPUs a random pod could use, in whole GPUs, if the node had `cpu` left and `share` were
  * taken from `count` devices, beginning with the device `taken`. */
-static double unusable(const struct martlet_nodes *nodes, uint32_t node, double cpu, uint32_t taken, int32_t count,
-                       int32_t share) {
+static double usable(const struct martlet_nodes *nodes, uint32_t node, double cpu, uint32_t taken, int32_t count,
+                     int32_t share) {
     const struct martlet_devices *devices = nodes->devices;
     const struct martlet_mix *mix = nodes->mix;
-    uint32_t row = nodes->resource_count + DRIVER;
-    double sum = 0, pods = 0;
+    double sum = 0, pods = 0, all_cpu = 0, all_gpus = 0;
     for (uint32_t shape = 0; shape < mix->shape_count; shape++) {
-        const double *requests = mix->requests + shape * mix->row_count;
-        int32_t wanted = mix->device_counts[shape * mix->row_count + row], fitting = 0, left = count;
-        double each = wanted ? requests[row] / wanted * MARTLET_DEVICE_WHOLE - 0.5 : 0, all = 0, usable = 0;
+        uint32_t first = shape * mix->row_count, gpus = first + nodes->resource_count + DRIVER;
+        int32_t wanted = mix->device_counts[gpus], fitting = 0, left = count;
+        pods += mix->pods[shape];
+        all_cpu += wanted ? mix->pods[shape] * mix->requests[first + CPU] : 0;
+        all_gpus += mix->pods[shape] * mix->requests[gpus];
+        if (wanted == 0 || mix->requests[first + CPU] > cpu)
+            continue;
+        int64_t each = (int64_t)(mix->requests[gpus] * MARTLET_DEVICE_WHOLE + 0.5) / wanted, enough = 0;
         for (uint32_t device = devices->first_of_node[node]; device < devices->first_of_node[node + 1]; device++) {
             int32_t free = devices->driver[device] == DRIVER ? devices->free[device] : 0;
             if (left > 0 && device >= taken && free >= share)
                 free -= share, left--;
-            all += free;
             if (free >= each)
-                usable += free, fitting++;
+                enough += free, fitting++;
         }
-        int fits = wanted > 0 && fitting >= wanted && requests[CPU] <= cpu;
-        sum += mix->pods[shape] * (fits ? all - usable : all);
-        pods += mix->pods[shape];
+        sum += fitting >= wanted ? (double)mix->pods[shape] * (double)enough : 0;
     }
-    return pods > 0 ? sum / pods / MARTLET_DEVICE_WHOLE : 0;
+    /* In addition to the paper's method: each GPU needs most of the CPU that pods request with one on average. */
+    double for_one_pod = pods > 0 ? sum / pods / MARTLET_DEVICE_WHOLE : 0;
+    double with_cpu = all_cpu > 0 ? cpu * all_gpus / (0.8 * all_cpu) : for_one_pod;
+    return with_cpu < for_one_pod ? with_cpu : for_one_pod;
 }
 
-/* Scores the growth of what is unusable if the pod gets its devices from `device` on. */
-static int32_t score_of(const struct martlet_nodes *nodes, const struct martlet_pod *pod, uint32_t node, uint32_t device) {
-    uint32_t index = DRIVER * nodes->node_stride + node;
-    int32_t count = pod->device_counts ? pod->device_counts[index] : 0, share = count ? pod->device_shares[index] : 0;
-    if (count && (nodes->devices->driver[device] != DRIVER || nodes->devices->free[device] < share))
+/* Returns the score of the node's best device. Writes the score of each device, unless `scores` is NULL. */
+static int32_t score_node(const struct martlet_nodes *nodes, const struct martlet_pod *pod, uint32_t node, int32_t *scores) {
+    const struct martlet_devices *devices = nodes->devices;
+    if (!devices || !pod->feasible[node])
         return 0;
+    uint32_t index = DRIVER * nodes->node_stride + node;
+    uint32_t first = devices->first_of_node[node], end = devices->first_of_node[node + 1];
+    int32_t count = pod->device_counts ? pod->device_counts[index] : 0, share = count ? pod->device_shares[index] : 0;
     double cpu = (double)nodes->allocatable[node] - (double)nodes->requested[node], free = 0;
-    double growth = unusable(nodes, node, cpu - (double)pod->requests[CPU], device, count, share)
-                    - unusable(nodes, node, cpu, 0, 0, 0);
-    for (uint32_t own = nodes->devices->first_of_node[node]; own < nodes->devices->first_of_node[node + 1]; own++)
-        free += (double)nodes->devices->free[own] / MARTLET_DEVICE_WHOLE;
-    /* Among similar nodes, the one with the fewest free GPUs is best. */
-    double score = MARTLET_SCORE_MAX / 2 - 50000 * (growth + 0.005 * free);
-    return score < 1 ? 1 : score > MARTLET_SCORE_MAX ? MARTLET_SCORE_MAX : (int32_t)score;
+    for (uint32_t device = first; device < end; device++)
+        free += (double)devices->free[device] / MARTLET_DEVICE_WHOLE;
+    /* The loss of usable GPUs decides. Among similar nodes, the one with the fewest free GPUs and cores is best. */
+    double before = usable(nodes, node, cpu, 0, 0, 0) + 0.005 * free + 0.0002 * cpu / 1000;
+    int32_t best = first == end ? MARTLET_SCORE_MAX / 2 : 0, last = 0, last_free = -1;
+    for (uint32_t device = first; device < end; device++) {
+        if (count && (devices->driver[device] != DRIVER || devices->free[device] < share))
+            continue;
+        /* Only a pod that needs one device has a choice, and equally free devices are equally good. */
+        if (last == 0 || (count == 1 && devices->free[device] != last_free)) {
+            double loss = before - usable(nodes, node, cpu - (double)pod->requests[CPU], device, count, share);
+            last = loss < 9 ? (int32_t)(MARTLET_SCORE_MAX / 2 - 50000 * loss) : 1;
+            last_free = devices->free[device];
+        }
+        if (scores)
+            scores[device - first] = last;
+        best = last > best ? last : best;
+    }
+    return best;
 }
 
 /* Called for the chosen node. The pod gets the devices with the highest scores. */
 static int32_t score_devices(void *instance, const struct martlet_nodes *nodes, const struct martlet_pod *pod,
                              uint32_t node, int32_t *scores) {
     (void)instance;
-    uint32_t first = nodes->devices->first_of_node[node];
-    for (uint32_t device = first; device < nodes->devices->first_of_node[node + 1]; device++)
-        scores[device - first] = score_of(nodes, pod, node, device);
+    memset(scores, 0, (nodes->devices->first_of_node[node + 1] - nodes->devices->first_of_node[node]) * sizeof *scores);
+    score_node(nodes, pod, node, scores);
     return MARTLET_OK;
-}
-
-/* A node is as good as its best device. Only a pod that needs exactly one device has a choice. */
-static int32_t score_node(const struct martlet_nodes *nodes, const struct martlet_pod *pod, uint32_t node) {
-    if (!nodes->devices || !pod->feasible[node])
-        return 0;
-    int32_t count = pod->device_counts ? pod->device_counts[DRIVER * nodes->node_stride + node] : 0, best = 0;
-    uint32_t device = nodes->devices->first_of_node[node];
-    do {
-        int32_t score = score_of(nodes, pod, node, device);
-        best = score > best ? score : best;
-    } while ((count == 1 || best == 0) && ++device < nodes->devices->first_of_node[node + 1]);
-    return best;
 }
 
 static int32_t score(void *instance, const struct martlet_nodes *nodes, const struct martlet_pod *pod, int32_t *scores) {
     (void)instance;
     for (uint32_t node = 0; node < nodes->node_count; node++)
-        scores[node] = score_node(nodes, pod, node);
+        scores[node] = score_node(nodes, pod, node, NULL);
     return MARTLET_OK;
 }
 
@@ -96,7 +100,7 @@ static int32_t rescore(void *instance, const struct martlet_nodes *nodes, const 
                        const uint32_t *dirty, uint32_t dirty_count, int32_t *scores) {
     (void)instance;
     for (uint32_t index = 0; index < dirty_count; index++)
-        scores[dirty[index]] = score_node(nodes, pod, dirty[index]);
+        scores[dirty[index]] = score_node(nodes, pod, dirty[index], NULL);
     return MARTLET_OK;
 }
 
