@@ -491,8 +491,8 @@ targets += group(
         tests(
             "Scheduler",
             uses: """
-                APIClient APIErrors FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine StrategyHost Waiting
-                Wire
+                APIClient APIErrors FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine SeededRandomness
+                StrategyHost Waiting Wire
                 """),
         tests(
             "SimulatedNodes",

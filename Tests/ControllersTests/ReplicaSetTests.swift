@@ -15,6 +15,20 @@ struct ReplicaSetTests {
         #expect(answer == example.expected)
     }
 
+    @Test("frees the nodes whose replicas are all surplus, and keeps the others on two nodes and in two zones")
+    func nodesToFree() {
+        func host(_ name: String, _ replicas: Int, zone: String? = nil, isShared: Bool = false) -> NodeFreeing.Host {
+            NodeFreeing.Host(name: name, zone: zone, replicas: replicas, hasOnlyReplicas: !isShared)
+        }
+        let hosts = [host("a", 3), host("b", 1), host("c", 1, isShared: true), host("d", 2)]
+        #expect(NodeFreeing.nodesToFree(hosts, wanted: 5) == ["b"])
+        #expect(NodeFreeing.nodesToFree(hosts, wanted: 4) == ["b", "d"])
+        #expect(NodeFreeing.nodesToFree([host("a", 2), host("b", 1)], wanted: 2) == [])
+        #expect(NodeFreeing.nodesToFree([host("a", 2), host("b", 1)], wanted: 1) == ["b"])
+        let zoned = [host("a", 1, zone: "east"), host("b", 1, zone: "west"), host("c", 1, zone: "west")]
+        #expect(NodeFreeing.nodesToFree(zoned, wanted: 2) == ["b"])
+    }
+
     @Test("is looked at at once if it is small, and within a second if it is large")
     func pace() {
         let delays = [0, 255, 2_000, 1_000_000].map { ControllerLoop.delay(objectCount: $0) }
@@ -95,6 +109,7 @@ private struct ReplicaSetScript {
             case "pod": observed.pods.append(PodDigest(Self.pod(line, owner: observed.owner)))
             case "orphan": observed.orphans.append(PodDigest(Self.pod(line, owner: nil)))
             case "relative": observed.relatives.append(Self.pod(line, owner: nil))
+            case "frees": observed.nodesToFree.insert(line.name)
             case "now": observed.now = Self.start + .seconds(Int(line.name) ?? 0)
             case "failure":
                 failure = .serviceUnavailable(line.words.dropFirst().joined(separator: " "))

@@ -20,6 +20,7 @@ public import StrategyHost
 ///     remove pod NAMESPACE/NAME, remove node NAME, remove namespace NAME, failed NAMESPACE/NAME
 ///     written NAMESPACE/NAME: the claims of a placed pod are written; for devices see `DeviceWords.swift`
 ///     wait SECONDS, run, counts, explain NAMESPACE/NAME, placement NAMESPACE/NAME
+///     for plans and reservations see `Script+Moves.swift`
 ///
 /// A TERM is conditions joined by `&`: `key:In:a,b`, `key:Exists`, `@name:In:n1`. A TOPOLOGY is
 /// `host`, `zone` or another label of nodes. NAMESPACES are names joined by `,`, or `?` and a TERM
@@ -29,10 +30,10 @@ public struct Script: ~Copyable {
         let line: String
     }
 
-    private var engine: SchedulerEngine
-    private let host: PluginHost?
-    private var now = Duration.seconds(1000)
-    private var answers: [String] = []
+    var engine: SchedulerEngine
+    let host: PluginHost?
+    var now = Duration.seconds(1000)
+    var answers: [String] = []
     private var placements: [String: Placement] = [:]
 
     private init(_ host: PluginHost?) {
@@ -84,6 +85,7 @@ public struct Script: ~Copyable {
             answers.append(
                 "active \(counts.active), backing off \(counts.backingOff), "
                     + "unschedulable \(counts.unschedulable), gated \(counts.gated)")
+        case "consolidate", "reserve", "resume", "release", "moves": try playMove(words)
         case "explain": explain(podName(words[1]))
         case "placement":
             for node in try required(engine.explain(podName(words[1]))).nodes {
@@ -230,10 +232,12 @@ struct Words {
             let parts = Self.parts(text)
             return Taint(parts[0], parts[1], try required(Taint.Effect(rawValue: parts[2])))
         }
-        return NodeDescription(
+        var node = NodeDescription(
             name: name, labels: Labels(host + zone + labels("label")), taints: taints,
             isUnschedulable: flags.contains("cordoned"),
             allocatable: try amounts(try amount("pods") ?? 110), features: Set(all("feature")))
+        node.isOptedOut = flags.contains("opted-out")
+        return node
     }
 
     func pod() throws -> PodDescription {
@@ -264,6 +268,7 @@ struct Words {
                     return WeightedPodTerm(weight: try required(Int32(parts[0])), try affinityTerm(parts[1]))
                 }), volumes: podVolumes())
         pod.group = all("group").last
+        pod.mobility = mobility()
         pod.deviceClaims = podDeviceClaims()
         pod.containerDevices = ContainerDeviceRequests([
             .init("main", endsEarly: false, requests: ["example.com/gpu": try amount("gpu") ?? 0])
@@ -303,9 +308,11 @@ struct Words {
     }
 
     func budget() throws -> DisruptionBudget {
-        DisruptionBudget(
+        var budget = DisruptionBudget(
             namespace: podName(name).namespace, selector: try all("selects").last.map { try Self.selector($0[...]) },
             disruptionsAllowed: Int32(try amount("allows") ?? 0), disruptedPods: Set(list("disrupted")))
+        budget.desiredHealthy = Int(try amount("needs") ?? 0)
+        return budget
     }
 
     private func volumes() throws -> VolumeDemand? {

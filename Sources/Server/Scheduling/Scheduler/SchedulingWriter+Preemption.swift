@@ -89,5 +89,6 @@ extension DisruptionBudget {
             selector: budget.spec.selector.map { .init(requirements(of: $0)) },
             disruptionsAllowed: Int32(clamping: budget.status.disruptionsAllowed),
             disruptedPods: Set(budget.status.disruptedPods.keys))
+        desiredHealthy = budget.status.desiredHealthy
     }
 }

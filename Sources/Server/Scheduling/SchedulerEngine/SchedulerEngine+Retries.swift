@@ -35,7 +35,7 @@ extension SchedulerEngine {
             podClass.mayBeUnblocked = false
             guard !podClass.waiting.isEmpty else { continue }
             // Room that is made for one of them is reserved against the others.
-            if evaluate(podClass).feasibleCount > 0 || podClass.waiting.contains(where: { $0.nominatedNode != nil }) {
+            if evaluate(podClass).feasibleCount > 0 || podClass.waiting.contains(where: { hasRoomKept($0) }) {
                 queue.retry(podClass, now: now, because: areNodesChanged ? .nodeUpdate : .assignedPodAdd)
             } else {
                 podClass.mayHaveVictims = outranksPods(podClass)
@@ -57,6 +57,10 @@ extension SchedulerEngine {
             podClass.isBlockedByPods = false
         }
         blockedClasses.removeAll { !$0.isBlockedByPods }
+    }
+
+    private func hasRoomKept(_ pod: PodEntry) -> Bool {
+        pod.nominatedNode != nil || reservations.rooms[pod.description.name] != nil
     }
 
     /// Retries the pods that have nothing left to wait for on the nodes to which they are nominated.

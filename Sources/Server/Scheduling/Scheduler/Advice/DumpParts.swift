@@ -16,6 +16,13 @@ struct DumpParts {
 
     /// - Parameter bytes: UTF-8.
     init(_ bytes: [UInt8]) {
+        var bytes: [UInt8] = bytes
+        // With 2>&1, kubectl's warnings come first. Spaces keep the line numbers.
+        var start: Int = 0
+        while bytes[start...].starts(with: "Warning: ".utf8), let end = bytes[start...].firstIndex(of: 0x0a) {
+            for index in start..<end { bytes[index] = 0x20 }
+            start = end + 1
+        }
         self.bytes = bytes
         let first: UInt8? = bytes.first { !$0.isSpace }
         isJSON = first == UInt8(ascii: "{") || first == UInt8(ascii: "[")

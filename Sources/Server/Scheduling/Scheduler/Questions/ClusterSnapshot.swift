@@ -24,8 +24,7 @@ struct ClusterSnapshot: Sendable {
     ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
         let nodes = Dictionary(uniqueKeysWithValues: contents.nodes.map { ($0.name, $0) })
         var contents: ClusterContents = contents
-        // A plan must not depend on the order in which a member has received the nodes.
-        if request.consolidation != nil { contents.nodes.sort { $0.name < $1.name } }
+        if request.consolidation != nil { contents.sortByName() }
         var simulation = PlacementSimulation(of: contents, strategy: strategy)
         let added: [NodeDescription] = try request.addedNodes(nodes)
         for node in added { simulation.add(node) }

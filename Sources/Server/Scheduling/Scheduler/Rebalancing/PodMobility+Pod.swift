@@ -32,6 +32,10 @@ extension PodMobility {
             anchor = .podGroup
         } else if described.isTiedToNode || described.deviceClaims?.claims.contains(where: { $0.template == nil }) == true {
             anchor = .pinned
+        } else if owner != nil, ownerKind != "Job", !described.isReplica, annotations[Self.safeToEvict] != "true",
+            ["Never", "OnFailure"].contains(pod.spec.restartPolicy)
+        {
+            anchor = .runsOnce
         }
     }
 

@@ -111,9 +111,8 @@ struct RebalanceProgress {
         limits.sparedOwners = Set(spared.keys)
         let basis = Basis(changes: changes, limits: limits)
         let isSettled: Bool = running.allSatisfy { $0.replacement != nil && now - $0.startedAt > Self.startingWait }
-        guard request.mode == .plan || request.mode == .apply && planned.isEmpty, isSettled, now >= nextPlanAt else {
-            return nil
-        }
+        let isWanted: Bool = request.mode == .plan || request.mode == .apply && planned.isEmpty
+        guard isWanted, !request.awaitsStrategy, isSettled, now >= nextPlanAt else { return nil }
         // A plan that was given up is made again, although it may be the same.
         let isCurrent: Bool = basis == plan?.basis && (request.mode == .plan || plan?.moves == 0)
         return isCurrent ? nil : basis

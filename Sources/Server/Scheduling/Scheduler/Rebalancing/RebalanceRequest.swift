@@ -15,6 +15,8 @@ struct RebalanceRequest: Equatable, Sendable {
     var evictionsPerHourMax: Int
     var evictionsPerNodeMax: Int?
     var strategy: RequestedStrategies
+    /// Whether the policy names a new strategy that is neither loaded nor refused yet. No plan is made meanwhile.
+    var awaitsStrategy: Bool
 
     init(_ policy: MartletSchedulingV1.SchedulingPolicy?) {
         let spec: MartletSchedulingV1.RebalanceSpec? = policy?.spec.rebalance
@@ -22,5 +24,7 @@ struct RebalanceRequest: Equatable, Sendable {
         evictionsPerHourMax = max(0, spec?.maxEvictionsPerHour ?? Self.defaultEvictionsPerHour)
         evictionsPerNodeMax = spec?.maxEvictionsPerNode
         strategy = RequestedStrategies(inUseBy: policy)
+        awaitsStrategy =
+            strategy != RequestedStrategies(policy) && policy?.status.observedGeneration != policy?.metadata.generation
     }
 }

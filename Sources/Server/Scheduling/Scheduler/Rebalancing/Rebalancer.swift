@@ -58,12 +58,8 @@ struct Rebalancer {
     private mutating func resume() async {
         defer { link.finishResuming() }
         guard let status = link.policy?.status.rebalance else { return }
-        let begun: [RebalanceProgress.Running] = status.moves.compactMap(RebalanceProgress.Running.init)
         let running: [RebalanceProgress.Running]? = await link.ask { [uptime = writer.time.uptime] engine, _ in
-            begun.filter {
-                engine.resume(
-                    $0.move, owner: $0.owner, replacement: $0.replacement, startSeconds: $0.startedAt.seconds, now: uptime)
-            }
+            engine.resume(status, now: uptime)
         }
         progress = RebalanceProgress(status, running: running ?? [])
         hasReservations = !progress.running.isEmpty
@@ -163,6 +159,13 @@ struct Rebalancer {
 }
 
 extension SchedulerEngine {
+    /// Reserves the places of another leader's moves again, and returns the moves whose pods were evicted.
+    mutating func resume(_ status: MartletSchedulingV1.RebalanceStatus, now: Duration) -> [RebalanceProgress.Running] {
+        status.moves.compactMap(RebalanceProgress.Running.init).filter {
+            resume($0.move, owner: $0.owner, replacement: $0.replacement, startSeconds: $0.startedAt.seconds, now: now)
+        }
+    }
+
     /// Reserves places for the first candidates that can begin.
     mutating func reserve(_ candidates: RebalanceProgress.Candidates) -> [(move: PodMove, result: ReservationResult)] {
         var responses: [(move: PodMove, result: ReservationResult)] = []

@@ -6,6 +6,8 @@ public struct DisruptionBudget: Hashable, Sendable {
     public var disruptionsAllowed: Int32
     /// Names of pods whose disruption has been counted already.
     public var disruptedPods: Set<String>
+    /// How many of its pods must be ready.
+    public var desiredHealthy = 0
 
     public init(
         namespace: String, selector: LabelSelector?, disruptionsAllowed: Int32, disruptedPods: Set<String> = []
@@ -14,6 +16,11 @@ public struct DisruptionBudget: Hashable, Sendable {
         self.selector = selector
         self.disruptionsAllowed = disruptionsAllowed
         self.disruptedPods = disruptedPods
+    }
+
+    /// Whether the Eviction API applies it to a pod. There, a selector without conditions selects all pods.
+    func selects(_ pod: PodDescription) -> Bool {
+        pod.name.namespace == namespace && selector?.accepts(pod.labels) == true
     }
 
     func covers(_ pod: PodDescription) -> Bool {

@@ -9,6 +9,8 @@ public struct PodMobility: Hashable, Sendable {
         /// An annotation forbids its eviction.
         case optedOut
         case podGroup
+        /// It runs to completion, and its controller is not known to replace it.
+        case runsOnce
         /// It names its node, or a ResourceClaim that is not made for it.
         case pinned
     }

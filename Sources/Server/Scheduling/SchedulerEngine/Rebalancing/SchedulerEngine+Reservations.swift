@@ -12,6 +12,9 @@ extension SchedulerEngine {
         var budgets = EvictionBudgets(budgets.filter { $0.key.namespace == move.pod.namespace })
         if let obstacle = budgets.obstacle(to: pod.description) { return .blocked(obstacle.message) }
         guard fitsAgain(pod, on: target) else { return .blocked("pod \(move.pod) does not fit on \(move.to) now") }
+        if let name = budgetWithoutSpare(for: pod.description) {
+            return .blocked("pod \(move.pod) has the PodDisruptionBudget \(name), which has too few ready pods")
+        }
         let place = Reservations.Place(
             move, owner: owner, awaitsReadiness: pod.description.mobility.isReady, lastPodNumber: podsEver)
         keep(place, like: pod)
@@ -69,6 +72,23 @@ extension SchedulerEngine {
         if let waiting = move.makesRoomFor { return pods[waiting]?.isWaiting ?? false }
         return (isInUse(target) || nominations.nodes.contains(move.to))
             && source.pods.allSatisfy { !$0.description.keepsNodeInUse || leaving.contains($0.description.uid) }
+    }
+
+    /// The name of the budget that evicting a ready pod would violate.
+    ///
+    /// The Eviction API reads a budget's status, which lags behind the pods, and they lag behind a failed node.
+    private func budgetWithoutSpare(for pod: PodDescription) -> String? {
+        guard pod.mobility.isReady, let (name, budget) = budgets.first(where: { $0.value.selects(pod) }) else {
+            return nil
+        }
+        let moving: Set<String> = Set(reservations.places.values.map(\.move.uid))
+        let healthy: Int = pods.values.count { other in
+            guard other.description.mobility.isReady, !other.description.isTerminating, budget.selects(other.description),
+                case .placed(let node) = other.state
+            else { return false }
+            return table.nodes[node]?.description.isHealthy == true && !moving.contains(other.description.uid)
+        }
+        return healthy > budget.desiredHealthy ? nil : name.name
     }
 
     /// Whether the replacement of a running pod would fit on a node. It gets devices of its own, which is not checked.

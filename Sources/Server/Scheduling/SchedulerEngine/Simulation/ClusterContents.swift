@@ -13,6 +13,16 @@ public struct ClusterContents: Sendable {
     public var profiles: [String: SchedulerProfile] = [SchedulerProfile.defaultName: SchedulerProfile()]
 
     public init() {}
+
+    /// Makes results independent of the order in which the objects were received.
+    public mutating func sortByName() {
+        nodes.sort { $0.name < $1.name }
+        let names: [PodName] = pods.map(\.name)
+        let order: [Int] = names.indices.sorted {
+            (names[$0].namespace, names[$0].name) < (names[$1].namespace, names[$1].name)
+        }
+        pods = order.map { pods[$0] }
+    }
 }
 
 /// The devices of a cluster, and the claims for them.

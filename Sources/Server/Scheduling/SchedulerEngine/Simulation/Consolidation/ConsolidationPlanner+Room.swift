@@ -70,8 +70,10 @@ extension ConsolidationPlanner {
     mutating func rearrangeGuests(for pod: PodEntry, leaving source: Int) -> Int? {
         guard !looseGuests.isEmpty, !hopeless.contains(ObjectIdentifier(pod.podClass)) else { return nil }
         let crowded: CrowdedPlaces = crowdedPlaces(for: pod)
+        let domain: [(key: String, value: String?)] = requiredDomain(of: pod)
         var candidates: [(node: Int, pods: [PodEntry])] = []
         for (node, pods) in looseGuests where node != source && !crowded.contains(node, in: engine.table) {
+            guard isInside(node, domain) else { continue }
             let present: [PodEntry] = pods.filter { if case .placed(node) = $0.state { true } else { false } }
             if !present.isEmpty { candidates.append((node, present)) }
         }
@@ -104,9 +106,9 @@ extension ConsolidationPlanner {
         let cache: ClassCache = engine.evaluate(pod.podClass)
         var options: [(node: Int, pods: [PodEntry])] = []
         for (node, pods) in candidates {
-            guard let leaving = fewest(of: pods, toLeave: node, for: pod, cache), leaving.count <= evictionsMax,
-                leaving.allSatisfy({ mayChangeTarget(of: $0) })
-            else { continue }
+            guard let leaving = fewest(of: pods, toLeave: node, for: pod, cache), leaving.count <= evictionsMax else {
+                continue
+            }
             options.append((node, leaving))
         }
         options.sort { ($0.pods.count, $0.node) < ($1.pods.count, $1.node) }

@@ -29,11 +29,14 @@ extension ConsolidationPlanner {
         let cache: ClassCache = engine.evaluate(pod.podClass)
         guard cache.devices?.failure == nil, engine.narrow(pod.podClass, cache) else { return nil }
         let crowded: CrowdedPlaces = crowdedPlaces(for: pod)
+        let domain: [(key: String, value: String?)] = requiredDomain(of: pod)
         let feasible: Column<UInt8> = cache.feasible
         var preferred: [Int] = []
         var others: [Int] = []
         for node in targets where feasible[node] != 0 {
-            guard !excluded.contains(node), !crowded.contains(node, in: engine.table) else { continue }
+            guard !excluded.contains(node), !crowded.contains(node, in: engine.table), isInside(node, domain) else {
+                continue
+            }
             if isPreferred[node] { preferred.append(node) } else { others.append(node) }
         }
         if choice == .strategy, preferred.count > 1, let scores = engine.totals(pod.podClass, cache) {
@@ -42,6 +45,19 @@ extension ConsolidationPlanner {
         }
         return (preferred.isEmpty ? others : preferred).map { (node: $0, free: engine.table.freeShare(of: $0)) }
             .min { $0.free < $1.free }?.node
+    }
+
+    /// The labels that another target of a pod must have; none if the plan has not moved it yet.
+    mutating func requiredDomain(of pod: PodEntry) -> [(key: String, value: String?)] {
+        guard let index = moveIndex[pod.number], let target = engine.table.indexByName[plan.moves[index].to] else {
+            return []
+        }
+        let labels: Labels = engine.table.nodes[target]?.description.labels ?? [:]
+        return targetChanges.sharedLabels(for: pod, engine.interPod).map { ($0, labels[$0]) }
+    }
+
+    func isInside(_ node: Int, _ domain: [(key: String, value: String?)]) -> Bool {
+        domain.isEmpty || domain.allSatisfy { engine.table.nodes[node]?.description.labels[$0.key] == $0.value }
     }
 
     /// Sorts pods by their largest share of a resource of their node. Equal pods have an order that survives a move.

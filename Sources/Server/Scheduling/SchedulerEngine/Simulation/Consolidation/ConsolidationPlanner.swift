@@ -16,9 +16,8 @@ struct ConsolidationPlanner: ~Copyable {
     /// The index in the plan's moves, by the number of the pod.
     private(set) var moveIndex: [UInt64: Int] = [:]
     /// Numbers of moved pods whose target cannot change any more, because later moves may depend on it.
-    private(set) var settled: Set<UInt64> = []
-    /// Classes of moved pods that have required rules for other pods.
-    var classesWithRules: [ObjectIdentifier: PodClass] = [:]
+    private var settled: Set<UInt64> = []
+    var targetChanges: TargetChanges
     /// The nodes that pods may be moved to, in the order of their names.
     var targets: [Int] = []
     /// By node: whether it is expected to stay. Pods go there first.
@@ -43,6 +42,7 @@ struct ConsolidationPlanner: ~Copyable {
     ) {
         isPreferred = Array(repeating: true, count: engine.table.slotCount)
         budgets = EvictionBudgets(engine.budgets)
+        targetChanges = TargetChanges(engine.classes.values)
         self.engine = engine
         self.limits = limits
         self.prices = prices
@@ -197,12 +197,7 @@ struct ConsolidationPlanner: ~Copyable {
         }
     }
 
-    /// Whether a pod may get a target: it has none yet, or no required rule of a moved pod concerns it.
-    func mayChangeTarget(of pod: PodEntry) -> Bool {
-        guard moveIndex[pod.number] != nil else { return true }
-        return !settled.contains(pod.number)
-            && !classesWithRules.values.contains { engine.interPod.concerns(pod.description, $0) }
-    }
+    func mayChangeTarget(of pod: PodEntry) -> Bool { !settled.contains(pod.number) }
 
     /// Adds the trial's moves to the plan.
     mutating func commit(makingRoomFor waiting: PodName? = nil) {
@@ -210,10 +205,8 @@ struct ConsolidationPlanner: ~Copyable {
         for step in trial.commit() {
             let pod: PodEntry = step.pod
             guard let from = engine.nodeName(at: step.from), let to = pod.nodeName else { continue }
-            let hasRules: Bool = !pod.podClass.rules.excludeNothing
-            if hasRules { classesWithRules[ObjectIdentifier(pod.podClass)] = pod.podClass }
             // Which devices a pod gets depends on the order of the moves.
-            if hasRules || waiting != nil || pod.podClass.key.devices != nil { settled.insert(pod.number) }
+            if waiting != nil || pod.podClass.key.devices != nil { settled.insert(pod.number) }
             if let index = moveIndex[pod.number] {
                 plan.moves[index].to = to
                 continue

@@ -12,6 +12,8 @@ extension SchedulerEngine {
         switch pod.mobility.anchor {
         case .localData: return cause(.localData, "has local data")
         case .optedOut: return cause(.optedOut, "has an annotation that forbids its eviction")
+        case .runsOnce:
+            return cause(.noController, "runs to completion, and its \(pod.mobility.ownerKind) may not replace it")
         case .podGroup: return cause(.podGroup, "is in a PodGroup")
         case .pinned, .daemonSet, .staticPod: return cause(.pinned, "is tied to its node")
         case nil: return nil
@@ -59,7 +61,7 @@ struct EvictionBudgets {
     mutating func obstacle(to pod: PodDescription) -> KeptNode.Cause? {
         guard let budgets = byNamespace[pod.name.namespace] else { return nil }
         let key = Key(namespace: pod.name.namespace, labels: pod.labels)
-        let text: String? = known[key] ?? Self.obstacle(budgets.filter { $0.value.selector?.accepts(pod.labels) ?? false })
+        let text: String? = known[key] ?? Self.obstacle(budgets.filter { $0.value.selects(pod) })
         known[key] = .some(text)
         return text.map { KeptNode.Cause(.disruptionBudget, pod: pod.name, $0) }
     }

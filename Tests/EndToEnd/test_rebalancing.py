@@ -1,0 +1,271 @@
+"""Consolidation plans, and their execution with the real controllers, the Eviction API and simulated nodes."""
+
+import collections
+import functools
+import json
+import pathlib
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from conftest import eventually
+from console import install_strategies
+from members import Members
+from plane import ROOT, ControlPlane
+from upstream import CONTROLLERS, SCHEDULER, SERVER, MixedCluster, needs_kubernetes
+
+Object = dict[str, Any]
+
+SCHEDULING = "/apis/scheduling.martlet.dev/v1"
+POLICY = f"{SCHEDULING}/schedulingpolicies/default"
+PODS = "/api/v1/namespaces/default/pods"
+APPS = "/apis/apps/v1/namespaces/default"
+BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets"
+START_DELAY = "simulated.martlet.dev/start-delay"
+TERMINATION_DELAY = "simulated.martlet.dev/termination-delay"
+
+
+def request(plane: ControlPlane, method: str, path: str, body: Object | None = None) -> Object:
+    kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
+    flags = ["-H", f"Content-Type: {kind}", "-d", json.dumps(body)] if body else []
+    status, text = plane.curl(path, "-X", method, *flags)
+    assert status < 300, text
+    return json.loads(text)
+
+
+class Cluster:
+    """Simulated nodes with four cores each."""
+
+    def __init__(self, plane: ControlPlane | MixedCluster) -> None:
+        self.plane = plane
+        self.must = plane.must if isinstance(plane, MixedCluster) else functools.partial(request, plane)
+
+    def await_nodes(self, count: int) -> None:
+        eventually(
+            lambda: (
+                sum(not node["spec"].get("taints") for node in self.must("GET", "/api/v1/nodes")["items"]) == count
+            )
+        )
+
+    def create(
+        self, name: str, cpu: str, replicas: int = 1, kind: str = "replicasets", annotations: Object | None = None
+    ) -> None:
+        container = {"name": "main", "image": "main", "resources": {"requests": {"cpu": cpu}}}
+        labels = {"app": name}
+        template = {"metadata": {"labels": labels, "annotations": annotations}, "spec": {"containers": [container]}}
+        spec = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
+        self.must("POST", f"{APPS}/{kind}", {"metadata": {"name": name}, "spec": spec})
+
+    def run(self, name: str, cpu: str, replicas: int = 1, **options: Any) -> None:
+        """Returns when the replicas are ready. The default strategy puts each on the emptiest node."""
+        self.create(name, cpu, replicas, **options)
+        eventually(lambda: sum(is_ready(pod) for pod in self.pods() if app(pod) == name) == replicas)
+
+    def pods(self) -> list[Object]:
+        return [pod for pod in self.must("GET", PODS)["items"] if "deletionTimestamp" not in pod["metadata"]]
+
+    def places(self) -> collections.Counter[tuple[str, str]]:
+        return collections.Counter((app(pod), pod["spec"].get("nodeName")) for pod in self.pods())
+
+    def plan(self, **spec: Any) -> Object:
+        return self.must("POST", f"{SCHEDULING}/schedulingsimulations", {"spec": {"consolidate": {}, **spec}})["status"]
+
+    def places_after(self, moves: list[Object]) -> collections.Counter[tuple[str, str]]:
+        targets = {move["name"]: move["to"] for move in moves}
+        return collections.Counter(
+            (app(pod), targets.get(pod["metadata"]["name"], pod["spec"].get("nodeName"))) for pod in self.pods()
+        )
+
+    def rebalance(self, **rebalance: Any) -> None:
+        self.must("PATCH", POLICY, {"spec": {"rebalance": rebalance}})
+
+    def status(self) -> Object:
+        return self.must("GET", POLICY)["status"]["rebalance"]
+
+    def await_phase(self, phase: str) -> Object:
+        return eventually(lambda: (status := self.status())["phase"] == phase and status, 180)
+
+    def events(self, reason: str) -> list[Object]:
+        return self.must("GET", f"/api/v1/events?fieldSelector=reason%3D{reason}")["items"]
+
+
+def app(pod: Object) -> str:
+    return pod["metadata"]["labels"]["app"]
+
+
+def is_ready(pod: Object) -> bool:
+    return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", []))
+
+
+@pytest.fixture
+def cluster(tmp_path: pathlib.Path) -> Iterator[Cluster]:
+    plane = ControlPlane(tmp_path, "--simulated-nodes", "4", "--plugin-dir", install_strategies(tmp_path / "plugins"))
+    cluster = Cluster(plane.start())
+    cluster.await_nodes(4)
+    yield cluster
+    assert plane.stop() == 0
+
+
+def test_pods_land_where_the_reviewed_plan_said(cluster: Cluster) -> None:
+    cluster.run("web", "500m", 4, kind="deployments", annotations={TERMINATION_DELAY: "1s"})
+    cluster.run("db", "700m", 3, kind="statefulsets")
+    cluster.run("api", "300m", 4)
+    budget = {"maxUnavailable": 1, "selector": {"matchLabels": {"app": "web"}}}
+    cluster.must("POST", BUDGETS, {"metadata": {"name": "web"}, "spec": budget})
+    plan = eventually(lambda: len((plan := cluster.plan(strategy="bin-packing")).get("freedNodes", [])) == 2 and plan)
+    expected = cluster.places_after(plan["moves"])
+
+    cluster.must("PATCH", POLICY, {"spec": {"strategy": "bin-packing", "rebalance": {"mode": "Plan"}}})
+    status = cluster.await_phase("Planned")
+    assert status["moves"] == [{**move, "phase": "Planned"} for move in plan["moves"]]
+    assert status["evictions"] == 0
+
+    cluster.rebalance(mode="Apply")
+    status = cluster.await_phase("Balanced")
+    assert cluster.places() == expected
+    assert (status["evictions"], status["freedNodes"]) == (len(plan["moves"]), 2)
+    assert "moves" not in cluster.plan()
+    eventually(lambda: {one["involvedObject"]["name"] for one in cluster.events("NodeFreed")} == {*plan["freedNodes"]})
+    eventually(lambda: len(cluster.events("Rebalanced")) == len(plan["moves"]))
+    metrics = cluster.plane.curl("/metrics")[1]
+    assert f'martlet_rebalance_moves_total{{result="as_planned"}} {len(plan["moves"])}\n' in metrics
+    assert "martlet_rebalance_freed_nodes_total 2\n" in metrics
+
+
+def test_the_hourly_limit_holds_across_a_restart(cluster: Cluster) -> None:
+    for name in "abcd":
+        cluster.run(name, "500m")
+    cluster.rebalance(mode="Apply", maxEvictionsPerHour=2)
+    eventually(lambda: "maxEvictionsPerHour leaves 0 evictions" in cluster.status()["message"])
+    assert len({node for _, node in cluster.places()}) == 2
+
+    pods = {pod["metadata"]["uid"] for pod in cluster.pods()}
+    assert cluster.plane.stop() == 0
+    cluster.plane.start()
+    cluster.rebalance(mode="Off")
+    cluster.await_phase("Off")
+    cluster.rebalance(mode="Apply")
+    eventually(lambda: "maxEvictionsPerHour leaves 0 evictions" in cluster.status()["message"])
+    assert {pod["metadata"]["uid"] for pod in cluster.pods()} == pods
+
+    cluster.rebalance(maxEvictionsPerHour=10)
+    cluster.await_phase("Balanced")
+    assert len({node for _, node in cluster.places()}) == 1
+
+
+def slow_down(cluster: Cluster, name: str) -> None:
+    """Further pods of a ReplicaSet do not become ready, so that the first move does not end."""
+    template = {"metadata": {"annotations": {START_DELAY: "1h"}}}
+    cluster.must("PATCH", f"{APPS}/replicasets/{name}", {"spec": {"template": template}})
+
+
+def test_off_stops_at_once(cluster: Cluster) -> None:
+    cluster.run("web", "500m", 8)
+    slow_down(cluster, "web")
+    cluster.rebalance(mode="Apply")
+    first, *rest = eventually(lambda: (moves := cluster.status()["moves"])[0]["phase"] == "Starting" and moves)
+    assert rest
+
+    cluster.rebalance(mode="Off")
+    cluster.must("DELETE", f"{PODS}/{first['replacement']}")
+    status = eventually(lambda: "moves" not in (status := cluster.status()) and status)
+    assert (status["phase"], status["evictions"]) == ("Off", 1)
+    assert {move["uid"] for move in rest} <= {pod["metadata"]["uid"] for pod in cluster.pods()}
+
+
+def test_a_budget_without_disruptions_keeps_nodes_until_it_is_relaxed(cluster: Cluster) -> None:
+    cluster.run("web", "500m", 4)
+    budget = {"minAvailable": 4, "selector": {"matchLabels": {"app": "web"}}}
+    cluster.must("POST", BUDGETS, {"metadata": {"name": "web"}, "spec": budget})
+    eventually(lambda: [node["reason"] for node in cluster.plan()["keptNodes"]] == ["DisruptionBudget"] * 4)
+    cluster.rebalance(mode="Apply")
+    assert cluster.await_phase("Balanced")["evictions"] == 0
+    cluster.must("PATCH", f"{BUDGETS}/web", {"spec": {"minAvailable": 3}})
+    eventually(lambda: cluster.status()["freedNodes"] == 2)
+
+
+def test_it_makes_room_for_a_large_pod(cluster: Cluster) -> None:
+    for name in "abcd":
+        cluster.run(name, "1500m", annotations={TERMINATION_DELAY: "1s"})
+    cluster.create("large", "4")
+    [move, *_] = eventually(lambda: (moves := cluster.plan()["moves"])[0]["makesRoomFor"] and moves)
+    assert move["makesRoomFor"].startswith("default/large-")
+    cluster.rebalance(mode="Apply", maxEvictionsPerHour=1)
+    eventually(lambda: ("large", move["from"]) in cluster.places())
+    assert (move["name"][0], move["to"]) in cluster.places()
+
+
+def test_a_scale_down_frees_a_node(cluster: Cluster) -> None:
+    cluster.rebalance(mode="Apply", maxEvictionsPerHour=0)
+    cluster.run("web", "100m", 4)
+    for name in "abc":
+        cluster.run(name, "3")
+    shared = {node for name, node in cluster.places() if name != "web"}
+    cluster.must("PATCH", f"{APPS}/replicasets/web", {"spec": {"replicas": 3}})
+    eventually(lambda: cluster.places().total() == 6)
+    assert {node for _, node in cluster.places()} == shared
+    assert cluster.status()["evictions"] == 0
+
+
+def test_a_new_leader_gives_the_replacement_its_reserved_place(tmp_path: pathlib.Path) -> None:
+    members = Members(tmp_path, 3, "--simulated-nodes", "3").start()
+    try:
+        leader = members.leader()
+        cluster = Cluster(members.planes[leader - 1])
+        cluster.await_nodes(3)
+        cluster.run("db", "500m", 3, kind="statefulsets")
+        # A StatefulSet replaces a pod only when it is gone.
+        for pod in cluster.pods():
+            cluster.must("PATCH", f"{PODS}/{pod['metadata']['name']}", {"metadata": {"finalizers": ["example.com/a"]}})
+        cluster.rebalance(mode="Apply")
+        [move] = eventually(lambda: (moves := cluster.status()["moves"])[0]["phase"] == "Evicting" and moves)
+        path = f"{PODS}/{move['name']}"
+        eventually(lambda: cluster.must("GET", path)["metadata"]["deletionTimestamp"])
+
+        members.planes[leader].kill()
+        members.leader()
+        eventually(lambda: cluster.must("PATCH", path, {"metadata": {"finalizers": None}}))
+        status = cluster.await_phase("Balanced")
+        assert cluster.must("GET", path)["spec"]["nodeName"] == move["to"]
+        assert (status["evictions"], status["evictionsLastHour"], status["freedNodes"]) == (1, 1, 1)
+    finally:
+        members.stop()
+
+
+@pytest.mark.parametrize(
+    ("method", "path", "spec", "field"),
+    [
+        ("PATCH", POLICY, {"rebalance": {"mode": "On"}}, "spec.rebalance.mode"),
+        ("PATCH", POLICY, {"rebalance": {"maxEvictionsPerHour": -1}}, "spec.rebalance.maxEvictionsPerHour"),
+        ("POST", f"{SCHEDULING}/schedulingsimulations", {"consolidate": {"maxEvictions": -1}}, "maxEvictions"),
+        ("POST", f"{SCHEDULING}/schedulingsimulations", {"consolidate": {}, "drain": ["node-1"]}, "spec.drain"),
+    ],
+)
+def test_invalid_requests_name_their_field(
+    plane: ControlPlane, method: str, path: str, spec: Object, field: str
+) -> None:
+    with pytest.raises(AssertionError, match=field):
+        Cluster(plane).must(method, path, {"spec": spec})
+
+
+@needs_kubernetes
+def test_it_rebalances_with_the_api_server_and_the_controllers_of_kubernetes(tmp_path: pathlib.Path) -> None:
+    mixed = MixedCluster(tmp_path)
+    try:
+        mixed.use(SERVER, "kubernetes")
+        mixed.use(CONTROLLERS, "kubernetes")
+        mixed.apply((ROOT / "packaging/kubernetes/scheduling-policy.yaml").read_text())
+        policy = {"apiVersion": "scheduling.martlet.dev/v1", "kind": "SchedulingPolicy", "metadata": {"name": "default"}}
+        mixed.until(lambda: mixed.must("POST", POLICY.removesuffix("/default"), {**policy, "spec": {}}))
+        mixed.use(SCHEDULER, "martlet")
+        mixed.start_nodes()
+        cluster = Cluster(mixed)
+        cluster.await_nodes(2)
+        for name in "ab":
+            cluster.run(name, "500m", kind="deployments")
+        cluster.rebalance(mode="Apply")
+        mixed.until(lambda: cluster.status()["freedNodes"] == 1)
+        assert len({node for _, node in cluster.places()}) == 1
+    finally:
+        mixed.close()

@@ -1,0 +1,121 @@
+import CaseFiles
+import SchedulerEngine
+import SchedulerScript
+import SeededRandomness
+import Testing
+
+@Suite struct AConsolidationPlan {
+    @Test(arguments: try Case.load("consolidation"))
+    func followsTheRules(_ example: Case) throws {
+        let answers = try Script.play(example.given)
+        #expect(answers == example.expected)
+    }
+
+    @Test(arguments: try Case.load("reservations"))
+    func reservesPlaces(_ example: Case) throws {
+        let answers = try Script.play(example.given)
+        #expect(answers == example.expected)
+    }
+
+    @Test func canBeExecutedInOrderAndLeavesNothingForASecondRun() {
+        var freed = 0
+        for seed in 1...60 as ClosedRange<UInt64> {
+            let cluster: ClusterContents = randomCluster(seed: seed)
+            let plan: ConsolidationPlan = plan(for: cluster, ConsolidationLimits(), seed: seed)
+            let after: ClusterContents = execute(plan, on: cluster, seed: seed)
+            #expect(self.plan(for: after, ConsolidationLimits(), seed: seed).moves == [], "seed \(seed)")
+            freed += plan.freedNodes.count
+        }
+        #expect(freed > 200, "the clusters have nodes to free")
+    }
+
+    @Test func staysWithinItsLimits() {
+        for seed in 1...20 as ClosedRange<UInt64> {
+            let cluster: ClusterContents = randomCluster(seed: seed)
+            let limits = ConsolidationLimits(evictionsMax: Int(seed), evictionsPerNodeMax: 4)
+            let plan: ConsolidationPlan = plan(for: cluster, limits, seed: seed)
+            #expect(plan.moves.count <= limits.evictionsMax, "seed \(seed)")
+            #expect(Dictionary(grouping: plan.moves, by: \.from).values.allSatisfy { $0.count <= 4 }, "seed \(seed)")
+            _ = execute(plan, on: cluster, seed: seed)
+        }
+    }
+
+    /// Also checks what holds for every plan.
+    private func plan(for cluster: ClusterContents, _ limits: ConsolidationLimits, seed: UInt64) -> ConsolidationPlan {
+        var sorted: ClusterContents = cluster
+        sorted.sortByName()
+        var simulation = PlacementSimulation(of: sorted, strategy: BuiltInStrategy())
+        let plan: ConsolidationPlan = simulation.consolidate(limits).plan
+        let before: ClusterUse = simulation.useBefore
+        let after: ClusterUse = simulation.use
+        #expect(Set(plan.moves.map(\.pod)).count == plan.moves.count, "seed \(seed): a pod moves twice")
+        #expect(Set(plan.moves.map(\.from)) == Set(plan.freedNodes), "seed \(seed): a move frees no node")
+        #expect(plan.keptNodes.map(\.name) == after.nodesInUse, "seed \(seed): a node stays without a reason")
+        #expect(after.nodesInUse.count == before.nodesInUse.count - plan.freedNodes.count, "seed \(seed)")
+        #expect(after.nodesInUse.count >= after.nodesMin, "seed \(seed)")
+        #expect(after.redundancyLost(since: before) == [], "seed \(seed)")
+        return plan
+    }
+
+    /// Checks each move with a scheduler's filters, and returns the cluster after all.
+    private func execute(_ plan: ConsolidationPlan, on cluster: ClusterContents, seed: UInt64) -> ClusterContents {
+        var engine = SchedulerEngine()
+        for node in cluster.nodes { engine.upsert(node) }
+        for pod in cluster.pods { engine.upsert(pod, now: .zero) }
+        for move in plan.moves {
+            guard var pod = engine.pod(named: move.pod)?.successor else { continue }
+            #expect(pod.mobility.anchor == nil && pod.owner != nil, "seed \(seed): \(move.pod) must stay")
+            engine.remove(pod: move.pod)
+            engine.upsert(pod, now: .zero)
+            let feasible: Set<String> = engine.feasibleNodes(for: move.pod)
+            #expect(feasible.contains(move.to), "seed \(seed): \(move.pod) does not fit on \(move.to)")
+            pod.nodeName = move.to
+            engine.upsert(pod, now: .zero)
+        }
+        return engine.contents
+    }
+
+    /// Sixteen nodes of two sizes in three zones, and workloads with all kinds of rules, spread over them.
+    private func randomCluster(seed: UInt64) -> ClusterContents {
+        var random = SeededRandom(seed: seed)
+        var engine = SchedulerEngine(.init(seed: seed))
+        for number in 0..<16 {
+            let size: Int64 = random.pick([8, 16])
+            engine.upsert(
+                NodeDescription(
+                    name: "n\(number)",
+                    labels: [NodeDescription.hostnameLabel: "n\(number)", NodeDescription.zoneLabel: "z\(number % 3)"],
+                    allocatable: ResourceAmounts(milliCPU: size * 1000, memoryBytes: size << 32, pods: 110)))
+        }
+        for number in 0..<20 {
+            for pod in randomWorkload("w\(number)", &random) { engine.upsert(pod, now: .zero) }
+        }
+        while true { if case .idle = engine.next(now: .zero) { break } }
+        var contents: ClusterContents = engine.contents
+        contents.pods.removeAll { $0.nodeName == nil }
+        return contents
+    }
+
+    private func randomWorkload(_ name: String, _ random: inout SeededRandom) -> [PodDescription] {
+        let selector = LabelSelector([LabelRequirement("app", .in, [name])])
+        let key: String = random.pick([NodeDescription.hostnameLabel, NodeDescription.zoneLabel])
+        var rules = InterPodRules()
+        var mobility = PodMobility()
+        mobility.ownerName = name
+        switch random.below(20) {
+        case 0..<4: rules.antiAffinity = [PodAffinityTerm(topologyKey: key, selector: selector, namespaces: ["default"])]
+        case 4..<7: rules.spread = [SpreadConstraint(topologyKey: key, skewMax: 1, selector: selector)]
+        case 7: mobility.anchor = random.pick([.localData, .optedOut, .runsOnce])
+        default: break
+        }
+        let amounts = ResourceAmounts(milliCPU: random.between(1...12) * 250, memoryBytes: random.between(1...8) << 30)
+        return (0...random.below(4)).map { number in
+            var pod = PodDescription(
+                name: PodName("default", "\(name)-\(number)"), uid: "\(name)-\(number)", labels: ["app": name],
+                requests: PodRequests(containers: [ContainerRequests(amounts)]), owner: name, isReplica: true,
+                interPodRules: rules)
+            pod.mobility = mobility
+            return pod
+        }
+    }
+}
