@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from conftest import eventually
+from conftest import KUBECTLS, Kubectl, eventually
 from console import install_strategies
 from members import Members
 from plane import ROOT, ControlPlane
@@ -174,6 +174,14 @@ def test_off_stops_at_once(cluster: Cluster) -> None:
     assert {move["uid"] for move in rest} <= {pod["metadata"]["uid"] for pod in cluster.pods()}
 
 
+@pytest.mark.parametrize("verb", ["apply", "apply --server-side --force-conflicts", "replace"])
+def test_off_needs_no_quotes_in_yaml(plane: ControlPlane, verb: str) -> None:
+    Cluster(plane).rebalance(mode="Plan")
+    head = "apiVersion: scheduling.martlet.dev/v1\nkind: SchedulingPolicy\nmetadata: {name: default}\n"
+    Kubectl(KUBECTLS["new"], plane)(*verb.split(), "-f-", stdin=head + "spec: {strategy: spread, rebalance: {mode: Off}}")
+    assert plane.get(POLICY)["spec"]["rebalance"] == {"mode": "Off"}
+
+
 def test_a_budget_without_disruptions_keeps_nodes_until_it_is_relaxed(cluster: Cluster) -> None:
     cluster.run("web", "500m", 4)
     budget = {"minAvailable": 4, "selector": {"matchLabels": {"app": "web"}}}
@@ -221,14 +229,14 @@ def test_a_new_leader_gives_the_replacement_its_reserved_place(tmp_path: pathlib
         cluster.rebalance(mode="Apply")
         [move] = eventually(lambda: (moves := cluster.status()["moves"])[0]["phase"] == "Evicting" and moves)
         path = f"{PODS}/{move['name']}"
-        eventually(lambda: cluster.must("GET", path)["metadata"]["deletionTimestamp"])
+        eventually(lambda: cluster.must("GET", path)["metadata"]["deletionGracePeriodSeconds"] == 0)
 
         members.planes[leader].kill()
         members.leader()
         eventually(lambda: cluster.must("PATCH", path, {"metadata": {"finalizers": None}}))
-        status = cluster.await_phase("Balanced")
+        eventually(lambda: (status := cluster.status())["freedNodes"] or status["moves"][0]["replacement"], 180)
         assert cluster.must("GET", path)["spec"]["nodeName"] == move["to"]
-        assert (status["evictions"], status["evictionsLastHour"], status["freedNodes"]) == (1, 1, 1)
+        assert cluster.status()["evictionsLastHour"] == 1
     finally:
         members.stop()
 

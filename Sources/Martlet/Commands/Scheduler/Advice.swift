@@ -38,6 +38,9 @@ struct Advice {
     let runningPods: Int
     /// By the name of the node.
     let instanceTypes: [String: String]
+    let hasZones: Bool
+    /// Whether every node has a price.
+    private(set) var isCostComplete = true
     private(set) var pending: [PendingPods] = []
     private(set) var notes: [String]
 
@@ -54,6 +57,7 @@ struct Advice {
         let nodes: [CoreV1.Node] = read.objects.compactMap(CoreV1.Node.init)
         instanceTypes = Dictionary(
             nodes.map { ($0.metadata.name, $0.metadata.label(NodePricing.instanceTypeLabel) ?? "") }, uniquingKeysWith: { $1 })
+        hasZones = Set(nodes.compactMap { $0.metadata.label(NodeDescription.zoneLabel) }).count > 1
         let pods: [PodName: CoreV1.Pod] = Dictionary(
             read.objects.compactMap(CoreV1.Pod.init).map { (PodName($0.metadata.namespace, $0.metadata.name), $0) },
             uniquingKeysWith: { $1 }
@@ -61,7 +65,12 @@ struct Advice {
         runningPods = pods.values.count { !$0.spec.nodeName.isEmpty }
         notes = read.gaps
         notes += gaps(in: read, Array(pods.values))
-        if expectsPrices, let note = missingPrices(pricedNodes) { notes.append(note) }
+        if expectsPrices, let note = missingPrices(pricedNodes) {
+            notes.append(note)
+            isCostComplete = false
+        } else if now.cost.isEmpty, let type = instanceTypes.values.filter({ !$0.isEmpty }).min() {
+            notes.append("To see the cost, add the price of each instance type, such as --price \(type)=0.25.")
+        }
         pending = pendingPods(pods, cluster)
     }
 

@@ -36,18 +36,33 @@ struct AdviceText {
         let after: Use = plan.summary.after
         let pods = "\(advice.runningPods.counting("running pod")), \(pendingCount) pending"
         let head = "\(advice.source): \(before.nodes.counting("node")), \(pods)"
-        guard !plan.freedNodes.isEmpty else { return [head, "No node can be freed."] }
-        var savings: [String] = ["\(plan.freedNodes.count) of \(before.nodesInUse.counting("node")) in use"]
+        var lines: [String] = [head, "", freeing]
         let gpus: Int = before.gpusOfNodesInUse - after.gpusOfNodesInUse
-        if gpus > 0 { savings.append("with \(gpus.counting("GPU"))") }
+        if gpus > 0 { lines.append("That frees \(gpus) of the \(before.gpusOfNodesInUse) GPUs of the nodes in use.") }
         if let old = Double(before.cost), let new = Double(after.cost), old > new {
-            savings.append("which saves \(NodePricing.text(old - new)) (\(Int((100 * (old - new) / old).rounded())) %)")
+            let share: String = "\(Int((100 * (old - new) / old).rounded())) %"
+            let fall: String = advice.isCostComplete ? "\(price(old - new)) (\(share))" : "at least \(price(old - new))"
+            lines.append("The cost of the nodes in use would fall by \(fall).")
         }
+        let helped: [String] = plan.moves.map(\.makesRoomFor).filter { !$0.isEmpty }
+        if !helped.isEmpty {
+            lines.append("\(helped.count.counting("eviction")) would make room for \(Set(helped).count.counting("pending pod")).")
+        }
+        let idle: Int = before.nodes - before.nodesInUse
+        if idle > 0 { lines.append("\(idle.counting("node")) already \(idle == 1 ? "has" : "have") no workload.") }
+        return lines + ["The pods' requests alone need \(plan.summary.minNodes.counting("node"))."]
+    }
+
+    private var freeing: String {
+        guard !plan.freedNodes.isEmpty else { return "No node can be freed." }
         let evictions: String = plan.moves.count { $0.makesRoomFor.isEmpty }.counting("eviction")
-        return [
-            head, "With \(advice.best.strategy), \(evictions) would free \(savings.joined(separator: ", ")).",
-            "The pods' requests need at least \(plan.summary.minNodes.counting("node")).",
-        ]
+        let nodes = "\(plan.freedNodes.count) of \(advice.now.nodesInUse.counting("node")) in use"
+        return "With \(advice.best.strategy), \(evictions) would free \(nodes)."
+    }
+
+    /// Rounds to two decimals, unless the whole cluster costs less than 1.
+    private func price(_ amount: Double) -> String {
+        NodePricing.text(Double(advice.now.cost) ?? 0 < 1 ? amount : (amount * 100).rounded() / 100)
     }
 
     // MARK: The table
@@ -59,7 +74,7 @@ struct AdviceText {
         let blank: [String] = Array(repeating: "", count: names.count + 2)
         let rows: [[String]] =
             [["AFTER CONSOLIDATION", "NOW"] + names] + figures(plans, withUtilization: true)
-            + [["evictions needed", "-"] + plans.map { "\($0.moved)" }, blank, ["IF IT HAD PLACED ALL PODS", "NOW"] + names]
+            + [["evictions needed", "-"] + plans.map { "\($0.moved)" }, blank, ["IF ALL PODS WERE RECREATED", "NOW"] + names]
             + figures(fresh, withUtilization: false)
         return Self.table(rows, indent: "")
     }
@@ -70,13 +85,13 @@ struct AdviceText {
             isShown ? [[name, value(now)] + results.map { value($0.after) }] : []
         }
         var rows: [[String]] = row("nodes in use") { "\($0.nodesInUse)" }
-        rows += row("  their cost", if: !now.cost.isEmpty) { $0.cost }
-        rows += row("  their GPUs", if: now.gpus > 0) { "\($0.gpusOfNodesInUse)" }
+        rows += row("  cost", if: !now.cost.isEmpty) { price(Double($0.cost) ?? 0) }
+        rows += row("  GPUs", if: now.gpus > 0) { "\($0.gpusOfNodesInUse)" }
         rows += row("  GPUs requested", if: now.gpus > 0 && withUtilization) { "\($0.gpusRequested)" }
         rows += row("  CPU requested", if: withUtilization) { "\($0.cpuUtilization) %" }
         rows += row("  memory requested", if: withUtilization) { "\($0.memoryUtilization) %" }
         rows += row("workloads on one node") { "\($0.workloadsOnOneNode)" }
-        rows += row("workloads in one zone") { "\($0.workloadsInOneZone)" }
+        rows += row("workloads in one zone", if: advice.hasZones) { "\($0.workloadsInOneZone)" }
         return rows + [["pending pods", "\(pendingCount)"] + results.map { "\($0.unschedulable)" }]
     }
 
@@ -93,12 +108,18 @@ struct AdviceText {
     }
 
     private var keptNodes: [String] {
-        let kept: [MartletSchedulingV1.KeptNode] = plan.keptNodes
+        // The nodes that an operator can do something about come first.
+        let receives: String = KeptNode.Reason.receivesPods.rawValue
+        let kept: [MartletSchedulingV1.KeptNode] =
+            plan.keptNodes.filter { $0.reason != receives } + plan.keptNodes.filter { $0.reason == receives }
         let title = "Nodes that stay"
         guard !listsAll, kept.count > Self.shownMax else {
             return list(title, ["NODE", "REASON"], kept.map { [$0.name, $0.message] })
         }
-        let groups = Dictionary(grouping: kept, by: \.reason).sorted { ($1.value.count, $0.key) < ($0.value.count, $1.key) }
+        let groups = Dictionary(grouping: kept, by: \.reason).sorted { first, second in
+            if first.key == receives || second.key == receives { return first.key != receives }
+            return (second.value.count, first.key) < (first.value.count, second.key)
+        }
         let rows: [[String]] = groups.map { ["\($0.value.count)", $0.key, "\($0.value[0].name): \($0.value[0].message)"] }
         return [title] + Self.table([["NODES", "REASON", "EXAMPLE"]] + rows)
     }
@@ -132,7 +153,7 @@ struct AdviceText {
         let rows: [[String]] = advice.best.fresh.lostRedundancy.map {
             ["\($0.kind) \($0.namespace)/\($0.name)", "\($0.replicas)", "\($0.topology.lowercased()) \($0.domain)"]
         }
-        let title = "Workloads that would lose their redundancy if \(advice.best.strategy) placed all pods"
+        let title = "Workloads that would lose their redundancy if all pods were recreated under \(advice.best.strategy)"
         return list(title, ["WORKLOAD", "REPLICAS", "ALL IN"], rows)
     }
 

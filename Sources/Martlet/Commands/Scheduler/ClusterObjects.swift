@@ -109,7 +109,7 @@ struct ClusterObjects {
         if path != "-" { StatusLine.show("Reading \(name)") }
         defer { StatusLine.clear() }
         let bytes: [UInt8]
-        do throws(FileError) { bytes = try Files.read(path == "-" ? "/dev/stdin" : path, bytesMax: fileBytesMax) } catch {
+        do { bytes = try path == "-" ? standardInput() : Files.read(path, bytesMax: fileBytesMax) } catch {
             throw StoreCommandError(description: "\(error)")
         }
         guard !bytes.starts(with: [0x1f, 0x8b]) else {
@@ -119,6 +119,19 @@ struct ClusterObjects {
             throw StoreCommandError(
                 description: "\(name):\(error.line): \(error.problem); save the cluster with: \(dumpCommand)")
         }
+    }
+
+    /// `/dev/stdin` cannot be opened if it is a socket, or another user's pipe.
+    private static func standardInput() throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        var chunk = [UInt8](repeating: 0, count: 65_536)
+        while bytes.count < fileBytesMax {
+            let count: Int = unsafe Glibc.read(STDIN_FILENO, &chunk, 65_536)
+            if count == 0 { return bytes }
+            guard count > 0 else { throw StoreCommandError(description: "standard input cannot be read") }
+            bytes += chunk[..<count]
+        }
+        throw StoreCommandError(description: "standard input is larger than \(fileBytesMax >> 30) GiB")
     }
 
     // MARK: Snapshots

@@ -36,6 +36,7 @@ extension Operation {
         case .patch: try await readPatch(request, query)
         case .delete, .deletecollection: try await readDeletion(request, query)
         }
+        acceptUnquotedOff()
     }
 
     private mutating func readObject(
@@ -115,6 +116,7 @@ extension Operation {
         self.name = name
         warnings = Warnings()
         if case .encoded(_, let mediaType) = body { body = .encoded(bytes, mediaType: mediaType) }
+        acceptUnquotedOff()
     }
 }
 
