@@ -331,7 +331,8 @@ struct ClassCaches {
         if let cache = pod.cache, cache.fits(table) { return cache }
         if caches.contains(where: { !$0.fits(table) }) { caches.removeAll { !$0.fits(table) } }
         let cache: ClassCache
-        if let unused = caches.first(where: { $0.owner == nil }) {
+        // Reading the owners is slow, and an unused cache soon is the least recently used one.
+        if caches.count < Self.cachesMax, let unused = caches.first(where: { $0.owner == nil }) {
             cache = unused
         } else if caches.count < Self.cachesMax {
             cache = ClassCache(table)

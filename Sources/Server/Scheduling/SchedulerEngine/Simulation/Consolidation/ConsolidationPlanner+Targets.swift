@@ -39,12 +39,20 @@ extension ConsolidationPlanner {
             }
             if isPreferred[node] { preferred.append(node) } else { others.append(node) }
         }
+        // Kubernetes' scores know only CPU and memory.
+        if choice == .strategy, engine.weights(for: pod.podClass) != nil {
+            preferred = stranding.best(of: preferred, for: pod, engine.table)
+        }
         if choice == .strategy, preferred.count > 1, let scores = engine.totals(pod.podClass, cache) {
             let highest: Int32 = preferred.reduce(.min) { max($0, scores[$1]) }
             preferred.removeAll { scores[$0] < highest }
         }
-        return (preferred.isEmpty ? others : preferred).map { (node: $0, free: engine.table.freeShare(of: $0)) }
-            .min { $0.free < $1.free }?.node
+        var tightest: (node: Int, free: Double)?
+        for node in preferred.isEmpty ? others : preferred {
+            let free: Double = engine.table.freeShare(of: node)
+            if free < tightest?.free ?? .infinity { tightest = (node, free) }
+        }
+        return tightest?.node
     }
 
     /// The labels that another target of a pod must have; none if the plan has not moved it yet.

@@ -18,6 +18,7 @@ struct ConsolidationPlanner: ~Copyable {
     /// Numbers of moved pods whose target cannot change any more, because later moves may depend on it.
     private var settled: Set<UInt64> = []
     var targetChanges: TargetChanges
+    let stranding: Stranding
     /// The nodes that pods may be moved to, in the order of their names.
     var targets: [Int] = []
     /// By node: whether it is expected to stay. Pods go there first.
@@ -42,6 +43,7 @@ struct ConsolidationPlanner: ~Copyable {
     ) {
         isPreferred = Array(repeating: true, count: engine.table.slotCount)
         budgets = EvictionBudgets(engine.budgets)
+        stranding = Stranding(engine.table)
         targetChanges = TargetChanges(engine.classes.values)
         self.engine = engine
         self.limits = limits
@@ -66,7 +68,7 @@ struct ConsolidationPlanner: ~Copyable {
 
     /// The pods that must leave a node before it is free.
     func tenants(of node: Int) -> [PodEntry] {
-        (engine.table.nodes[node]?.pods ?? []).filter(\.description.keepsNodeInUse)
+        (engine.table.nodes[node]?.pods ?? []).filter { $0.description.keepsNodeInUse }
     }
 
     // MARK: What stays

@@ -3,20 +3,32 @@
 /// The moves after it were checked with the pod on its first target. They stay valid if the new target is in the same
 /// domains for every required rule that concerns the pod.
 struct TargetChanges {
-    private let classesWithRules: [PodClass]
+    /// The classes with such rules, by each namespace whose pods they may concern; by nil if that may be any.
+    private var classesWithRules: [String?: [PodClass]] = [:]
     /// Holds each class, so that its identifier is not used again.
     private var known: [ObjectIdentifier: (podClass: PodClass, keys: Set<String>)] = [:]
 
     init(_ classes: some Sequence<PodClass>) {
-        classesWithRules = classes.filter { !Self.topologyKeys(of: $0.rules, isOwn: false).isEmpty }
+        for podClass in classes where !Self.topologyKeys(of: podClass.rules, isOwn: false).isEmpty {
+            let terms: [PodAffinityTerm] = podClass.rules.affinity + podClass.rules.antiAffinity
+            if terms.contains(where: { $0.namespaceSelector != nil }) {
+                classesWithRules[nil, default: []].append(podClass)
+                continue
+            }
+            var namespaces: Set<String> = [podClass.key.namespace]
+            for term in terms { namespaces.formUnion(term.namespaces) }
+            for namespace in namespaces { classesWithRules[namespace, default: []].append(podClass) }
+        }
     }
 
     /// The node labels whose values the new target must share with the old one.
     mutating func sharedLabels(for pod: PodEntry, _ interPod: borrowing InterPodIndex) -> Set<String> {
         if let entry = known[ObjectIdentifier(pod.podClass)] { return entry.keys }
         var keys: Set<String> = Self.topologyKeys(of: pod.podClass.rules, isOwn: true)
-        for other in classesWithRules where interPod.concerns(pod.description, other) {
-            keys.formUnion(Self.topologyKeys(of: other.rules, isOwn: other.key.owner == pod.description.owner))
+        let description: PodDescription = pod.description
+        let local: [PodClass] = classesWithRules[description.name.namespace] ?? []
+        for other in local + classesWithRules[nil, default: []] where interPod.concerns(description, other) {
+            keys.formUnion(Self.topologyKeys(of: other.rules, isOwn: other.key.owner == description.owner))
         }
         known[ObjectIdentifier(pod.podClass)] = (pod.podClass, keys)
         return keys
