@@ -35,7 +35,7 @@ import Testing
             let limits = ConsolidationLimits(evictionsMax: Int(seed), evictionsPerNodeMax: 4)
             let plan: ConsolidationPlan = plan(for: cluster, limits, seed: seed)
             #expect(plan.moves.count <= limits.evictionsMax, "seed \(seed)")
-            #expect(Dictionary(grouping: plan.moves, by: \.from).values.allSatisfy { $0.count <= 4 }, "seed \(seed)")
+            for moves in Dictionary(grouping: plan.moves, by: \.from).values { #expect(moves.count <= 4, "seed \(seed)") }
             _ = execute(plan, on: cluster, seed: seed)
         }
     }

@@ -7,8 +7,8 @@ import Wire
 struct ClusterDumpTests {
     private static let node = #"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a"}}"#
     private static let pod = #"{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "b", "annotations": {"x": "}]\""}}}"#
-    private static let json = #"{"apiVersion": "v1", "items": [\#(node), \#(pod)], "kind": "List"}"#
-    private static let yaml = """
+    static let json = #"{"apiVersion": "v1", "items": [\#(node), \#(pod)], "kind": "List"}"#
+    static let yaml = """
         apiVersion: v1
         items:
         - apiVersion: v1
@@ -35,14 +35,17 @@ struct ClusterDumpTests {
 
     private static func list(_ item: String) -> String { "apiVersion: v1\nitems:\n- \(item)\nkind: List\n" }
 
-    @Test(arguments: [
-        json, yaml, "\u{feff}" + json, "\u{feff}" + yaml, yaml.replacing("\n", with: "\r\n"), "# Saved on Monday\n---\n" + yaml,
-        "\(node)\n\(pod)\n", "[\(node), \(pod)]", list(node) + list(pod), list(node) + "---\n" + list(pod),
-        "kind: List\napiVersion: v1\nitems:\n  - \(node)\n  - \(pod)", "kind: List\napiVersion: v1\nitems: [\(node), \(pod)]",
-        "apiVersion: v1\nitems: []\nkind: List\n" + yaml, yaml + list("{apiVersion: example.com/v1, kind: Pond}"),
-        node + #"{"kind": "PodList", "apiVersion": "v1", "items": [{"metadata": {"name": "b"}}]}"#,
-        "Warning: v1 Endpoints is deprecated in v1.33+\n" + yaml, "Warning: v1 Endpoints is deprecated in v1.33+\n" + json,
-    ])
+    static let forms: [String] = [
+        json, yaml, "\u{feff}\(json)", "\u{feff}\(yaml)", yaml.replacing("\n", with: "\r\n"),
+        "# Saved on Monday\n---\n\(yaml)", "\(node)\n\(pod)\n", "[\(node), \(pod)]", "\(list(node))\(list(pod))",
+        "\(list(node))---\n\(list(pod))", "kind: List\napiVersion: v1\nitems:\n  - \(node)\n  - \(pod)",
+        "kind: List\napiVersion: v1\nitems: [\(node), \(pod)]", "apiVersion: v1\nitems: []\nkind: List\n\(yaml)",
+        "\(yaml)\(list("{apiVersion: example.com/v1, kind: Pond}"))",
+        #"\#(node){"kind": "PodList", "apiVersion": "v1", "items": [{"metadata": {"name": "b"}}]}"#,
+        "Warning: v1 Endpoints is deprecated\n\(yaml)", "Warning: v1 Endpoints is deprecated\n\(json)",
+    ]
+
+    @Test(arguments: forms)
     func isReadAsPeopleSaveIt(_ text: String) throws { #expect(try names(text.utf8) == ["Node a", "Pod b"]) }
 
     @Test(arguments: [json, yaml])

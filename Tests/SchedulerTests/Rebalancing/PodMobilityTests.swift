@@ -6,7 +6,7 @@ import Wire
 
 @Suite("What keeps a pod on its node")
 struct PodMobilityTests {
-    private static let safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict"
+    static let safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict"
     private static let scratch = "volumes: [{name: scratch, emptyDir: {}}]"
 
     private func anchor(owner: String = "ReplicaSet", _ annotations: String = "", spec: String = "") throws -> PodMobility.Anchor? {

@@ -1,3 +1,4 @@
+import APIClient
 import APIErrors
 import Kubernetes
 @testable import Scheduler
@@ -36,7 +37,7 @@ struct RebalancingTests {
         for _ in 0..<4000 { world.step(faultsPermille: 2) }
         let evictions: [Int] = world.evictions
         #expect(evictions.count > 5)
-        #expect(zip(evictions, evictions.dropFirst(5)).allSatisfy { $1 - $0 >= 3600 }, "\(evictions)")
+        for (earlier, later) in zip(evictions, evictions.dropFirst(5)) { #expect(later - earlier >= 3600) }
     }
 
     @Test("makes no plan until the strategy of the same change is loaded or refused")

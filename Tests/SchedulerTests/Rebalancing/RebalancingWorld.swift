@@ -1,10 +1,10 @@
+import APIClient
 import APIErrors
 import Kubernetes
 @testable import Scheduler
 import SchedulerEngine
 import SeededRandomness
 import StrategyHost
-import Testing
 import Wire
 
 /// A cluster that the real engine, planner and ``RebalanceProgress`` rebalance, second by second. Controllers, kubelets
