@@ -35,7 +35,9 @@ import Testing
             let limits = ConsolidationLimits(evictionsMax: Int(seed), evictionsPerNodeMax: 4)
             let plan: ConsolidationPlan = plan(for: cluster, limits, seed: seed)
             #expect(plan.moves.count <= limits.evictionsMax, "seed \(seed)")
-            for moves in Dictionary(grouping: plan.moves, by: \.from).values { #expect(moves.count <= 4, "seed \(seed)") }
+            for moves in Dictionary(grouping: plan.moves, by: \.from).values {
+                #expect(moves.count <= 4, "seed \(seed)")
+            }
             _ = execute(plan, on: cluster, seed: seed)
         }
     }
@@ -103,7 +105,8 @@ import Testing
         var mobility = PodMobility()
         mobility.ownerName = name
         switch random.below(20) {
-        case 0..<4: rules.antiAffinity = [PodAffinityTerm(topologyKey: key, selector: selector, namespaces: ["default"])]
+        case 0..<4:
+            rules.antiAffinity = [PodAffinityTerm(topologyKey: key, selector: selector, namespaces: ["default"])]
         case 4..<7: rules.spread = [SpreadConstraint(topologyKey: key, skewMax: 1, selector: selector)]
         case 7: mobility.anchor = random.pick([.localData, .optedOut, .runsOnce])
         default: break

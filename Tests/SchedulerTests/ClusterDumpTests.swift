@@ -1,3 +1,4 @@
+import APIClient
 import Kubernetes
 import Scheduler
 import Testing
@@ -6,7 +7,8 @@ import Wire
 @Suite("A dump of kubectl")
 struct ClusterDumpTests {
     private static let node = #"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a"}}"#
-    private static let pod = #"{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "b", "annotations": {"x": "}]\""}}}"#
+    private static let pod =
+        #"{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "b", "annotations": {"x": "}]\""}}}"#
     static let json = #"{"apiVersion": "v1", "items": [\#(node), \#(pod)], "kind": "List"}"#
     static let yaml = """
         apiVersion: v1
@@ -62,7 +64,9 @@ struct ClusterDumpTests {
     }
 
     @Test func namesTheLineOfAnObjectThatCannotBeRead() {
-        let error = #expect(throws: DumpError.self) { try names(Self.yaml.replacing("name: b", with: "name: [b]").utf8) }
+        let error = #expect(throws: DumpError.self) {
+            try names(Self.yaml.replacing("name: b", with: "name: [b]").utf8)
+        }
         #expect(error?.line == 11)
     }
 

@@ -9,7 +9,9 @@ struct PodMobilityTests {
     static let safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict"
     private static let scratch = "volumes: [{name: scratch, emptyDir: {}}]"
 
-    private func anchor(owner: String = "ReplicaSet", _ annotations: String = "", spec: String = "") throws -> PodMobility.Anchor? {
+    private func anchor(owner: String = "ReplicaSet", _ annotations: String = "", spec: String = "") throws
+        -> PodMobility.Anchor?
+    {
         let text = """
             apiVersion: v1
             kind: Pod
@@ -42,7 +44,9 @@ struct PodMobilityTests {
     @Test func localData() throws {
         #expect(try anchor(spec: Self.scratch) == .localData)
         #expect(try anchor(spec: "volumes: [{name: logs, hostPath: {path: /var/log}}]") == .localData)
-        #expect(try anchor(spec: "volumes: [{name: shm, emptyDir: {medium: Memory}}, {name: c, configMap: {name: c}}]") == nil)
+        #expect(
+            try anchor(spec: "volumes: [{name: shm, emptyDir: {medium: Memory}}, {name: c, configMap: {name: c}}]")
+                == nil)
         #expect(try anchor("\(Self.safeToEvict): 'true'", spec: Self.scratch) == nil)
         #expect(try anchor("\(Self.safeToEvict)-local-volumes: 'logs,scratch'", spec: Self.scratch) == nil)
         #expect(try anchor("\(Self.safeToEvict)-local-volumes: logs", spec: Self.scratch) == .localData)

@@ -86,7 +86,9 @@ struct RebalancingTests {
     }
 
     private func policy(_ mode: String) -> MartletSchedulingV1.SchedulingPolicy {
-        MartletSchedulingV1.SchedulingPolicy { $0.spec.rebalance = MartletSchedulingV1.RebalanceSpec { $0.mode = mode } }
+        MartletSchedulingV1.SchedulingPolicy {
+            $0.spec.rebalance = MartletSchedulingV1.RebalanceSpec { $0.mode = mode }
+        }
     }
 
     /// A plan of two moves, the first of which has begun.

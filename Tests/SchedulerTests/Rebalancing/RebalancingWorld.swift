@@ -79,7 +79,8 @@ struct RebalancingWorld: ~Copyable {
 
     private mutating func updateNodes() {
         for index in nodes.indices where nodes[index].taints.isEmpty != (downtime(of: nodes[index].name) == nil) {
-            nodes[index].taints = nodes[index].taints.isEmpty ? [Taint("node.kubernetes.io/unreachable", "", .noSchedule)] : []
+            nodes[index].taints =
+                nodes[index].taints.isEmpty ? [Taint("node.kubernetes.io/unreachable", "", .noSchedule)] : []
             engine.upsert(nodes[index])
             changes += 1
         }
@@ -169,7 +170,9 @@ struct RebalancingWorld: ~Copyable {
                 pod.nodeName = placement.node
                 store(pod)
                 guard let (move, since) = awaited.removeValue(forKey: pod.owner ?? "") else { continue }
-                if move.to != placement.node, failures[move.to] ?? 0 < since { strays.append("\(pod.name) at \(second)") }
+                if move.to != placement.node, failures[move.to] ?? 0 < since {
+                    strays.append("\(pod.name) at \(second)")
+                }
             }
         }
     }
@@ -194,8 +197,10 @@ struct RebalancingWorld: ~Copyable {
         }
     }
 
-    private func plan(_ limits: ConsolidationLimits) -> Result<MartletSchedulingV1.SchedulingSimulationStatus, APIError> {
-        let snapshot = ClusterSnapshot(contents: engine.contents, volumes: VolumeBindings(), strategy: RequestedStrategies(nil))
+    private func plan(_ limits: ConsolidationLimits) -> Result<MartletSchedulingV1.SchedulingSimulationStatus, APIError>
+    {
+        let snapshot = ClusterSnapshot(
+            contents: engine.contents, volumes: VolumeBindings(), strategy: RequestedStrategies(nil))
         let host = PluginHost(calls: StrategyCalls(), clock: { .zero }, wallSeconds: { 0 })
         do throws(APIError) { return .success(try snapshot.simulate(SimulationRequest(limits), with: host)) } catch {
             return .failure(error)

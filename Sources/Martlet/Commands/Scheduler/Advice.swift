@@ -56,7 +56,8 @@ struct Advice {
         best = forecasts.min { $0.rank.lexicographicallyPrecedes($1.rank) } ?? forecasts[0]
         let nodes: [CoreV1.Node] = read.objects.compactMap(CoreV1.Node.init)
         instanceTypes = Dictionary(
-            nodes.map { ($0.metadata.name, $0.metadata.label(NodePricing.instanceTypeLabel) ?? "") }, uniquingKeysWith: { $1 })
+            nodes.map { ($0.metadata.name, $0.metadata.label(NodePricing.instanceTypeLabel) ?? "") },
+            uniquingKeysWith: { $1 })
         hasZones = Set(nodes.compactMap { $0.metadata.label(NodeDescription.zoneLabel) }).count > 1
         let pods: [PodName: CoreV1.Pod] = Dictionary(
             read.objects.compactMap(CoreV1.Pod.init).map { (PodName($0.metadata.namespace, $0.metadata.name), $0) },
@@ -92,13 +93,17 @@ struct Advice {
             var group = PendingPods(
                 names: [name], reason: outcome.message, smallestChange: "", node: outcome.node,
                 evictions: evictions["\(name)"] ?? 0)
-            if groups.count < Self.explainedMax, let status = cluster.explain(namespace: name.namespace, name: name.name) {
+            if groups.count < Self.explainedMax,
+                let status = cluster.explain(namespace: name.namespace, name: name.name)
+            {
                 group.smallestChange = status.smallestChange
                 if group.reason.isEmpty, status.feasibleNodes == 0 { group.reason = status.obstacles }
             }
             // The scheduler's message ends with why preemption does not help.
             for tail in [" no new claims to deallocate,", " still not schedulable,", " preemption:"] {
-                if let found = group.reason.firstRange(of: tail) { group.reason = String(group.reason[..<found.lowerBound]) }
+                if let found = group.reason.firstRange(of: tail) {
+                    group.reason = String(group.reason[..<found.lowerBound])
+                }
             }
             groups.append(group)
         }
@@ -111,14 +116,19 @@ struct Advice {
         var notes: [String] = []
         let homeless: Int = pods.count { !$0.spec.nodeName.isEmpty && instanceTypes[$0.spec.nodeName] == nil }
         if homeless > 0 { notes.append("Pods on nodes that are not listed are ignored (\(homeless)).") }
-        let others: [String] = pods.map(\.spec.schedulerName).filter { !["", SchedulerProfile.defaultName].contains($0) }
+        let others: [String] = pods.map(\.spec.schedulerName).filter {
+            !["", SchedulerProfile.defaultName].contains($0)
+        }
         for (name, pods) in Dictionary(grouping: others, by: { $0 }).sorted(by: { $0.key < $1.key }) {
-            notes.append("Pods of the scheduler \(name) are not moved (\(pods.count)). --scheduler-name \(name) includes them.")
+            notes.append(
+                "Pods of the scheduler \(name) are not moved (\(pods.count)). --scheduler-name \(name) includes them.")
         }
         guard read.isDump else { return notes }
         let namespaces = Set(pods.map(\.metadata.namespace))
         if namespaces.count == 1, let only = namespaces.first {
-            notes.append("All pods are in the namespace \(only). If the dump was made without -A, the nodes are fuller than shown.")
+            notes.append(
+                "All pods are in the namespace \(only). If the dump was made without -A, the nodes are fuller than shown."
+            )
         }
         if !kinds.contains(PolicyV1.PodDisruptionBudget.messageType) {
             notes.append("The dump has no PodDisruptionBudgets. If the cluster has some, add pdb to it.")
@@ -128,7 +138,9 @@ struct Advice {
         {
             notes.append("Pods use persistent volumes, whose nodes and zones are unknown. Add pv and pvc to the dump.")
         }
-        if !kinds.contains(ResourceV1.ResourceSlice.messageType), pods.contains(where: { !$0.spec.resourceClaims.isEmpty }) {
+        if !kinds.contains(ResourceV1.ResourceSlice.messageType),
+            pods.contains(where: { !$0.spec.resourceClaims.isEmpty })
+        {
             notes.append("Pods claim devices. Add resourceclaims, resourceslices and deviceclasses to the dump.")
         }
         return notes
@@ -196,7 +208,9 @@ extension MartletSchedulingV1.PodPlacementStatus {
     var obstacles: String {
         guard message.isEmpty else { return message }
         let counts: [String: Int] = Dictionary(nodes.flatMap(\.failed).map { ($0.reason, 1) }, uniquingKeysWith: +)
-        let reasons: [String] = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { "\($0.value) \($0.key)" }
+        let reasons: [String] = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map {
+            "\($0.value) \($0.key)"
+        }
         return "0/\(totalNodes) nodes are available: \(reasons.joined(separator: ", "))."
     }
 }

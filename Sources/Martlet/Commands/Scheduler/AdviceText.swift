@@ -46,7 +46,9 @@ struct AdviceText {
         }
         let helped: [String] = plan.moves.map(\.makesRoomFor).filter { !$0.isEmpty }
         if !helped.isEmpty {
-            lines.append("\(helped.count.counting("eviction")) would make room for \(Set(helped).count.counting("pending pod")).")
+            lines.append(
+                "\(helped.count.counting("eviction")) would make room for \(Set(helped).count.counting("pending pod"))."
+            )
         }
         let idle: Int = before.nodes - before.nodesInUse
         if idle > 0 { lines.append("\(idle.counting("node")) already \(idle == 1 ? "has" : "have") no workload.") }
@@ -74,7 +76,10 @@ struct AdviceText {
         let blank: [String] = Array(repeating: "", count: names.count + 2)
         let rows: [[String]] =
             [["AFTER CONSOLIDATION", "NOW"] + names] + figures(plans, withUtilization: true)
-            + [["evictions needed", "-"] + plans.map { "\($0.moved)" }, blank, ["IF ALL PODS WERE RECREATED", "NOW"] + names]
+            + [
+                ["evictions needed", "-"] + plans.map { "\($0.moved)" }, blank,
+                ["IF ALL PODS WERE RECREATED", "NOW"] + names,
+            ]
             + figures(fresh, withUtilization: false)
         return Self.table(rows, indent: "")
     }
@@ -104,7 +109,8 @@ struct AdviceText {
         let rows: [[String]] = plan.freedNodes.map { node in
             [node, "\(evictions[node] ?? 0)"] + (hasTypes ? [advice.instanceTypes[node] ?? ""] : [])
         }
-        return list("Nodes that \(advice.best.strategy) frees", ["NODE", "EVICTIONS"] + (hasTypes ? ["TYPE"] : []), rows)
+        return list(
+            "Nodes that \(advice.best.strategy) frees", ["NODE", "EVICTIONS"] + (hasTypes ? ["TYPE"] : []), rows)
     }
 
     private var keptNodes: [String] {
@@ -120,13 +126,18 @@ struct AdviceText {
             if first.key == receives || second.key == receives { return first.key != receives }
             return (second.value.count, first.key) < (first.value.count, second.key)
         }
-        let rows: [[String]] = groups.map { ["\($0.value.count)", $0.key, "\($0.value[0].name): \($0.value[0].message)"] }
+        let rows: [[String]] = groups.map {
+            ["\($0.value.count)", $0.key, "\($0.value[0].name): \($0.value[0].message)"]
+        }
         return [title] + Self.table([["NODES", "REASON", "EXAMPLE"]] + rows)
     }
 
     private var moves: [String] {
         let rows: [[String]] = plan.moves.map {
-            ["\($0.namespace)/\($0.name)", $0.from, $0.to, $0.makesRoomFor.isEmpty ? "" : "makes room for \($0.makesRoomFor)"]
+            [
+                "\($0.namespace)/\($0.name)", $0.from, $0.to,
+                $0.makesRoomFor.isEmpty ? "" : "makes room for \($0.makesRoomFor)",
+            ]
         }
         return list("Moves, in order", ["POD", "FROM", "TO", ""], rows)
     }
@@ -135,7 +146,8 @@ struct AdviceText {
         guard !advice.pending.isEmpty else { return [] }
         var lines: [String] = ["Pending pods"]
         for group in advice.pending.prefix(listsAll ? .max : Self.shownMax) {
-            lines.append("  \(group.names[0])\(group.names.count > 1 ? " and \(group.names.count - 1) more like it" : "")")
+            lines.append(
+                "  \(group.names[0])\(group.names.count > 1 ? " and \(group.names.count - 1) more like it" : "")")
             if !group.reason.isEmpty { lines.append("    \(group.reason)") }
             if group.evictions > 0 {
                 lines.append("    The plan makes room on \(group.node) with \(group.evictions.counting("eviction")).")
@@ -153,7 +165,8 @@ struct AdviceText {
         let rows: [[String]] = advice.best.fresh.lostRedundancy.map {
             ["\($0.kind) \($0.namespace)/\($0.name)", "\($0.replicas)", "\($0.topology.lowercased()) \($0.domain)"]
         }
-        let title = "Workloads that would lose their redundancy if all pods were recreated under \(advice.best.strategy)"
+        let title =
+            "Workloads that would lose their redundancy if all pods were recreated under \(advice.best.strategy)"
         return list(title, ["WORKLOAD", "REPLICAS", "ALL IN"], rows)
     }
 
@@ -180,16 +193,23 @@ struct AdviceText {
 
     static func explanation(of pod: PodName, _ status: MartletSchedulingV1.PodPlacementStatus) -> [String] {
         let state: String = status.node.isEmpty ? "is pending" : "runs on \(status.node)"
-        var lines: [String] = ["Pod \(pod) \(state), and fits on \(status.feasibleNodes) of \(status.totalNodes.counting("node"))."]
+        var lines: [String] = [
+            "Pod \(pod) \(state), and fits on \(status.feasibleNodes) of \(status.totalNodes.counting("node"))."
+        ]
         if status.feasibleNodes == 0 || !status.message.isEmpty { lines.append(status.obstacles) }
         if !status.smallestChange.isEmpty { lines.append("It would fit with this change: \(status.smallestChange).") }
         // The nodes are in order, the best first. One stands for all with the same obstacles.
         var rows: [(node: MartletSchedulingV1.NodePlacement, result: String, count: Int)] = []
         for node in status.nodes {
             let result: String = node.failed.isEmpty ? "fits" : node.failed.map(\.reason).joined(separator: ", ")
-            if let index = rows.firstIndex(where: { $0.result == result }) { rows[index].count += 1 } else { rows.append((node, result, 1)) }
+            if let index = rows.firstIndex(where: { $0.result == result }) {
+                rows[index].count += 1
+            } else {
+                rows.append((node, result, 1))
+            }
         }
         let head: [String] = ["NODES", "RESULT", "BEST OF THEM", "IT NEEDS"]
-        return lines + [""] + table([head] + rows.map { ["\($0.count)", $0.result, $0.node.name, $0.node.change] }, indent: "")
+        return lines + [""]
+            + table([head] + rows.map { ["\($0.count)", $0.result, $0.node.name, $0.node.change] }, indent: "")
     }
 }

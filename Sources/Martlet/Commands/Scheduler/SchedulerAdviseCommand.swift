@@ -34,9 +34,13 @@ extension SchedulerCommand {
                 "Output of kubectl get -o yaml or -o json, a directory of such files, a snapshot, or - for standard "
                     + "input. May be repeated.", valueName: "dump"))
         var from: [String] = []
-        @Option(help: ArgumentHelp("Strategy to compare. May be repeated. (default: the three built-in ones)", valueName: "id"))
+        @Option(
+            help: ArgumentHelp(
+                "Strategy to compare. May be repeated. (default: the three built-in ones)", valueName: "id"))
         var strategy: [String] = []
-        @Option(help: ArgumentHelp("Configuration of the strategies, as in spec.config of a SchedulingPolicy.", valueName: "json"))
+        @Option(
+            help: ArgumentHelp(
+                "Configuration of the strategies, as in spec.config of a SchedulingPolicy.", valueName: "json"))
         var config: String?
         @Option(help: ArgumentHelp("Maximum number of evictions in a plan. (default: no limit)", valueName: "n"))
         var maxEvictions: Int32?
@@ -45,7 +49,8 @@ extension SchedulerCommand {
         @Option(help: ArgumentHelp("Node label that has the node's price.", valueName: "label")) var priceLabel: String?
         @Option(help: ArgumentHelp("Also move the pods with this schedulerName. May be repeated.", valueName: "name"))
         var schedulerName: [String] = []
-        @Option(help: ArgumentHelp("Only explain on which nodes this pod fits.", valueName: "namespace/name")) var pod: String?
+        @Option(help: ArgumentHelp("Only explain on which nodes this pod fits.", valueName: "namespace/name")) var pod:
+            String?
         @Flag(help: "List every move of the best plan, and every node that stays.") var moves = false
         @Option(help: "Directory with the libraries of scheduling strategies.") var pluginDir: String?
         @Flag(help: "Print JSON, with the complete plan of each strategy.") var json = false
@@ -54,7 +59,9 @@ extension SchedulerCommand {
             if let maxEvictions, maxEvictions < 0 { throw ValidationError("--max-evictions must not be negative") }
             if !from.isEmpty, cluster.isSet { throw ValidationError("--from excludes --kubeconfig and --context") }
             if strategy.contains("") { throw ValidationError("--strategy needs the name of a strategy") }
-            if config != nil, strategy.isEmpty { throw ValidationError("--config needs --strategy to name its strategy") }
+            if config != nil, strategy.isEmpty {
+                throw ValidationError("--config needs --strategy to name its strategy")
+            }
             if pod != nil, !strategy.isEmpty || maxEvictions != nil || !price.isEmpty || priceLabel != nil || moves {
                 throw ValidationError("--pod makes no plan, so it excludes the flags for strategies, prices and moves")
             }
@@ -93,7 +100,8 @@ extension SchedulerCommand {
             for entry in price {
                 let parts: [String] = entry.split(separator: "=").map(String.init)
                 guard parts.count == 2, let amount = NodePricing.price(parts[1]) else {
-                    throw ValidationError("--price takes an instance type and a number, such as m5.large=0.096, not \(entry)")
+                    throw ValidationError(
+                        "--price takes an instance type and a number, such as m5.large=0.096, not \(entry)")
                 }
                 pricing.byInstanceType[parts[0]] = amount
             }
@@ -102,7 +110,8 @@ extension SchedulerCommand {
 
         /// Gives the pods of `--scheduler-name` to the default scheduler.
         private func adopted(_ object: Message) -> Message {
-            guard !schedulerName.isEmpty, var pod = CoreV1.Pod(object), schedulerName.contains(pod.spec.schedulerName) else {
+            guard !schedulerName.isEmpty, var pod = CoreV1.Pod(object), schedulerName.contains(pod.spec.schedulerName)
+            else {
                 return object
             }
             pod.spec.schedulerName = SchedulerProfile.defaultName
@@ -128,7 +137,8 @@ extension SchedulerCommand {
             let running = ids.map { (id: $0, plan: simulation($0, isPlan: true), fresh: simulation($0, isPlan: false)) }
             var forecasts: [Advice.Forecast] = []
             for (id, plan, fresh) in running {
-                forecasts.append(Advice.Forecast(strategy: id, plan: try await plan.value, fresh: try await fresh.value))
+                forecasts.append(
+                    Advice.Forecast(strategy: id, plan: try await plan.value, fresh: try await fresh.value))
             }
             return forecasts
         }

@@ -46,7 +46,9 @@ extension SchedulerCommand {
                     $0.config = config.map { RawJSON(bytes: Array($0.utf8)) }
                     $0.replaceRunning = true
                 }
-                do throws(APIError) { results.append(try cluster.simulate(spec)) } catch { throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message) }
+                do throws(APIError) { results.append(try cluster.simulate(spec)) } catch {
+                    throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message)
+                }
             }
             var output = LineOutput()
             let lines = json ? zip(strategy, results).map { Self.json($0, $1) } : TextTable.lines(rows(results))

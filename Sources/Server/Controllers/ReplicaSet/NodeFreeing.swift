@@ -43,7 +43,8 @@ final class NodeFreeing: Sendable {
     }
 
     private func follow(_ object: StoredObject, exists: Bool) throws(APIError) {
-        guard let policy = MartletSchedulingV1.SchedulingPolicy(try object.tree()), policy.metadata.name == Self.policyName
+        guard let policy = MartletSchedulingV1.SchedulingPolicy(try object.tree()),
+            policy.metadata.name == Self.policyName
         else { return }
         isWanted.store(exists && policy.spec.rebalance?.mode == "Apply", ordering: .relaxed)
     }
@@ -56,7 +57,8 @@ final class NodeFreeing: Sendable {
         let byNode = Dictionary(grouping: replicas().filter { !$0.spec.nodeName.isEmpty }, by: \.spec.nodeName)
         let hosts: [Host] = byNode.map { name, replicas in
             let tenants: Int = pods.views(CoreV1.Pod.self, .node, name).count(where: \.keepsNodeInUse)
-            let zone: String? = nodes.view(CoreV1.Node.self, ObjectKey(name: name))?.metadata.label("topology.kubernetes.io/zone")
+            let zone: String? = nodes.view(CoreV1.Node.self, ObjectKey(name: name))?.metadata.label(
+                "topology.kubernetes.io/zone")
             return Host(name: name, zone: zone, replicas: replicas.count, hasOnlyReplicas: tenants <= replicas.count)
         }
         return Self.nodesToFree(hosts, wanted: wanted)

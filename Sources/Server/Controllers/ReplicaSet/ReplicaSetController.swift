@@ -49,7 +49,8 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         guard var observed = try observe(key) else { return nil }
         if observed.wanted > 0, observed.pods.count(where: \.isActive) > observed.wanted {
             observed.relatives = relatives(of: observed.owner)
-            observed.nodesToFree = freeing?.nodesToFree(observed.pods.filter(\.isActive).map(\.pod), wanted: observed.wanted) ?? []
+            observed.nodesToFree =
+                freeing?.nodesToFree(observed.pods.filter(\.isActive).map(\.pod), wanted: observed.wanted) ?? []
         }
         let plan = observed.plan()
         let writes = plan.writes

@@ -39,7 +39,9 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         } else if lacking < 0 {
             let pods = active.map(\.pod)
             let count = PodRanking.burst(surplus: -lacking)
-            let surplus = wanted == 0 ? pods : PodRanking(active: pods, relatives: relatives, nodesToFree: nodesToFree, now: now).first(count)
+            let surplus =
+                wanted == 0
+                ? pods : PodRanking(active: pods, relatives: relatives, nodesToFree: nodesToFree, now: now).first(count)
             let deletions = surplus.prefix(count).map { pod in
                 Write.delete(pod.tree, DeleteOptions(), .podDeletion(by: owner.tree))
             }

@@ -16,7 +16,9 @@ struct PodRanking {
             countByNode[pod.spec.nodeName, default: 0] += 1
         }
         ranks = active.map { pod in
-            Rank(pod, freesNode: nodesToFree.contains(pod.spec.nodeName), neighbors: countByNode[pod.spec.nodeName] ?? 0, now: now)
+            Rank(
+                pod, freesNode: nodesToFree.contains(pod.spec.nodeName), neighbors: countByNode[pod.spec.nodeName] ?? 0,
+                now: now)
         }
         ranks.sort()
     }

@@ -122,7 +122,8 @@ struct SchedulingWriter: Sendable {
     func publish(_ report: PolicyStatus) async {
         do throws(APIError) {
             var changed: CoreV1.ObjectReference?
-            try await changeStatus(of: PolicyStatus.objectName) { (policy: inout MartletSchedulingV1.SchedulingPolicy) in
+            try await changeStatus(of: PolicyStatus.objectName) {
+                (policy: inout MartletSchedulingV1.SchedulingPolicy) in
                 let before = policy.status
                 report.write(into: &policy, now: Timestamp(seconds: time.now.seconds))
                 changed = policy.status == before ? nil : CoreV1.ObjectReference(to: policy.tree)

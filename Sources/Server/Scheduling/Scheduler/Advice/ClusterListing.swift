@@ -29,7 +29,9 @@ public struct ClusterListing: Sendable {
             } catch {
                 guard !isRequired, error.isNotFound || error.code == 403 else { throw error }
                 // Most clusters have no SchedulingPolicy, and respond with 403 before they look.
-                if error.code == 403, type !== MartletSchedulingV1.SchedulingPolicy.messageType { unreadable.append(resource) }
+                if error.code == 403, type !== MartletSchedulingV1.SchedulingPolicy.messageType {
+                    unreadable.append(resource)
+                }
             }
         }
     }

@@ -66,7 +66,9 @@ struct DumpParts {
                 position = endOfLine(from: position)
             } else if has("==== START logs", at: position) {
                 // `kubectl cluster-info dump` writes the logs of containers between its lists.
-                while position < bytes.count, !bytes[position..<endOfLine(from: position)].contains("==== END logs".utf8) {
+                while position < bytes.count,
+                    !bytes[position..<endOfLine(from: position)].contains("==== END logs".utf8)
+                {
                     position = endOfLine(from: position)
                 }
                 position = endOfLine(from: position)
@@ -161,7 +163,8 @@ struct DumpParts {
             defer { start = end }
             let first: Int = skippingSpace(start..<end)
             let isText: Bool = first < end && bytes[first] != UInt8(ascii: "#")
-            let isEntry: Bool = isText && bytes[first] == UInt8(ascii: "-") && (first + 1 == end || bytes[first + 1].isSpace)
+            let isEntry: Bool =
+                isText && bytes[first] == UInt8(ascii: "-") && (first + 1 == end || bytes[first + 1].isSpace)
             if isText, first == start, !isEntry {
                 let isSeparator: Bool = has("---", at: start) || has("...", at: start)
                 let key: ArraySlice<UInt8> = bytes[start..<end].prefix { $0 != UInt8(ascii: ":") }
@@ -192,7 +195,9 @@ struct DumpParts {
 
     /// Throws if the line with the key `items` also has items.
     private func checkBlockStyle(_ line: Range<Int>) throws(DumpError) {
-        let value: [UInt8] = bytes[line].dropFirst("items:".count).prefix { $0 != UInt8(ascii: "#") }.filter { !$0.isSpace }
+        let value: [UInt8] = bytes[line].dropFirst("items:".count).prefix { $0 != UInt8(ascii: "#") }.filter {
+            !$0.isSpace
+        }
         guard !["", "[]", "null"].contains(String(decoding: value, as: UTF8.self)) else { return }
         throw error(at: line.lowerBound, Self.notBlockStyle)
     }

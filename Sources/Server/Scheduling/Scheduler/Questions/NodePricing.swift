@@ -34,7 +34,9 @@ public struct NodePricing: Sendable {
     }
 
     /// Returns nil unless the text is a number from 0 to a billion.
-    public static func price(_ text: String) -> Double? { Double(text).flatMap { (0...priceMax).contains($0) ? $0 : nil } }
+    public static func price(_ text: String) -> Double? {
+        Double(text).flatMap { (0...priceMax).contains($0) ? $0 : nil }
+    }
 
     /// Formats a sum of prices with two to four decimals.
     public static func text(_ sum: Double) -> String {

@@ -55,7 +55,9 @@ final class EngineLink: Sendable {
                 input.errand = { [surroundings] in errand(&$0, surroundings) }
             }
             // The places of another leader's moves are reserved before any pod is placed.
-            if !state.hasResumed, state.policy?.status.rebalance?.moves.first?.startTime != nil { input.placementsMax = nil }
+            if !state.hasResumed, state.policy?.status.rebalance?.moves.first?.startTime != nil {
+                input.placementsMax = nil
+            }
             defer { state.isListed = isListed }
             return isListed && (!state.isListed || input.policy != nil || isChanged && state.reportsChanges)
         }

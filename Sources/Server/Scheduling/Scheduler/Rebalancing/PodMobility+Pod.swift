@@ -8,7 +8,8 @@ extension PodMobility {
     private static let safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict"
     private static let safeVolumes = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
     private static let optOuts = [
-        "karpenter.sh/do-not-disrupt", "karpenter.sh/do-not-evict", "descheduler.alpha.kubernetes.io/prefer-no-eviction",
+        "karpenter.sh/do-not-disrupt", "karpenter.sh/do-not-evict",
+        "descheduler.alpha.kubernetes.io/prefer-no-eviction",
     ]
 
     /// - Parameters:
@@ -18,7 +19,8 @@ extension PodMobility {
         self.init()
         ownerKind = owner?.kind ?? ""
         ownerName = owner?.name ?? ""
-        isReady = described.nodeName != nil && pod.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
+        isReady =
+            described.nodeName != nil && pod.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
         let annotations: [String: String] = pod.metadata.annotations
         if ownerKind == "DaemonSet" {
             anchor = .daemonSet
@@ -30,7 +32,9 @@ extension PodMobility {
             anchor = .localData
         } else if described.group != nil {
             anchor = .podGroup
-        } else if described.isTiedToNode || described.deviceClaims?.claims.contains(where: { $0.template == nil }) == true {
+        } else if described.isTiedToNode
+            || described.deviceClaims?.claims.contains(where: { $0.template == nil }) == true
+        {
             anchor = .pinned
         } else if owner != nil, ownerKind != "Job", !described.isReplica, annotations[Self.safeToEvict] != "true",
             ["Never", "OnFailure"].contains(pod.spec.restartPolicy)
@@ -52,7 +56,8 @@ extension PodMobility {
         return volumes.contains { volume in
             let source: CoreV1.VolumeSource = volume.volumeSource
             let isLocal: Bool =
-                source.hostPath != nil || source.ephemeral != nil || source.emptyDir.map { $0.medium != "Memory" } ?? false
+                source.hostPath != nil || source.ephemeral != nil
+                || source.emptyDir.map { $0.medium != "Memory" } ?? false
             return isLocal && !safe.contains(volume.name[...])
         }
     }

@@ -18,7 +18,8 @@ final class RebalanceMetrics: Sendable {
         switch outcome {
         case .freed: freedNodes.increment()
         case .failed: moves.withLock { $0["failed", default: 0] += 1 }
-        case .moved(let move, _, let node): moves.withLock { $0[node == move.to ? "as_planned" : "other_node", default: 0] += 1 }
+        case .moved(let move, _, let node):
+            moves.withLock { $0[node == move.to ? "as_planned" : "other_node", default: 0] += 1 }
         }
     }
 
@@ -32,7 +33,8 @@ final class RebalanceMetrics: Sendable {
                     MetricFamily.Sample([(name: "result", value: $0.key)], .integer($0.value))
                 }),
             MetricFamily(
-                "martlet_rebalance_freed_nodes_total", .counter, "Nodes that rebalancing has freed.", freedNodes.current),
+                "martlet_rebalance_freed_nodes_total", .counter, "Nodes that rebalancing has freed.", freedNodes.current
+            ),
             MetricFamily(
                 "martlet_rebalance_planned_moves", .gauge, "Moves of the current plan that have not ended.",
                 [MetricFamily.Sample([], .integer(Int64(plannedMoves.load(ordering: .relaxed))))]),

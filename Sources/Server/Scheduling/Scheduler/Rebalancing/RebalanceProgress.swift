@@ -160,7 +160,8 @@ struct RebalanceProgress {
             sources.insert(move.from)
             return sources.count <= Self.sourcesMax
         }
-        return Candidates(moves: Array(moves), countMax: countMax, leaving: Set(moves.map(\.uid) + running.map(\.move.uid)))
+        return Candidates(
+            moves: Array(moves), countMax: countMax, leaving: Set(moves.map(\.uid) + running.map(\.move.uid)))
     }
 
     /// Takes the engine's responses to candidates, and returns the moves whose pods are to be evicted.
@@ -251,7 +252,8 @@ struct RebalanceProgress {
                 running.remove(at: index)
                 giveUp(entry, now: now)
                 let minutes: Int64 = Self.moveDurationMax.components.seconds / 60
-                outcomes.append(.failed(entry.move, "pod \(entry.move.pod) has no ready replacement after \(minutes) minutes"))
+                outcomes.append(
+                    .failed(entry.move, "pod \(entry.move.pod) has no ready replacement after \(minutes) minutes"))
             }
         }
         return outcomes

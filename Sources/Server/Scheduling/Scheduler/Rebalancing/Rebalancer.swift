@@ -98,7 +98,8 @@ struct Rebalancer {
     }
 
     private mutating func observe() async {
-        guard let states = await ask({ [uptime = writer.time.uptime] engine, _ in engine.moveStates(now: uptime) }) else {
+        guard let states = await ask({ [uptime = writer.time.uptime] engine, _ in engine.moveStates(now: uptime) })
+        else {
             return
         }
         hasReservations = !progress.running.isEmpty || !progress.reservations.rooms.isEmpty

@@ -54,7 +54,8 @@ extension SchedulingWriter {
                 $0.name = name
                 $0.uid = name
             }
-            events.record(EventNote(.normal, about: node, "NodeFreed", "Rebalancing has moved all workloads off this node"))
+            events.record(
+                EventNote(.normal, about: node, "NodeFreed", "Rebalancing has moved all workloads off this node"))
         }
     }
 }

@@ -83,7 +83,8 @@ extension SchedulerEngine {
         }
         let moving: Set<String> = Set(reservations.places.values.map(\.move.uid))
         let healthy: Int = pods.values.count { other in
-            guard other.description.mobility.isReady, !other.description.isTerminating, budget.selects(other.description),
+            guard other.description.mobility.isReady, !other.description.isTerminating,
+                budget.selects(other.description),
                 case .placed(let node) = other.state
             else { return false }
             return table.nodes[node]?.description.isHealthy == true && !moving.contains(other.description.uid)

@@ -82,7 +82,8 @@ extension SchedulerEngine {
         for placed in placement.claims {
             guard let extended = placed.extended else { continue }
             var claim = DeviceClaimDescription(
-                uid: "simulated \(placed.uid)", owner: placement.uid, spec: extended.spec, allocation: placed.allocation)
+                uid: "simulated \(placed.uid)", owner: placement.uid, spec: extended.spec, allocation: placed.allocation
+            )
             claim.isForResources = true
             claim.users = [placement.uid]
             update(deviceClaim: claim, named: PodName(placement.pod.namespace, claim.uid), now: .zero)

@@ -80,7 +80,11 @@ extension SchedulerEngine {
             var ending: [Double] = own
             for pod in info.pods where !pod.description.keepsNodeInUse {
                 for (row, amount) in table.rows(of: pod) {
-                    if pod.description.belongsToNode { own[row] += Double(amount) } else { ending[row] += Double(amount) }
+                    if pod.description.belongsToNode {
+                        own[row] += Double(amount)
+                    } else {
+                        ending[row] += Double(amount)
+                    }
                 }
             }
             for row in 0..<table.rowCount {
@@ -168,5 +172,7 @@ extension NodeTable {
 
 extension String {
     /// Whether an extended resource counts whole GPUs, as `nvidia.com/gpu` and `gpu.intel.com/i915` do.
-    fileprivate var namesGPUResource: Bool { hasSuffix("/gpu") || self == "gpu.intel.com/i915" || self == "gpu.intel.com/xe" }
+    fileprivate var namesGPUResource: Bool {
+        hasSuffix("/gpu") || self == "gpu.intel.com/i915" || self == "gpu.intel.com/xe"
+    }
 }

@@ -24,7 +24,8 @@ public struct PlacementSimulation: ~Copyable {
 
     /// - Parameter strategy: Used for this simulation only.
     public init(of cluster: ClusterContents, strategy: any SchedulingStrategy) {
-        var engine = SchedulerEngine(.init(profiles: cluster.profiles, deviceSelectors: cluster.devices.selectors), strategy: strategy)
+        var engine = SchedulerEngine(
+            .init(profiles: cluster.profiles, deviceSelectors: cluster.devices.selectors), strategy: strategy)
         for node in cluster.nodes { engine.upsert(node) }
         for (name, volumes) in cluster.nodeVolumes { engine.update(volumes, ofNode: name) }
         for (name, labels) in cluster.namespaces { engine.update(namespace: name, labels: labels) }

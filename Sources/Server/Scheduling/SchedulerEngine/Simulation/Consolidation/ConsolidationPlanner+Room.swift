@@ -29,10 +29,12 @@ extension ConsolidationPlanner {
         let cache: ClassCache = engine.evaluate(pod.podClass)
         var fits: [ResourceAmounts: [Int]] = [:]
         var candidates: [(node: Int, pods: [PodEntry])] = []
-        for node in inUse.sorted() where cache.isResolvable(node) && engine.table.nodes[node]?.description.anchor == nil {
+        for node in inUse.sorted() where cache.isResolvable(node) && engine.table.nodes[node]?.description.anchor == nil
+        {
             var movable: [PodEntry] = []
             for other in tenants(of: node) where other.description.priority <= pod.description.priority {
-                guard moveIndex[other.number] == nil, anchor(of: other) == nil, hasRoom(other, except: node, &fits) else {
+                guard moveIndex[other.number] == nil, anchor(of: other) == nil, hasRoom(other, except: node, &fits)
+                else {
                     continue
                 }
                 movable.append(other)

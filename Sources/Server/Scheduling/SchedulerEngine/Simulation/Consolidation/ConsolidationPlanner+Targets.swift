@@ -131,7 +131,8 @@ extension ConsolidationPlanner {
             nodesByStatus[status, default: (0, node)].count += 1
         }
         var text = "fits on no other node in use"
-        if let usual = nodesByStatus.max(by: { ($0.value.count, $0.key.rawValue) < ($1.value.count, $1.key.rawValue) }) {
+        if let usual = nodesByStatus.max(by: { ($0.value.count, $0.key.rawValue) < ($1.value.count, $1.key.rawValue) })
+        {
             let reasons: [String] = engine.table.reasons(for: usual.key, NodeTrial(usual.value.example), pod.podClass)
             text += ": \(reasons.first ?? RejectionText.narrowed)"
         }

@@ -142,7 +142,9 @@ struct ConsolidationPlanner: ~Copyable {
     private mutating func prefer(_ nodes: [Int]) {
         let rows: Range<Int> = 0..<engine.table.rowCount
         let stride: Int = engine.table.stride
-        var missing: [Double] = rows.map { row in nodes.reduce(0) { $0 + Double(engine.table.requested[row * stride + $1]) } }
+        var missing: [Double] = rows.map { row in
+            nodes.reduce(0) { $0 + Double(engine.table.requested[row * stride + $1]) }
+        }
         for node in nodes {
             let offered: [Double] = rows.map { Double(engine.table.allocatable[$0 * stride + node]) }
             isPreferred[node] = anchors[node] != nil || rows.contains { missing[$0] > 0 && offered[$0] > 0 }
@@ -186,7 +188,8 @@ struct ConsolidationPlanner: ~Copyable {
         let isTarget: Bool = targets.contains(node)
         guard targets.count > (isTarget ? 1 : 0) else { return .init(.noRoom, "no other node in use accepts pods") }
         let rows: Range<Int> = 0..<engine.table.rowCount
-        var room: [Double] = knownRoom ?? rows.map { row in targets.reduce(0) { $0 + Double(max(0, engine.table.free(row, $1))) } }
+        var room: [Double] =
+            knownRoom ?? rows.map { row in targets.reduce(0) { $0 + Double(max(0, engine.table.free(row, $1))) } }
         knownRoom = room
         if isTarget { for row in rows { room[row] -= Double(max(0, engine.table.free(row, node))) } }
         for pod in pods {

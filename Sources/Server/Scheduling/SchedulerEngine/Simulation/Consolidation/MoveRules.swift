@@ -22,7 +22,9 @@ extension SchedulerEngine {
 }
 
 extension NodeDescription {
-    private static let unhealthyTaints: Set<String> = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"]
+    private static let unhealthyTaints: Set<String> = [
+        "node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable",
+    ]
     /// Of cordoned nodes, and of those that cluster-autoscaler or Karpenter is removing.
     private static let leavingTaints: Set<String> = [
         Taint.unschedulable.key, "ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption",
