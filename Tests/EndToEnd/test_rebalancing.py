@@ -178,7 +178,8 @@ def test_off_stops_at_once(cluster: Cluster) -> None:
 def test_off_needs_no_quotes_in_yaml(plane: ControlPlane, verb: str) -> None:
     Cluster(plane).rebalance(mode="Plan")
     head = "apiVersion: scheduling.martlet.dev/v1\nkind: SchedulingPolicy\nmetadata: {name: default}\n"
-    Kubectl(KUBECTLS["new"], plane)(*verb.split(), "-f-", stdin=head + "spec: {strategy: spread, rebalance: {mode: Off}}")
+    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl(*verb.split(), "-f-", stdin=head + "spec: {strategy: spread, rebalance: {mode: Off}}")
     assert plane.get(POLICY)["spec"]["rebalance"] == {"mode": "Off"}
 
 
@@ -264,8 +265,9 @@ def test_it_rebalances_with_the_api_server_and_the_controllers_of_kubernetes(tmp
         mixed.use(SERVER, "kubernetes")
         mixed.use(CONTROLLERS, "kubernetes")
         mixed.apply((ROOT / "packaging/kubernetes/scheduling-policy.yaml").read_text())
-        policy = {"apiVersion": "scheduling.martlet.dev/v1", "kind": "SchedulingPolicy", "metadata": {"name": "default"}}
-        mixed.until(lambda: mixed.must("POST", POLICY.removesuffix("/default"), {**policy, "spec": {}}))
+        kind = {"apiVersion": "scheduling.martlet.dev/v1", "kind": "SchedulingPolicy"}
+        policy = {**kind, "metadata": {"name": "default"}, "spec": {}}
+        mixed.until(lambda: mixed.must("POST", POLICY.removesuffix("/default"), policy))
         mixed.use(SCHEDULER, "martlet")
         mixed.start_nodes()
         cluster = Cluster(mixed)
