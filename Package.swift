@@ -354,7 +354,8 @@ targets += directory(
         uses: """
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
             AuthorizationWebhooks Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
-            KubeClient Kubernetes Logging Monitoring NodesProgram OpenIDConnect PKI Posix Registry Scheduler SchedulerEngine SimulatedNodes
+            KubeClient Kubernetes Logging Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix
+            Registry Scheduler SchedulerEngine SimulatedNodes
             CStrategyTemplates Store StoreCore StrategyHost Transport Validation Wire WireProgram
             """, onCallersExecutor, linker: standalone))
 

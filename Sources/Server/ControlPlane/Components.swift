@@ -77,7 +77,8 @@ struct Components: Sendable {
             ).run()
         }
         let ownCount = settings.simulatedNodes
-        guard backend.isShared else { return ownCount > 0 ? [Service(on: .everyMember) { await run(ownCount) }] : [] }
+        let hasNodes: Bool = ownCount > 0 || !settings.nodeTemplate.copied.isEmpty
+        guard backend.isShared else { return hasNodes ? [Service(on: .everyMember) { await run(ownCount) }] : [] }
         let client = clients(.server)
         let count = ClusterNodeCount(member: settings.name, count: ownCount, client: client, time: time, logger: logger)
         let recording = Service(on: .everyMember) { await count.record() }

@@ -21,6 +21,8 @@ public struct NodeTemplate: Sendable {
     public var isStrict = false
     /// Duration of a node's lease. As a kubelet, the node renews it after a quarter of this time.
     public var leaseSeconds = Self.leaseSecondsUsual
+    /// Nodes that exist already, and are simulated in addition.
+    public var copied = CopiedNodes()
 
     public static let leaseSecondsUsual = 40
     public static let leaseSecondsRange = 1...86_400
@@ -49,15 +51,19 @@ struct NodeLocation: Hashable, Sendable {
     let index: Int
     let name: String
     let zone: String?
+    /// Nil unless the node is copied from another cluster.
+    let original: CopiedNodes.Original?
 
-    init(_ index: Int, _ shape: NodeTemplate) {
+    init(_ index: Int, _ shape: NodeTemplate, name: String? = nil) {
         self.index = index
-        name = "\(shape.namePrefix)\(index + 1)"
+        self.name = name ?? "\(shape.namePrefix)\(index + 1)"
+        original = shape.copied.originals[self.name]
         zone = shape.zones > 0 ? "zone-\(index % shape.zones + 1)" : nil
     }
 
     /// Address of the node itself, in 172.16.0.0/12.
     var hostIP: String {
+        if let address = original?.hostIP { return address }
         let number = index + 1
         return "172.\(16 + number >> 16).\(number >> 8 & 255).\(number & 255)"
     }
@@ -95,11 +101,31 @@ extension NodeLocation {
         return labels.merging(shape.labels) { _, own in own }
     }
 
-    /// The status of a healthy node with the properties of the template.
+    /// The status of a healthy node with the properties of the template. A copied node keeps its properties and health.
     func status(
         _ shape: NodeTemplate, before: CoreV1.NodeStatus, now: Timestamp
     ) -> CoreV1.NodeStatus {
         var status = before
+        if original == nil { setProperties(shape, &status) }
+        for (type, value, reason, message) in Self.health {
+            let old = before.conditions.first { $0.type == type }
+            let copied = original?.conditions.first { $0.type == type }
+            let condition = CoreV1.NodeCondition {
+                $0.type = type
+                $0.status = copied?.status ?? value
+                $0.reason = copied?.reason ?? reason
+                $0.message = copied?.message ?? message
+                $0.lastHeartbeatTime = now.wholeSeconds
+                $0.lastTransitionTime =
+                    old?.status == $0.status ? old?.lastTransitionTime : now.wholeSeconds
+            }
+            status.conditions.removeAll { $0.type == type }
+            status.conditions.append(condition)
+        }
+        return status
+    }
+
+    private func setProperties(_ shape: NodeTemplate, _ status: inout CoreV1.NodeStatus) {
         status.capacity = [
             "cpu": shape.cpu, "memory": shape.memory, "pods": Quantity(shape.pods),
             "ephemeral-storage": Quantity(100 << 30, format: .binarySI),
@@ -110,21 +136,6 @@ extension NodeLocation {
         status.nodeInfo = info(shape)
         status.declaredFeatures = Self.features
         status.features = CoreV1.NodeFeatures { $0.supplementalGroupsPolicy = true }
-        for (type, value, reason, message) in Self.health {
-            let old = before.conditions.first { $0.type == type }
-            let condition = CoreV1.NodeCondition {
-                $0.type = type
-                $0.status = value
-                $0.reason = reason
-                $0.message = message
-                $0.lastHeartbeatTime = now.wholeSeconds
-                $0.lastTransitionTime =
-                    old?.status == value ? old?.lastTransitionTime : now.wholeSeconds
-            }
-            status.conditions.removeAll { $0.type == type }
-            status.conditions.append(condition)
-        }
-        return status
     }
 
     /// Whether the node is ready and has the properties of the template.

@@ -55,9 +55,9 @@ public final class SimulatedNodes: Sendable {
         count: Int, shape: NodeTemplate = NodeTemplate(), clients: ClientFactory, reader: (any APIClient)? = nil,
         watching: Watching = .together, time: any TimeSource = SystemTime(), logger: Logger
     ) {
-        precondition((0...NodeTemplate.countMax).contains(count), "as many nodes have addresses")
+        precondition((0...NodeTemplate.countMax - shape.copied.count).contains(count), "as many nodes have addresses")
         self.shape = shape
-        let places = (0..<count).map { NodeLocation($0, shape) }
+        let places = NodeLocation.all(count: count, shape)
         self.places = places
         indexByName = Dictionary(uniqueKeysWithValues: places.map { ($0.name, $0.index) })
         let nodeClients: [any APIClient] = places.map { clients(.node($0.name)) }
@@ -88,7 +88,7 @@ public final class SimulatedNodes: Sendable {
         heartbeats = Workers(time: time)
         let blank = State(
             pools: places.map { AddressPool(numberMax: $0.network.podsMax) },
-            beats: Array(repeating: nil, count: count))
+            beats: Array(repeating: nil, count: places.count))
         state = Mutex(blank)
     }
 
@@ -143,7 +143,7 @@ public final class SimulatedNodes: Sendable {
         } else if let number = places[index].network.number(of: pod.status.podIP) {
             state.withLock { $0.pools[index].record(number, of: pod.metadata.uid) }
         }
-        if change.new != nil { podWork.add(IndexedKey(index: index, subject: change.key)) }
+        if change.new != nil, !shape.copied.leavesAlone(pod) { podWork.add(IndexedKey(index: index, subject: change.key)) }
     }
 
     private func work(on podKey: IndexedKey) async -> Workers<IndexedKey>.Outcome {
@@ -180,7 +180,7 @@ public final class SimulatedNodes: Sendable {
             used.merge(allocated.isEmpty ? PodAmounts(other).requests : allocated, uniquingKeysWith: +)
         }
         let allocatable = ["cpu": shape.cpu, "memory": shape.memory, "pods": Quantity(shape.pods)]
-        return NodeLoad(allocatable: allocatable, used: used)
+        return NodeLoad(allocatable: places[index].original?.allocatable ?? allocatable, used: used)
     }
 
     private func address(of pod: CoreV1.Pod, _ index: Int) -> String? {
@@ -191,6 +191,7 @@ public final class SimulatedNodes: Sendable {
         }
         // A pod keeps its address, whoever assigned it, so that two processes never overwrite each other's.
         if place.network.number(of: pod.status.podIP) != nil { return pod.status.podIP }
+        if place.original != nil, !pod.status.podIP.isEmpty { return pod.status.podIP }
         let uid = pod.metadata.uid
         let number = state.withLock { $0.pools[index].allocate(uid) }
         // The pod's deletion may have been noticed since it was read.

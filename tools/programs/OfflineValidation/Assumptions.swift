@@ -5,8 +5,8 @@ import Manifests
 import Wire
 
 /// What the target cluster is assumed to have if the files do not say.
-enum Assumptions {
-    /// Returns the service account, the priority class and the runtime class that admission looks up for a pod.
+package enum Assumptions {
+    /// Returns none for other objects than pods.
     static func prerequisites(of manifest: Manifest, in namespace: String) -> [Message] {
         guard manifest.identity.qualifiedKind == "Pod" else { return [] }
         let decoded: DecodedObject
@@ -14,7 +14,11 @@ enum Assumptions {
         do { decoded = try ObjectCodec.decode(manifest.bytes, manifest.isProtobuf ? .protobuf : .json) } catch {
             return []
         }
-        guard let spec = CoreV1.Pod(decoded.object)?.spec else { return [] }
+        return CoreV1.Pod(decoded.object).map { prerequisites(of: $0.spec, in: namespace) } ?? []
+    }
+
+    /// Returns the service account, the priority class and the runtime class that admission looks up for a pod.
+    package static func prerequisites(of spec: CoreV1.PodSpec, in namespace: String) -> [Message] {
         let account = CoreV1.ServiceAccount {
             $0.metadata.namespace = namespace
             $0.metadata.name = [spec.serviceAccountName, spec.serviceAccount].first { !$0.isEmpty } ?? "default"

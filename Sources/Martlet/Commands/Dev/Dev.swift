@@ -19,6 +19,10 @@ struct Dev: AsyncParsableCommand, ServingCommand {
 
                 martlet dev --simulated-strict --apply deploy/ -- kubectl rollout status deployment/web --timeout 30s
 
+            --from starts a twin of any cluster, to rehearse a change:
+
+                martlet dev --from ~/.kube/config -- kubectl drain node-7 --ignore-daemonsets
+
             Without a command, paste the second line of the output into another terminal:
 
                 ready https://127.0.0.1:40123 kubeconfig=/tmp/martlet-dev-x7K2aq/admin.kubeconfig after 0.112 s
@@ -27,8 +31,8 @@ struct Dev: AsyncParsableCommand, ServingCommand {
             Ctrl-C stops the control plane. With --merge-kubeconfig, kubectl uses it in every terminal.
             """)
 
-    @Option(help: "Number of nodes to simulate.")
-    var simulatedNodes = 3
+    @Option(help: "Number of nodes to simulate. Default: 3, or only the copied nodes with --from.")
+    var simulatedNodes: Int?
     @Option(help: "HTTPS address of the API server. Port 0 selects a free port.")
     var listen = "127.0.0.1:0"
     @Flag(
@@ -36,6 +40,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
             "Add the context martlet to kubectl's kubeconfig file and make it the current context. It is removed at the"
                 + " end."))
     var mergeKubeconfig = false
+    @OptionGroup var source: TwinSource
     @OptionGroup var manifests: InitialManifests
     @OptionGroup var flags: ServerFlags
     @Argument(parsing: .postTerminator, help: "Command to run, with its arguments, after --.")
@@ -46,6 +51,8 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     mutating func run() async throws {
         let started = ContinuousClock.now
         let launcher = Launcher()
+        // There is nothing to clean up yet, so a signal may end the process.
+        var twin: Twin? = try await readTwin()
         let signals = Signals(endsAtHangup: true)
         defer { withExtendedLifetime(signals) {} }
         let relay = SignalRelay(signals.arrivals)
@@ -61,8 +68,9 @@ struct Dev: AsyncParsableCommand, ServingCommand {
             Files.removeAbandonedDirectories(prefix: Self.directoryPrefix)
             let directory = try Files.makeTemporaryDirectory(prefix: Self.directoryPrefix)
             do {
-                let plane = try await start(in: directory, signals)
-                status = try await run(plane, relay, inherited, since: started)
+                let nodeCount: Int = addedNodeCount + (twin?.nodes.readyCount ?? 0)
+                let plane = try await start(in: directory, as: twin.take(), signals)
+                status = try await run(plane, nodeCount, relay, inherited, since: started)
             } catch {
                 try Files.removeDirectory(directory)
                 throw error
@@ -72,18 +80,30 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         throw ExitCode(status)
     }
 
-    private func start(in directory: String, _ signals: Signals) async throws -> ControlPlane {
-        let settings = try settings(directory)
+    private var addedNodeCount: Int { simulatedNodes ?? (source.from.isEmpty ? 3 : 0) }
+
+    private func readTwin() async throws -> Twin? {
+        // Invalid flags are reported before a long read. Any existing directory does for that.
+        if !source.from.isEmpty { try Twin.check(try settings("/")) }
+        guard let twin = try await source.read(addedNodeCount: addedNodeCount) else { return nil }
+        for line in [twin.summary] + twin.notes { LogOutput.writeLine(line.filter { $0 >= " " }) }
+        return twin
+    }
+
+    private func start(in directory: String, as twin: consuming Twin?, _ signals: Signals) async throws -> ControlPlane {
+        var settings = try settings(directory)
+        try twin?.install(in: &settings, scalesPods: flags.controllers.controllerNames.contains("horizontal"))
         settings.startLogging()
         return try await ControlPlane.start(settings, rereads: signals.hangups)
     }
 
     private func run(
-        _ plane: ControlPlane, _ signals: SignalRelay, _ inherited: Set<Int32>, since started: ContinuousClock.Instant
+        _ plane: ControlPlane, _ nodeCount: Int, _ signals: SignalRelay, _ inherited: Set<Int32>,
+        since started: ContinuousClock.Instant
     ) async throws -> Int32 {
         let result: Result<Int32, any Error>
         do {
-            try await plane.waitForNodes(simulatedNodes, while: { signals.firstWaiting == nil })
+            try await plane.waitForNodes(nodeCount, while: { signals.firstWaiting == nil })
             if signals.firstWaiting == nil { try await manifests.load(kubeconfig: plane.adminKubeconfig) }
             if let signal = signals.firstWaiting {
                 result = .success(command.isEmpty ? 0 : 128 + signal)
@@ -98,9 +118,12 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     /// The settings of `martlet serve` for a control plane that is removed at its end.
     private func settings(_ directory: String) throws -> Settings {
         var serve = try Serve.parse([])
-        (serve.dataDir, serve.listen, serve.simulatedNodes) = (directory, listen, simulatedNodes)
+        (serve.dataDir, serve.listen, serve.simulatedNodes) = (directory, listen, addedNodeCount)
         serve.flags = flags
         serve.flags.unsafeNoFsync = true
+        if !source.from.isEmpty, flags.controllers.cloudProvider == nil, flags.controllers.loadBalancerCidr == nil {
+            serve.flags.controllers.loadBalancerCidr = ControllerFlags.simulatedLoadBalancers
+        }
         var settings = try Settings(serve)
         settings.log.isQuiet = true
         return settings

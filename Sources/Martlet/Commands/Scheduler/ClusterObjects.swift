@@ -21,29 +21,35 @@ struct ClusterObjects {
     /// The files or the server.
     let source: String
     var objects: [Message] = []
+    /// With `keepsAll`, the JSON of the objects whose kind is not built in.
+    private(set) var otherObjects: [[UInt8]] = []
     /// What is missing, and how that changes results.
     var gaps: [String] = []
     /// Whether a kind without objects may have been left out.
     private(set) var isDump = false
 
-    /// - Parameter paths: Dumps, directories with dumps, snapshots or data directories. `-` is standard input.
-    init(from paths: [String]) throws {
+    /// - Parameters:
+    ///   - paths: Dumps, directories with dumps, snapshots or data directories. `-` is standard input.
+    ///   - keepsAll: Whether the objects of all kinds are kept.
+    init(from paths: [String], keepsAll: Bool = false) throws {
         source = paths.map { $0 == "-" ? "standard input" : $0 }.joined(separator: ", ")
-        var dump = ClusterDump()
+        var dump = ClusterDump(keepsAll: keepsAll)
         for path in paths {
             let isDirectory: Bool = Files.isDirectory(path)
             let files: [String] = isDirectory ? try Self.dumpFiles(in: path) : [path]
             if isDirectory ? files.isEmpty : Self.isBinary(path) {
-                try addStore(path)
+                if keepsAll { try addWholeStore(path) } else { try addStore(path) }
             } else {
                 for file in files { try Self.read(file, into: &dump) }
                 isDump = true
             }
         }
         objects += dump.objects
-        gaps = dump.unreadable.sorted { $0.key < $1.key }.map {
+        otherObjects += dump.otherObjects
+        gaps += dump.unreadable.sorted { $0.key < $1.key }.map {
             "Objects of the kind \($0.key) are ignored (\($0.value)): this API version is not supported."
         }
+        gaps += dump.kindsWithUnknownFields.sorted().map { "Unknown or duplicate fields of the kind \($0) are ignored." }
     }
 
     init(of config: Kubeconfig) async throws {
@@ -135,6 +141,19 @@ struct ClusterObjects {
     }
 
     // MARK: Snapshots
+
+    private mutating func addWholeStore(_ path: String) throws {
+        let contents = try OfflineLog.open(path).contents()
+        let stored = try StoredObjects(contents, at: nil)
+        var unreadable: [String] = []
+        try contents.forEachEntry(in: .prefix(Array("/registry/".utf8)), at: nil) { key, value, _ in
+            guard let object = stored.object(value, of: key) else { return unreadable.append(key.text) }
+            if object.type.isCustom { otherObjects.append(ObjectCodec.encode(object, .json)) } else { objects.append(object) }
+        }
+        if let first = unreadable.first {
+            gaps.append("Encrypted or unknown objects are ignored (\(unreadable.count)), such as \(first).")
+        }
+    }
 
     private mutating func addStore(_ path: String) throws {
         let contents = try OfflineLog.open(path).contents()

@@ -49,6 +49,10 @@ struct StoredObjects {
 
     /// Returns nil if the value is not an object of a known kind.
     func json(_ value: RawSpan, of key: RawSpan) -> String? {
+        object(value, of: key).map { String(decoding: ObjectCodec.encode($0, .json), as: UTF8.self) }
+    }
+
+    func object(_ value: RawSpan, of key: RawSpan) -> Message? {
         let parts = key.text.split(separator: "/", maxSplits: 4)
         guard parts.count == 5, parts[0] == "registry" else { return nil }
         do throws(ProtobufError) {
@@ -56,8 +60,7 @@ struct StoredObjects {
             var type = types[path]
             if type == nil { type = types["\(path)/\(try StoredForm(of: value).version)"] }
             guard let type else { return nil }
-            let object = try ObjectCodec.message(value, as: type)
-            return String(decoding: ObjectCodec.encode(object, .json), as: UTF8.self)
+            return try ObjectCodec.message(value, as: type)
         } catch {
             return nil  // Printed as bytes.
         }

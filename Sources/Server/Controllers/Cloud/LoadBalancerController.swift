@@ -34,6 +34,8 @@ public struct LoadBalancerController: Controller {
         await loop.run { key throws(APIError) in
             guard let service = services.view(CoreV1.Service.self, key), let task = service.loadBalancerTask
             else { return nil }
+            let hasAddress: Bool = !service.status.loadBalancer.ingress.isEmpty
+            if context.settings.keepsLoadBalancers, task == .ensure, hasAddress { return nil }
             let writes: [Write]
             do throws(CloudError) {
                 writes = try await Self.writes(task, service, cloud, hasNodes: nodes.count > 0)

@@ -109,7 +109,7 @@ extension Definition {
     }
 
     /// The type of the objects in one version, as clients address them.
-    func type(version: String) -> MessageType {
+    package func type(version: String) -> MessageType {
         let names = status.acceptedNames
         let parts = spec.versions.first { $0.name == version }?.subresources
         let verbs = ["get", "patch", "update"]
@@ -133,7 +133,7 @@ extension Definition {
 
     /// The version in which controllers read the objects: the storage version if it is served, because it needs no
     /// conversion.
-    var observedVersion: String? {
+    package var observedVersion: String? {
         let served = spec.versions.filter(\.served)
         return (served.first(where: \.storage) ?? served.first)?.name
     }

@@ -151,6 +151,7 @@ public struct GarbageCollector: Controller {
 
     /// Returns whether the owner that a reference names exists on the server.
     private func exists(_ owner: OwnerAddress) async throws(APIError) -> Bool {
+        if context.settings.absentOwners.contains(owner.uid) { return true }
         let address = ResourceAddress(
             owner.type, namespace: owner.key.namespace, name: owner.key.name)
         do throws(APIError) {

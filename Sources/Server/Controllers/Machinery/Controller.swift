@@ -69,6 +69,12 @@ public struct ControllerSettings: Sendable {
     public var cloud: (any CloudProvider)?
     /// Whether the cloud needs a route to each node's pods.
     public var hasCloudRoutes = false
+    /// Whether Services keep a load balancer address that they have, as in a copy of another cluster.
+    public var keepsLoadBalancers = false
+    /// Whether ``HostPathProvisioner`` stands in for the provisioners of all storage classes.
+    public var provisionsAllClasses = false
+    /// The UIDs of owners that a copy of another cluster lacks. Their dependents are not garbage collected.
+    public var absentOwners: Set<String> = []
     /// Returns a time zone by name, such as `Europe/Paris`; nil if the machine does not know it.
     public var timeZone: @Sendable (String) -> TimeZoneRules? = { $0 == "UTC" ? .utc : nil }
     /// The parts of the API that are switched on.

@@ -87,6 +87,10 @@ public struct VolumeBinder: Controller {
         let className = claim.storageClass ?? ""
         var observed = ObservedClaim(claim: claim)
         observed.storageClass = classes.view(StorageV1.StorageClass.self, ObjectKey(name: className))
+        if context.settings.provisionsAllClasses, observed.storageClass?.provisioner != "kubernetes.io/no-provisioner" {
+            observed.storageClass?.provisioner = HostPathProvisioner.name
+            observed.storageClass?.mountOptions = []
+        }
         if claim.spec.volumeName.isEmpty {
             observed.volumes =
                 volumes.views(CoreV1.PersistentVolume.self, Self.freeVolume, className)

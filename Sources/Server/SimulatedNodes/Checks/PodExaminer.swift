@@ -75,7 +75,8 @@ final class PodExaminer: Sendable {
         _ pod: CoreV1.Pod, _ client: any APIClient, _ pods: Informer
     ) async throws(APIError) -> PodProblem? {
         let checks = AdmissionChecks(pod: pod)
-        if let problem = checks.problem(onSystem: shape.labels[AdmissionChecks.systemLabel] ?? "linux") {
+        let copied: String? = shape.copied.originals[pod.spec.nodeName]?.system
+        if let problem = checks.problem(onSystem: copied ?? shape.labels[AdmissionChecks.systemLabel] ?? "linux") {
             return problem
         }
         guard !pod.status.isScheduled else { return nil }

@@ -14,6 +14,8 @@ public struct AdmissionSettings: Sendable {
     /// Whether to skip a webhook whose pods are all on simulated nodes, with a warning. Such nodes run no containers,
     /// so the webhook cannot respond.
     public var skipsSimulatedWebhooks = true
+    /// Whether all webhooks, services and nodes count as simulated. Those in a copy of another cluster are not its own.
+    public var isIsolated = false
     /// If nil, every call fails.
     public var webhookClient: (any WebhookClient)?
     /// Defaults and exemptions of the plugin PodSecurity.

@@ -8,7 +8,7 @@ package struct KeyLayout: Sendable {
     /// The prefix of all keys of the cluster, with a trailing slash.
     let prefix: [UInt8]
 
-    init(cluster: String) { prefix = Array("/registry/\(cluster)/".utf8) }
+    package init(cluster: String) { prefix = Array("/registry/\(cluster)/".utf8) }
 
     /// Returns the key that a transaction writes to allocate `name` to an object. It contains no object.
     func claim(of name: String) -> [UInt8] {
@@ -18,7 +18,7 @@ package struct KeyLayout: Sendable {
     /// The range of all objects of the cluster.
     var all: KeyRange { .prefix(prefix) }
 
-    func key(_ type: MessageType, _ resource: Resource, namespace: String?, name: String) -> [UInt8] {
+    package func key(_ type: MessageType, _ resource: Resource, namespace: String?, name: String) -> [UInt8] {
         var key = collection(type, resource, namespace: namespace)
         key.append(contentsOf: name.utf8)
         return key

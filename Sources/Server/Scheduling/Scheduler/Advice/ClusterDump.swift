@@ -16,20 +16,29 @@ public struct ClusterDump {
     /// How many objects of a kind that matters have an API version that cannot be read, by version and kind.
     public private(set) var unreadable: [String: Int] = [:]
 
-    public init() {}
+    /// With `keepsAll`, the JSON of the objects whose kind is not built in.
+    public private(set) var otherObjects: [[UInt8]] = []
+    /// With `keepsAll`, the kinds of objects that have lost fields which this version of Kubernetes lacks.
+    public private(set) var kindsWithUnknownFields: Set<String> = []
+    private let keepsAll: Bool
+
+    /// - Parameter keepsAll: Whether the objects of all kinds are kept.
+    public init(keepsAll: Bool = false) { self.keepsAll = keepsAll }
 
     /// Adds the objects of a file. Those of other kinds are skipped.
     public mutating func add(_ file: [UInt8]) throws(DumpError) {
-        var read = ClusterDump()
+        var read = ClusterDump(keepsAll: keepsAll)
         do throws(DumpError) { try read.add(DumpParts(Documents.utf8(file))) } catch {
             // Items that refer to each other's anchors, as some YAML libraries write them, can only be parsed together.
             guard error.problem != DumpError.cutOff, let documents = try? Documents.split(file),
                 documents.allSatisfy({ $0.issue == nil })
             else { throw error }
-            read = ClusterDump()
+            read = ClusterDump(keepsAll: keepsAll)
             do throws(DumpError) { for document in documents { try read.add(DumpParts(document.json)) } } catch _ { throw error }
         }
         objects += read.objects
+        otherObjects += read.otherObjects
+        kindsWithUnknownFields.formUnion(read.kindsWithUnknownFields)
         unreadable.merge(read.unreadable, uniquingKeysWith: +)
     }
 
@@ -63,16 +72,21 @@ public struct ClusterDump {
     ) throws(DumpError) {
         do throws(DecodeError) {
             let decoded: DecodedObject = try ObjectCodec.decode(object, parts.isJSON ? .json : .yaml, default: type)
-            if StoredCluster.kinds.contains(decoded.object.type) { objects.append(decoded.object) }
+            if keepsAll || StoredCluster.kinds.contains(decoded.object.type) { objects.append(decoded.object) }
+            if keepsAll, !decoded.issues.isEmpty { kindsWithUnknownFields.insert(decoded.kind) }
         } catch {
             switch error {
+            case .unknownKind where keepsAll:
+                do { otherObjects.append(parts.isJSON ? object : try Value(yaml: object).json) } catch {
+                    throw parts.error(at: offset, "the object that begins here cannot be read: \(error)")
+                }
             case .unknownKind(let apiVersion, let kind):
                 let group: Substring = apiVersion.contains("/") ? apiVersion.prefix { $0 != "/" } : ""
                 if StoredCluster.kinds.contains(where: { $0.kind == kind && $0.group == group }) {
                     unreadable["\(apiVersion) \(kind)", default: 0] += 1
                 }
             case .malformed(let problem, let apiVersion, let kind):
-                guard let type = Schema.kind(apiVersion, kind), StoredCluster.kinds.contains(type) else { return }
+                guard let type = Schema.kind(apiVersion, kind), keepsAll || StoredCluster.kinds.contains(type) else { return }
                 throw parts.error(at: offset, "the \(kind) that begins here cannot be read: \(problem)")
             case .unrecognized(let problem): throw parts.error(at: offset, "this is not a Kubernetes object: \(problem)")
             case .tooBig: throw parts.error(at: offset, "the object that begins here is too large")

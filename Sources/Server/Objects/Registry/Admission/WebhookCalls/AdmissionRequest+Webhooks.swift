@@ -113,14 +113,17 @@ extension AdmissionRequest {
 
     /// Adds a warning, unless the user had the same one a short time ago.
     private func warnOfSimulated(_ webhook: Webhook) {
-        guard case .service(let namespace, let name, _, _) = webhook.place else { return }
-        let service = "\(namespace)/\(name)"
+        var service: String = webhook.name
+        var text = "the admission webhook \(webhook.name.quoted) is not called: this cluster is a copy"
+        if case .service(let namespace, let name, _, _) = webhook.place {
+            service = "\(namespace)/\(name)"
+            text =
+                "the admission webhooks of service \(service.quoted) are not called: its pods are on simulated nodes, "
+                + "which run no containers"
+        }
         let isDue = registry.admission.simulatedWebhooks.isDue(
             operation.caller.name, service: service, now: registry.environment.now())
-        guard isDue else { return }
-        operation.warnings.add(
-            "the admission webhooks of service \(service.quoted) are not called: its pods are on simulated nodes, "
-                + "which run no containers")
+        if isDue { operation.warnings.add(text) }
     }
 }
 

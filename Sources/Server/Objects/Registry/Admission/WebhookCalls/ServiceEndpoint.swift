@@ -28,6 +28,7 @@ extension Registry {
     package func endpoint(
         ofService name: String, in namespace: String, port: Int
     ) throws(ServiceEndpointError) -> ServiceEndpoint {
+        if admission.settings.isIsolated { return .simulated }
         do throws(APIError) {
             guard let service: CoreV1.Service = try find(namespace: namespace, name: name) else {
                 throw .failure("service \(name.quoted) not found")
@@ -86,6 +87,7 @@ extension Registry {
     }
 
     package func isSimulated(node name: String?) throws(APIError) -> Bool {
+        if admission.settings.isIsolated { return true }
         guard let name, !name.isEmpty, let node: CoreV1.Node = try find(namespace: nil, name: name)
         else { return false }
         return node.isSimulated

@@ -29,6 +29,7 @@ struct WebhookPost {
 
     /// - Throws: If the service has no endpoint.
     func route() throws(WebhookFailure) -> Route {
+        if registry.admission.settings.isIsolated { return .simulated }
         switch place {
         case .none:
             throw WebhookFailure("webhook configuration must have either service or URL")

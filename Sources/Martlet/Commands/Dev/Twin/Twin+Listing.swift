@@ -1,0 +1,76 @@
+import APIClient
+import APIErrors
+import Controllers
+import Kubernetes
+import Manifests
+import Wire
+
+extension Twin {
+    private static let pageObjectsMax = 500
+    private static let attemptsMax = 10
+
+    /// Adds all that a client may list. Sends only GET requests, and none for an extension API server.
+    ///
+    /// - Throws: Also if nodes or pods cannot be listed.
+    mutating func addAll(listedBy client: any APIClient) async throws {
+        var forbidden: [String] = []
+        for type in try await builtInTypes(of: client) { try await addAll(of: type, client, &forbidden) }
+        // In the storage version, which needs no conversion webhook.
+        for definition in definitions.values {
+            guard let version = definition.observedVersion else { continue }
+            try await addAll(of: definition.type(version: version), client, &forbidden)
+        }
+        guard !forbidden.isEmpty else { return }
+        notes.append("You may not list these resources, so they are missing: \(Self.abridged(forbidden)).")
+    }
+
+    /// Returns each resource of Kubernetes' own groups in the first version that both servers have.
+    private mutating func builtInTypes(of client: any APIClient) async throws(APIError) -> [MessageType] {
+        var types: [String: MessageType] = [:]
+        var served: Set<String> = []
+        for apiVersion in try await client.apiVersions() {
+            let version = ObjectIdentity(apiVersion: apiVersion, kind: "")
+            guard !version.isCustom, version.group != "metrics.k8s.io" else { continue }
+            for (kind, resource) in try await client.resources(of: apiVersion) {
+                let name: String = ObjectIdentity(apiVersion: apiVersion, kind: kind).qualifiedKind
+                guard resource.verbs.contains("list"), !Self.localKinds.contains(name) else { continue }
+                served.insert(name)
+                if types[name] == nil { types[name] = Schema.kind(apiVersion, kind) }
+            }
+        }
+        let unknown: Set<String> = served.subtracting(types.keys)
+        if !unknown.isEmpty { notes.append("Martlet serves no version of these kinds: \(Self.abridged(unknown)).") }
+        // Nodes first, so that a missing permission is reported at once.
+        return types.sorted { ($0.key == "Node" ? "" : $0.key) < ($1.key == "Node" ? "" : $1.key) }.map(\.value)
+    }
+
+    private mutating func addAll(of type: MessageType, _ client: any APIClient, _ forbidden: inout [String]) async throws {
+        let name: String = type.resource?.name ?? type.kind
+        var options = ListOptions(limit: Self.pageObjectsMax)
+        var count = 0
+        do {
+            repeat {
+                Progress.show("Listing \(name): \(count)")
+                let page: ObjectList = try await Self.page(of: type, options, client)
+                for item in page.items { try add(item.tree()) }
+                count += page.items.count
+                options.continuation = page.continuation
+            } while options.continuation != nil
+        } catch let error as APIError where type !== CoreV1.Node.messageType && type !== CoreV1.Pod.messageType {
+            if error.code == 403 { return forbidden.append(name) }
+            guard type.isCustom else { throw error }
+            notes.append("\(name).\(type.group) cannot be listed, so they are missing: \(error.message)")
+        }
+    }
+
+    /// Repeats the request while the server is busy.
+    private static func page(of type: MessageType, _ options: ListOptions, _ client: any APIClient) async throws -> ObjectList {
+        for _ in 1..<attemptsMax {
+            do throws(APIError) { return try await client.list(ResourceAddress(type), options) } catch {
+                guard error.code == 429 else { throw error }
+            }
+            try await Task.sleep(for: .seconds(1))
+        }
+        return try await client.list(ResourceAddress(type), options)
+    }
+}
