@@ -65,6 +65,8 @@ extension NodeLocation {
     static func all(count: Int, _ shape: NodeTemplate) -> [NodeLocation] {
         let originals: [String: CopiedNodes.Original] = shape.copied.originals
         let free = (1...).lazy.map { "\(shape.namePrefix)\($0)" }.filter { originals[$0] == nil }
-        return (Array(free.prefix(count)) + originals.keys.sorted()).enumerated().map { NodeLocation($0, shape, name: $1) }
+        return (Array(free.prefix(count)) + originals.keys.sorted()).enumerated().map {
+            NodeLocation($0, shape, name: $1)
+        }
     }
 }

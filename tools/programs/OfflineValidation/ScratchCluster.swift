@@ -170,23 +170,3 @@ final class ScratchCluster {
         return try response.object?.tree() ?? object
     }
 }
-
-/// A disk for files that need not survive a crash.
-private struct UnsyncedDisk: Disk {
-    private let disk = PosixDisk()
-
-    func create(_ path: String, bytes: Int, isWritten: Bool) throws(StoreError) -> Int32 {
-        try disk.create(path, bytes: bytes, isWritten: false)
-    }
-
-    func open(_ path: String) throws(StoreError) -> Int32 { try disk.open(path) }
-
-    func write(_ bytes: RawSpan, to descriptor: Int32, at offset: Int) throws(StoreError) {
-        try disk.write(bytes, to: descriptor, at: offset)
-    }
-
-    func rename(_ path: String, to other: String) throws(StoreError) { try disk.rename(path, to: other) }
-    func remove(_ path: String) throws(StoreError) { try disk.remove(path) }
-    func sync(_ descriptor: Int32) {}
-    func syncDirectory(_ path: String) {}
-}

@@ -90,7 +90,8 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         return twin
     }
 
-    private func start(in directory: String, as twin: consuming Twin?, _ signals: Signals) async throws -> ControlPlane {
+    private func start(in directory: String, as twin: consuming Twin?, _ signals: Signals) async throws -> ControlPlane
+    {
         var settings = try settings(directory)
         try twin?.install(in: &settings, scalesPods: flags.controllers.controllerNames.contains("horizontal"))
         settings.startLogging()

@@ -53,10 +53,10 @@ struct Cluster: Sendable {
         await connection.shutdown()
     }
 
-    /// Sends an empty batch. If the server cannot be reached, the first request over HTTP says so.
+    /// Asks for no objects. If the server cannot be reached, the first request over HTTP says so.
     private static func hasBulkService(_ kubeconfig: Kubeconfig) async throws -> Bool {
         let call: GRPCClientCall
-        do { call = try await GRPCClientCall.begin("Write", kubeconfig: kubeconfig) } catch is Failure { return false }
+        do { call = try await GRPCClientCall.begin("Read", kubeconfig: kubeconfig) } catch is Failure { return false }
         await call.finish(with: [])
         var code = GRPCStatus.Code.ok
         do throws(GRPCStatus) { try await call.forEachMessage { _ in } } catch { code = error.code }

@@ -5,8 +5,8 @@ enum CreationOrder: Comparable {
     case namespaces, definitions
     /// What admission looks up for claims, pods and role bindings, and the volumes that claims name.
     case prerequisites
-    /// Before a StatefulSet or an operator can create an empty claim of the same name.
-    case claims
+    /// Before the pods that use them, and before a StatefulSet or an operator can create an empty one of the same name.
+    case mounted
     case others
     /// What sends requests to a Service, which may not have its pods yet.
     case extensions
@@ -20,7 +20,7 @@ enum CreationOrder: Comparable {
                 "PriorityClass.scheduling.k8s.io", "RuntimeClass.node.k8s.io", "Role.rbac.authorization.k8s.io",
                 "ClusterRole.rbac.authorization.k8s.io":
                 .prerequisites
-            case "PersistentVolumeClaim": .claims
+            case "PersistentVolumeClaim", "ConfigMap", "Secret": .mounted
             case "MutatingWebhookConfiguration.admissionregistration.k8s.io",
                 "ValidatingWebhookConfiguration.admissionregistration.k8s.io", "APIService.apiregistration.k8s.io":
                 .extensions

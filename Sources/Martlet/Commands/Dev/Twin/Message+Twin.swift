@@ -5,7 +5,8 @@ import Wire
 extension Twin {
     /// Kinds that describe one control plane and the processes around it.
     static let localKinds: Set = [
-        "APIService.apiregistration.k8s.io", "CertificateSigningRequest.certificates.k8s.io", "ComponentStatus", "Event",
+        "APIService.apiregistration.k8s.io", "CertificateSigningRequest.certificates.k8s.io", "ComponentStatus",
+        "Event",
         "Event.events.k8s.io", "IPAddress.networking.k8s.io", "Lease.coordination.k8s.io",
         "LeaseCandidate.coordination.k8s.io", "NodeMetrics.metrics.k8s.io", "PodMetrics.metrics.k8s.io",
         "VolumeAttachment.storage.k8s.io",
@@ -51,12 +52,15 @@ extension CoreV1.Secret {
         guard type != "helm.sh/release.v1", type != "bootstrap.kubernetes.io/token" else { return nil }
         var secret = self
         let keys: [String] = type == "kubernetes.io/service-account-token" ? [] : Array(data.keys) + stringData.keys
-        secret.data = Dictionary(keys.map { ($0, $0.hasPrefix(".docker") ? Array("{}".utf8) : []) }) { first, _ in first }
+        secret.data = Dictionary(keys.map { ($0, $0.hasPrefix(".docker") ? Array("{}".utf8) : []) }) { first, _ in first
+        }
         secret.stringData = [:]
         // So that the real values can be applied.
         secret.immutable = nil
         secret.metadata.managedFields = []
-        secret.metadata.annotations = metadata.annotations.filter { key, _ in Self.keptAnnotations.contains(where: key.hasPrefix) }
+        secret.metadata.annotations = metadata.annotations.filter { key, _ in
+            Self.keptAnnotations.contains(where: key.hasPrefix)
+        }
         return secret
     }
 }

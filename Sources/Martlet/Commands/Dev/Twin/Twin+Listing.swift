@@ -44,7 +44,9 @@ extension Twin {
         return types.sorted { ($0.key == "Node" ? "" : $0.key) < ($1.key == "Node" ? "" : $1.key) }.map(\.value)
     }
 
-    private mutating func addAll(of type: MessageType, _ client: any APIClient, _ forbidden: inout [String]) async throws {
+    private mutating func addAll(of type: MessageType, _ client: any APIClient, _ forbidden: inout [String])
+        async throws
+    {
         let name: String = type.resource?.name ?? type.kind
         var options = ListOptions(limit: Self.pageObjectsMax)
         var count = 0
@@ -64,7 +66,9 @@ extension Twin {
     }
 
     /// Repeats the request while the server is busy.
-    private static func page(of type: MessageType, _ options: ListOptions, _ client: any APIClient) async throws -> ObjectList {
+    private static func page(of type: MessageType, _ options: ListOptions, _ client: any APIClient) async throws
+        -> ObjectList
+    {
         for _ in 1..<attemptsMax {
             do throws(APIError) { return try await client.list(ResourceAddress(type), options) } catch {
                 guard error.code == 429 else { throw error }

@@ -68,7 +68,9 @@ struct Twin {
         let identity = ObjectIdentity(apiVersion: header.apiVersion, kind: header.kind)
         let version = String(header.apiVersion.split(separator: "/").last ?? "")
         guard let definition = definitions[identity.qualifiedKind] else {
-            if !Self.localKinds.contains(identity.qualifiedKind) { unknownKinds.insert("\(header.apiVersion) \(header.kind)") }
+            if !Self.localKinds.contains(identity.qualifiedKind) {
+                unknownKinds.insert("\(header.apiVersion) \(header.kind)")
+            }
             return
         }
         let object: Message
@@ -81,9 +83,15 @@ struct Twin {
     /// A dump may be written by hand.
     private func completeMetadata(of object: inout Message, _ resource: Resource) throws {
         var metadata: MetaV1.ObjectMeta = object.objectMeta
-        guard !metadata.name.isEmpty, Syntax.pathSegment(metadata.name).isEmpty, Syntax.pathSegment(metadata.namespace).isEmpty
-        else { throw StoreCommandError(description: "\(source): a \(object.type.kind) has the invalid name \(metadata.name.quoted)") }
-        if resource.isNamespaced == metadata.namespace.isEmpty { metadata.namespace = resource.isNamespaced ? "default" : "" }
+        guard !metadata.name.isEmpty, Syntax.pathSegment(metadata.name).isEmpty,
+            Syntax.pathSegment(metadata.namespace).isEmpty
+        else {
+            throw StoreCommandError(
+                description: "\(source): a \(object.type.kind) has the invalid name \(metadata.name.quoted)")
+        }
+        if resource.isNamespaced == metadata.namespace.isEmpty {
+            metadata.namespace = resource.isNamespaced ? "default" : ""
+        }
         if metadata.uid.isEmpty { metadata.uid = SecureRandom.uuid() }
         if metadata.creationTimestamp == nil { metadata.creationTimestamp = now }
         metadata.resourceVersion = ""
@@ -93,7 +101,8 @@ struct Twin {
     private static func key(of object: Message) -> [UInt8] {
         guard let resource = object.type.resource else { preconditionFailure("\(object.type.kind) is not stored") }
         let metadata: MetaV1.ObjectMeta = object.objectMeta
-        return keys.key(object.type, resource, namespace: resource.isNamespaced ? metadata.namespace : nil, name: metadata.name)
+        return keys.key(
+            object.type, resource, namespace: resource.isNamespaced ? metadata.namespace : nil, name: metadata.name)
     }
 
     /// Records what an object needs of the others.
@@ -144,7 +153,9 @@ struct Twin {
         return names.sorted().prefix(namesShownMax).joined(separator: ", ") + (rest > 0 ? " and \(rest) more" : "")
     }
 
-    var summary: String { "Copied from \(source): \(nodes.count) nodes, \(podCount) pods, \(entries.count) objects in all." }
+    var summary: String {
+        "Copied from \(source): \(nodes.count) nodes, \(podCount) pods, \(entries.count) objects in all."
+    }
 
     // MARK: The control plane
 
@@ -164,7 +175,8 @@ struct Twin {
             liveBytes: entries.values.reduce(0) { $0 + $1.count }, disk: settings.disk)
         for (index, (key, value)) in entries.enumerated() {
             let revision = Revision(Int64(index) + 2)
-            try store.add(ReceivedChange(key: key, value: value, createRevision: revision, modRevision: revision, version: 1))
+            try store.add(
+                ReceivedChange(key: key, value: value, createRevision: revision, modRevision: revision, version: 1))
         }
         _ = try store.finish()
         entries = [:]

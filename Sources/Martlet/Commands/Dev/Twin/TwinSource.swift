@@ -28,8 +28,12 @@ struct TwinSource: ParsableArguments {
     /// - Parameter addedNodeCount: The number of simulated nodes besides those of the source.
     func read(addedNodeCount: Int) async throws -> Twin? {
         let kubeconfig: String? = from.first(where: Self.isKubeconfig)
-        guard context == nil || kubeconfig != nil else { throw SettingError("--context", "needs a kubeconfig in --from") }
-        guard kubeconfig == nil || from.count == 1 else { throw SettingError("--from", "takes one kubeconfig, or dumps") }
+        guard context == nil || kubeconfig != nil else {
+            throw SettingError("--context", "needs a kubeconfig in --from")
+        }
+        guard kubeconfig == nil || from.count == 1 else {
+            throw SettingError("--from", "takes one kubeconfig, or dumps")
+        }
         guard !from.isEmpty else { return nil }
         defer { Progress.clear() }
         var twin: Twin = if let kubeconfig { try await list(kubeconfig) } else { try readDumps() }

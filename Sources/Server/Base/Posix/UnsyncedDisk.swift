@@ -1,6 +1,6 @@
 import Store
 
-/// A disk that does not wait until data has reached it, for clusters that exist only during a test.
+/// A disk that does not wait until data has reached it, for stores that end with their process.
 package struct UnsyncedDisk: Disk {
     private let disk = PosixDisk()
 
