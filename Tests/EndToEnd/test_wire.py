@@ -58,7 +58,7 @@ def test_decoding_adds_nothing_to_what_is_in_the_bytes():
     ("decode", b"nonsense", 65, "byte 0: neither Kubernetes' protobuf"),
     ("decode", b"\x1f\x8b\x08nonsense", 65, "gzip"),
     ("encode -f /nowhere", b"", 66, "cannot read /nowhere: no such file or directory"),
-    ("encode -f /", b"", 66, "cannot read /: is a directory"),
+    ("encode -f /dev/null/a", b"", 66, "cannot read /dev/null/a: not a directory"),
     ("encode -o /nowhere/a", POD, 73, "cannot write /nowhere/a: no such file or directory"),
     ("encode -o /dev/full", POD, 73, "cannot write /dev/full: no space left on device"),
 ])

@@ -109,7 +109,8 @@ def test_nothing_is_dropped_silently(server: Wire) -> None:
     assert 'unknown field "dta"' in server.submit(MISSPELLED, "--validate=strict", status=1)
     assert 'duplicate field "data.a" (line 4)' in server.submit(REPEATED, "--validate=strict", status=1)
     assert 'warning: duplicate field "data.a" (line 4)' in server.submit(REPEATED, "--dry-run")
-    assert "does not match --namespace" in server.submit(MISSPELLED, "-n", "other", status=1)
+    assert "does not match --namespace" in server.submit(MISSPELLED, "-n", "other", "--validate=strict", status=1)
+    assert 'warning: its namespace "default" does not match' in server.submit(MISSPELLED, "-n", "other", "--dry-run")
     assert server.submit(MISSPELLED, "--dry-run", "--validate=ignore") == "1 of 1 objects created (dry run)\n"
     assert 'warning: unknown field "dta" (line 4; did you mean "data"?)' in server.submit(MISSPELLED)
     assert "already exists" in server.submit(MISSPELLED, status=1)

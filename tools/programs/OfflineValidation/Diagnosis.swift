@@ -95,6 +95,10 @@ struct Diagnosis {
         let suggestion: String? =
             if isScalar, field.message.hasSuffix("of type string") {
                 "put the value in quotes"
+            } else if field.value.first == "\"",
+                field.message.contains("of type int") || field.message.hasSuffix("bool")
+            {
+                "write the value without quotes"
             } else if field.message.contains("quantit") {
                 "write a quantity such as 100m, 512Mi or 1G"
             } else if field.message.contains("base64"), field.path.hasPrefix("data.") {

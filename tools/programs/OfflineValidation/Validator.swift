@@ -62,9 +62,12 @@ package struct Validator {
         var checked = validator.verdicts[...]
         return entries.compactMap { entry in
             guard case .failure(let problem) = entry else { return checked.popFirst() }
-            let finding = Finding(
+            var finding = Finding(
                 severity: .error, line: problem.origin.line ?? 1, message: problem.message,
                 suggestion: problem.suggestion)
+            if case .foreign = problem.cause, finding.suggestion == nil {
+                finding.suggestion = "--ignore-non-manifests skips such documents"
+            }
             return Verdict(origin: problem.origin, identity: nil, findings: [finding])
         }
     }

@@ -47,7 +47,8 @@ enum ObjectFiles {
         guard path != "-", isDirectory(path) else { return [path] }
         let names: [String]
         do { names = try FileManager.default.subpathsOfDirectory(atPath: path) } catch {
-            throw Failure(.noInput, "cannot read all directories in \(path): check their permissions")
+            let directory: String = (error as? CocoaError)?.filePath ?? path
+            throw Failure(.noInput, "cannot read the directory \(directory): check its permissions")
         }
         return names.sorted().filter { name in extensions.contains { name.lowercased().hasSuffix(".\($0)") } }
             .map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }.filter { !isDirectory($0) }

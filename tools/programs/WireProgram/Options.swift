@@ -58,6 +58,9 @@ struct TextWriter: ~Copyable {
         self.indentsJSON = indentsJSON
     }
 
+    /// Only for YAML.
+    mutating func append(comment: String) { writer.append("# \(comment)\n") }
+
     mutating func append(json: [UInt8]) throws {
         if format == .yaml, count > 0 { writer.append("---\n") }
         try json.withRawSpan { (span) throws(JSONError) in

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Glibc
 import KubeClient
 import Manifests
 import Wire
@@ -29,9 +30,12 @@ struct Export: AsyncParsableCommand {
             var objects: [ValueMap] = []
             try await Cluster.connect(to: cluster.loaded()) { objects = try await read(from: $0) }
             let copy = ClusterCopy(of: objects, isComplete: resources.isEmpty, includesOwned: includeOwned)
+            // What a complete copy lacks is routine, and stays out of the logs of scripts.
+            let hasComments: Bool = resources.isEmpty && writer.format == .yaml && !copy.objects.isEmpty
+            if hasComments { for note in copy.notes { writer.append(comment: note) } }
             for object in copy.objects { try writer.append(json: Value.map(object).json) }
             try writer.write()
-            for note in copy.notes { Files.say(note) }
+            if !hasComments || isatty(STDERR_FILENO) == 1 { for note in copy.notes { Files.say(note) } }
         }
     }
 

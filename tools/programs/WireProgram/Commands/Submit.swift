@@ -18,7 +18,7 @@ struct Submit: AsyncParsableCommand {
         help: ArgumentHelp("Files and directories to read; - for standard input.", valueName: "path"))
     var paths: [String]
     @OptionGroup var cluster: KubeconfigOptions
-    @Option(name: .shortAndLong, help: "Namespace of the objects. (default: their own, or the context's)")
+    @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace. (default: the context's)")
     var namespace: String?
     @Flag(help: "Use server-side apply, which also changes existing objects.")
     var apply = false
@@ -40,7 +40,7 @@ struct Submit: AsyncParsableCommand {
             let settings = WriteSettings(
                 namespace: namespace ?? kubeconfig.namespace ?? "default", applies: apply, isAtomic: atomic,
                 isDryRun: dryRun, fieldValidation: fieldValidation)
-            var submission = Submission(manifests, settings, isNamespaceRequired: namespace != nil)
+            var submission = Submission(manifests, settings, isNamespaceNamed: namespace != nil)
             do {
                 try await Cluster.connect(to: kubeconfig) { try await submission.send(to: $0) }
             } catch {

@@ -24,6 +24,12 @@ enum StandardObjects {
     private static let configMaps: Set = [
         "kube-public/cluster-info", "kube-system/extension-apiserver-authentication", "kube-system/kubeadm-config",
         "kube-system/kube-apiserver-legacy-service-account-token-tracking", "kube-system/kubelet-config",
+        "kube-system/kube-proxy",
+    ]
+
+    /// What installers add to most clusters. A copy needs them only if it has none.
+    private static let addOns: Set = [
+        "kube-system/coredns", "kube-system/kube-dns", "kube-system/kube-proxy", "/system:coredns",
     ]
 
     /// Returns nil for an object that somebody else has created.
@@ -34,6 +40,11 @@ enum StandardObjects {
         let path = "\(namespace)/\(identity.name)"
         func standard(if isStandard: Bool, isCustomized: Bool = false) -> Match? {
             isStandard ? (isCustomized ? .customized : .unchanged) : nil
+        }
+        if builtIn[identity] == nil, !configMaps.contains(path) || identity.kind != "ConfigMap",
+            addOns.contains("\(identity.namespace)/\(identity.name)")
+        {
+            return .customized
         }
         if identity.group == "rbac.authorization.k8s.io" { return match(rbac: object, identity) }
         if identity.group == "flowcontrol.apiserver.k8s.io" {

@@ -22,12 +22,13 @@ struct Submission {
     private var newNamespaces: Set<String> = []
     private var newKinds: Set<String> = []
 
-    /// A new definition is served after a moment, and a busy server asks for a retry. The pauses add up to 30 seconds.
+    /// A new definition is served after a moment, and a busy server asks for a retry. The pauses add up to a minute.
     private static let pauses: [Duration] =
-        [100, 200, 700].map { .milliseconds($0) } + Array(repeating: .seconds(1), count: 29)
+        [100, 200, 700].map { .milliseconds($0) } + Array(repeating: .seconds(1), count: 59)
 
-    /// - Parameter isNamespaceRequired: Whether to reject objects of other namespaces than that of the settings.
-    init(_ manifests: [Manifest], _ settings: WriteSettings, isNamespaceRequired: Bool) {
+    /// - Parameter isNamespaceNamed: Whether the user has named the namespace of the settings, so that an object of
+    ///   another one is an issue like a duplicate field.
+    init(_ manifests: [Manifest], _ settings: WriteSettings, isNamespaceNamed: Bool) {
         self.manifests = manifests
         self.settings = settings
         results = manifests.map { _ in .unsent }
@@ -37,16 +38,17 @@ struct Submission {
         }
         for (index, manifest) in manifests.enumerated() {
             let identity: ObjectIdentity = manifest.identity
-            let duplicates: [String] = manifest.duplicateIssues
-            if isNamespaceRequired, !identity.namespace.isEmpty, identity.namespace != settings.namespace,
+            var issues: [String] = manifest.duplicateIssues
+            if isNamespaceNamed, !identity.namespace.isEmpty, identity.namespace != settings.namespace,
                 Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
             {
-                results[index] = .rejected(
+                issues.append(
                     "its namespace \"\(identity.namespace)\" does not match --namespace \"\(settings.namespace)\"")
-            } else if !duplicates.isEmpty, settings.fieldValidation == .strict {
-                results[index] = .rejected(duplicates.map(manifest.located).joined(separator: ", "))
+            }
+            if !issues.isEmpty, settings.fieldValidation == .strict {
+                results[index] = .rejected(issues.map(manifest.located).joined(separator: ", "))
             } else if settings.fieldValidation == .warn {
-                warn(duplicates, about: index)
+                warn(issues, about: index)
             }
         }
     }
