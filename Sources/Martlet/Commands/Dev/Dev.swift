@@ -3,6 +3,7 @@ import ControlPlane
 import Glibc
 import Logging
 import Posix
+import SimulatedNodes
 import Wire
 
 /// `martlet dev`: a control plane in a temporary directory, for as long as a test or a person needs it.

@@ -5,11 +5,9 @@ import Wire
 extension Twin {
     /// Kinds that describe one control plane and the processes around it.
     static let localKinds: Set = [
-        "APIService.apiregistration.k8s.io", "CertificateSigningRequest.certificates.k8s.io", "ComponentStatus",
-        "Event",
+        "APIService.apiregistration.k8s.io", "CertificateSigningRequest.certificates.k8s.io", "Event",
         "Event.events.k8s.io", "IPAddress.networking.k8s.io", "Lease.coordination.k8s.io",
-        "LeaseCandidate.coordination.k8s.io", "NodeMetrics.metrics.k8s.io", "PodMetrics.metrics.k8s.io",
-        "VolumeAttachment.storage.k8s.io",
+        "LeaseCandidate.coordination.k8s.io", "VolumeAttachment.storage.k8s.io",
     ]
 }
 
@@ -59,7 +57,7 @@ extension CoreV1.Secret {
         secret.immutable = nil
         secret.metadata.managedFields = []
         secret.metadata.annotations = metadata.annotations.filter { key, _ in
-            Self.keptAnnotations.contains(where: key.hasPrefix)
+            Self.keptAnnotations.contains { key.hasPrefix($0) }
         }
         return secret
     }

@@ -33,7 +33,7 @@ extension Twin {
             guard !version.isCustom, version.group != "metrics.k8s.io" else { continue }
             for (kind, resource) in try await client.resources(of: apiVersion) {
                 let name: String = ObjectIdentity(apiVersion: apiVersion, kind: kind).qualifiedKind
-                guard resource.verbs.contains("list"), !Self.localKinds.contains(name) else { continue }
+                guard Self.isStored(resource), !Self.localKinds.contains(name) else { continue }
                 served.insert(name)
                 if types[name] == nil { types[name] = Schema.kind(apiVersion, kind) }
             }

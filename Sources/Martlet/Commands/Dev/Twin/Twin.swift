@@ -49,7 +49,7 @@ struct Twin {
 
     /// Adds an object, or replaces the one with its name.
     mutating func add(_ original: Message) throws {
-        guard let resource = original.type.resource, resource.verbs.contains("list") else { return }
+        guard let resource = original.type.resource, Self.isStored(resource) else { return }
         if let service = ApiregistrationV1.APIService(original), service.spec.service != nil {
             extensionAPIs.insert(service.metadata.name)
         }
@@ -78,6 +78,11 @@ struct Twin {
             throw StoreCommandError(description: "\(source): \(error.explanation)")
         }
         try add(object)
+    }
+
+    /// False for reviews, metrics and other objects that a server computes.
+    static func isStored(_ resource: Resource) -> Bool {
+        resource.verbs.contains("create") && resource.verbs.contains("list")
     }
 
     /// A dump may be written by hand.

@@ -1,3 +1,4 @@
+import APIClient
 import APIErrors
 import ArgumentParser
 import ControlPlane

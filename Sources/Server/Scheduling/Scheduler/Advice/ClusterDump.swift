@@ -77,7 +77,7 @@ public struct ClusterDump {
         } catch {
             switch error {
             case .unknownKind where keepsAll:
-                do { otherObjects.append(parts.isJSON ? object : try Value(yaml: object).json) } catch {
+                do { otherObjects.append(try parts.isJSON ? object : Value(yaml: object).json) } catch {
                     throw parts.error(at: offset, "the object that begins here cannot be read: \(error)")
                 }
             case .unknownKind(let apiVersion, let kind):
