@@ -53,7 +53,8 @@ CLUSTER = """
 - apiVersion: apiregistration.k8s.io/v1
   kind: APIService
   metadata: {name: v1.down.example.com}
-  spec: {group: down.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1, service: {namespace: a, name: a}}
+  spec: {group: down.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1,
+    service: {namespace: a, name: a}}
 """
 BOAT = {"apiVersion": "example.com/v1", "kind": "Boat", "metadata": {"name": "ferry", "namespace": "shop"}}
 CLAIM = """
@@ -192,9 +193,9 @@ def test_a_drain_is_rehearsed_on_a_dump(tmp_path: pathlib.Path, webhook: socket.
 
 @needs_kubernetes
 def test_a_reader_copies_kubernetes(tmp_path: pathlib.Path, webhook: socket.socket) -> None:
-    (tmp_path / "audit.yaml").write_text(
-        "{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: Metadata, users: [system:serviceaccount:shop:web]}]}"
-    )
+    rule = {"level": "Metadata", "users": ["system:serviceaccount:shop:web"]}
+    policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [rule]}
+    (tmp_path / "audit.yaml").write_text(json.dumps(policy))
     cluster = MixedCluster(tmp_path)
     try:
         audit = [f"--audit-policy-file={tmp_path}/audit.yaml", f"--audit-log-path={tmp_path}/audit.log"]
@@ -223,7 +224,8 @@ def test_a_reader_copies_kubernetes(tmp_path: pathlib.Path, webhook: socket.sock
             {"verbs": ["list"], "apiGroups": groups, "resources": ["*"]},
             {"verbs": ["list"], "apiGroups": [""], "resources": ["nodes", "pods", "services"]},
         ]
-        cluster.must("POST", "/apis/rbac.authorization.k8s.io/v1/clusterroles", {"metadata": {"name": "r"}, "rules": rules})
+        role = {"metadata": {"name": "r"}, "rules": rules}
+        cluster.must("POST", "/apis/rbac.authorization.k8s.io/v1/clusterroles", role)
         admin.kubectl("create", "clusterrolebinding", "r", "--clusterrole=r", "--serviceaccount=shop:web")
         eventually(lambda: admin.kubectl("auth", "can-i", "list", "nodes", "--as=system:serviceaccount:shop:web"))
         with twin_of(reader) as twin:

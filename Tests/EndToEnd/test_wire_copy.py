@@ -52,7 +52,8 @@ METRICS = """
 apiVersion: apiregistration.k8s.io/v1
 kind: APIService
 metadata: {name: v1.down.example.com}
-spec: {group: down.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1, service: {namespace: a, name: a}}
+spec: {group: down.example.com, version: v1, groupPriorityMinimum: 1, versionPriority: 1,
+  service: {namespace: a, name: a}}
 """
 MISSPELLED = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: typo, namespace: default}\ndta: {}\n"
 REPEATED = MISSPELLED.replace("dta: {}", "data: {a: b, a: c}")
@@ -130,7 +131,8 @@ def test_nothing_is_dropped_silently(server: Wire) -> None:
     server.submit(METRICS)
     many = [{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": f"m{number}"}} for number in range(501)]
     server.submit(yaml.safe_dump_all(many), "-n", "shop")
-    done = eventually(lambda: (done := server.run("export")) and "down.example.com/v1 is left out" in done.stderr and done)
+    left_out = "down.example.com/v1 is left out"
+    done = eventually(lambda: left_out in (done := server.run("export")).stderr and done)
     assert set(by_name(done.stdout)) == {
         *(f"ConfigMap/m{number}" for number in range(501)),
         *("Namespace/shop", "Boat/ferry", "Service/web", "Service/db", "Endpoints/web", "Job/once", "ConfigMap/typo"),
@@ -159,7 +161,9 @@ def test_a_copy_keeps_its_volumes(tmp_path: pathlib.Path) -> None:
     assert {"Namespace/shop", f"PersistentVolume/{volume['metadata']['name']}"} < set(old.objects("-n", "shop"))
     assert old.export("pods", "-n", "shop") == ""
     assert "nodeName" not in old.objects("pods", "-n", "shop", "--include-owned")["Pod/db-0"]["spec"]
-    assert "10 of 10 objects created\n" in new.submit(old.export())
+    everything = old.run("export")
+    assert everything.stderr == "" and "# volumes and snapshots set to Retain" in everything.stdout
+    assert "10 of 10 objects created\n" in new.submit(everything.stdout)
     check_and_remove_copy()
     [released] = new.objects("pv").values()
     assert released["spec"]["claimRef"]["uid"]
