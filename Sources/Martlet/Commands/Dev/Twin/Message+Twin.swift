@@ -1,3 +1,5 @@
+import APIClient
+import Controllers
 import Kubernetes
 import Manifests
 import Wire
@@ -24,7 +26,9 @@ extension Message {
         }
         guard var definition = ApiextensionsV1.CustomResourceDefinition(self) else { return self }
         guard ObjectIdentity(apiVersion: "\(definition.spec.group)/v1", kind: "").isCustom else { return nil }
-        if definition.status.acceptedNames.kind.isEmpty { definition.status.acceptedNames = definition.spec.names }
+        if definition.status.conditions.isEmpty {
+            definition.status = DefinitionStatus.of(definition, among: [], now: SystemTime().now)
+        }
         return definition.tree
     }
 

@@ -52,7 +52,7 @@ extension Twin {
         var count = 0
         do {
             repeat {
-                Progress.show("Listing \(name): \(count)")
+                StatusLine.show("Listing \(name): \(count)")
                 let page: ObjectList = try await Self.page(of: type, options, client)
                 for item in page.items { try add(item.tree()) }
                 count += page.items.count
