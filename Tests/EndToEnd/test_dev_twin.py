@@ -202,6 +202,8 @@ def test_a_reader_copies_kubernetes(tmp_path: pathlib.Path, webhook: socket.sock
         cluster.use(SERVER, "kubernetes", *audit)
         admin = Twin(str(tmp_path / "admin.conf"), "")
         *others, web, crashing = objects(webhook)
+        # kube-apiserver would call it for its own caches.
+        del next(one for one in others if one["kind"] == "CustomResourceDefinition")["spec"]["conversion"]
         cluster.apply(*others)
         admin.kubectl("create", "serviceaccount", "web")
         web["metadata"]["ownerReferences"][0]["uid"] = admin.get("replicaset", "web")["metadata"]["uid"]

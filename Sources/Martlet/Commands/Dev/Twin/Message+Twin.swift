@@ -7,7 +7,7 @@ import Wire
 extension Twin {
     /// Kinds that describe one control plane and the processes around it.
     static let localKinds: Set = [
-        "APIService.apiregistration.k8s.io", "CertificateSigningRequest.certificates.k8s.io", "Event",
+        "CertificateSigningRequest.certificates.k8s.io", "Event",
         "Event.events.k8s.io", "IPAddress.networking.k8s.io", "Lease.coordination.k8s.io",
         "LeaseCandidate.coordination.k8s.io", "VolumeAttachment.storage.k8s.io",
     ]

@@ -50,8 +50,9 @@ struct Twin {
     /// Adds an object, or replaces the one with its name.
     mutating func add(_ original: Message) throws {
         guard let resource = original.type.resource, Self.isStored(resource) else { return }
-        if let service = ApiregistrationV1.APIService(original), service.spec.service != nil {
-            extensionAPIs.insert(service.metadata.name)
+        if let service = ApiregistrationV1.APIService(original) {
+            if service.spec.service != nil { extensionAPIs.insert(service.metadata.name) }
+            return
         }
         guard var object = original.forTwin() else { return }
         if let conversion = Conversion(of: object.type) { object = conversion.stored(object) }
