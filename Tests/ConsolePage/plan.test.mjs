@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { load } from "./support/page.mjs";
 
-const { consolidationOf, figuresOf, haveSameMoves, hourlyLimitOf, stepsOf } = await load("model/plan.js");
+const { consolidationOf, effectOf, figuresOf, haveSameMoves, hourlyLimitOf, stepsOf } = await load("model/plan.js");
 
 const move = (name, from, to, makesRoomFor) => ({ namespace: "shop", name, from, to, makesRoomFor });
 const texts = (figures) => figures.map(({ value, label, tone }) => `${value} ${label} ${tone}`.trim());
@@ -21,20 +21,30 @@ test("the card of a plan has nodes, GPUs, cost and evictions", () => {
   const before = { nodesInUse: 4, gpus: 16, gpusOfNodesInUse: 16, cost: "2.50" };
   const after = { nodesInUse: 3, gpus: 16, cost: "1.25" };
   assert.deepEqual(texts(figuresOf({ summary: { before, after, moved: 2, unschedulable: 0 } }, true)),
-    ["4 → 3 nodes good", "16 → 0 their GPUs good", "2.5 → 1.25 cost good", "2 evictions", "0 lose redundancy"]);
+    ["4 → 3 nodes good", "16 → 0 GPUs good", "2.5 → 1.25 cost good", "2 evictions", "0 lose redundancy"]);
 });
 
 test("a workload that ends on one node and in one zone counts once", () => {
   const use = { nodesInUse: 4, cpuUtilization: 50 };
   const lostRedundancy = ["Node", "Zone"].map((topology) => ({ namespace: "a", kind: "Deployment", name: "web", replicas: 3, topology }));
   const figures = figuresOf({ summary: { before: use, after: use, moved: 2995, unschedulable: 2 }, lostRedundancy }, false);
-  assert.deepEqual(texts(figures), ["4 nodes", "50\u00a0% their CPU", "1 lose redundancy bad", "2 pending bad"]);
+  assert.deepEqual(texts(figures), ["4 nodes", "50\u00a0% CPU", "1 lose redundancy bad", "2 pending bad"]);
 });
 
 test("moves are grouped by what they achieve", () => {
   const moves = [move("w", "a", "b", "ml/train"), move("x", "c", "b"), move("y", "c", "a"), move("z", "d", "a")];
   assert.deepEqual(stepsOf({ moves }).map(([goal, own]) => [goal, own.length]),
     [["Make room for ml/train", 1], ["Free c", 2], ["Free d", 1]]);
+});
+
+test("the effect of a plan names its goals, and a limit that has stopped it", () => {
+  const summary = { before: { nodesInUse: 3 } };
+  const room = move("w", "a", "b", "ml/train");
+  assert.equal(effectOf({ summary, moves: [room] }), "1 eviction makes room for 1 pending pod.");
+  assert.equal(effectOf({ summary, moves: [room, move("x", "c", "b")], freedNodes: ["c"] }),
+    "2 evictions make room for 1 pending pod and free 1 of 3 nodes.");
+  assert.equal(effectOf({ summary: { ...summary, minNodes: 2 }, keptNodes: [{ reason: "EvictionLimit" }] }),
+    "The plan frees no node. A higher eviction limit may free more. The pods' requests need at least 2 nodes.");
 });
 
 test("another target makes another plan", () => {

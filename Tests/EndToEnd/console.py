@@ -25,7 +25,9 @@ def install_strategies(folder):
 
 
 def start_demo(folder):
-    """Returns a control plane with the nodes and the demo of tools/run, when all its replicas are ready."""
+    """Returns a control plane with the nodes and the demo of tools/run, when all its replicas are ready.
+
+    Its CronJob is suspended, so that no pods come and go."""
     plane = ControlPlane(folder, "--simulated-nodes", "12", "--plugin-dir", install_strategies(folder / "plugins")).start()
 
     def wait(condition):
@@ -41,8 +43,9 @@ def start_demo(folder):
     try:
         wait(lambda: sum(not node["spec"].get("taints") for node in plane.get("/api/v1/nodes")["items"]) == 12)
         for name in ("three-tiers", "behind-the-shop", "other-teams"):
-            subprocess.run([BIN / "martlet-wire", "submit", "--kubeconfig", plane.kubeconfig, "-f", DEMO / f"{name}.yaml"],
-                           check=True, stdout=subprocess.DEVNULL)
+            text = (DEMO / f"{name}.yaml").read_text().replace("\n  schedule:", "\n  suspend: true\n  schedule:")
+            subprocess.run([BIN / "martlet-wire", "submit", "--kubeconfig", plane.kubeconfig, "-f", "-"],
+                           input=text, text=True, check=True, stdout=subprocess.DEVNULL)
             wait(are_ready)
     except BaseException:
         plane.stop()

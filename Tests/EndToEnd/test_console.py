@@ -165,6 +165,19 @@ def test_a_strategy_is_tried_chosen_and_given_up(shown):
     assert strategy(shown.console.plane) in (before, None, "spread")
 
 
+def test_the_sliders_begin_at_the_defaults_of_the_strategies(shown):
+    differing = shown.run("""(async () => {
+      const [{ builtIn }, { simulate }] = await Promise.all([import("/model/strategies.js"), import("/model/simulation.js")]);
+      const nodes = async (spec) => (await simulate(spec)).pods.map(({ node }) => node).join();
+      const differing = [];
+      for (const [strategy, { weights }] of Object.entries(builtIn)) {
+        if (await nodes({ strategy }) !== await nodes({ strategy, config: weights })) differing.push(strategy);
+      }
+      return differing;
+    })()""")
+    assert differing == []
+
+
 def replicas(shown):
     return shown.console.plane.get("/apis/apps/v1/namespaces/default/deployments/web")["spec"]["replicas"]
 

@@ -1,6 +1,7 @@
 """The console's forecasts and plans: on the demo of tools/run, and on Kubernetes' own API server."""
 
 import json
+from collections import Counter
 
 import pytest
 
@@ -12,6 +13,7 @@ from upstream import SERVER, MixedCluster, needs_kubernetes
 pytestmark = pytest.mark.skipif(not browser.program(), reason="there is no chromium")
 POLICY = "/apis/scheduling.martlet.dev/v1/schedulingpolicies/default"
 CARD = ".strategy[data-key=bin-packing]"
+TARGETS = "dialog .plan > .scroll tbody td:last-child"
 
 
 @pytest.fixture(scope="module")
@@ -21,40 +23,55 @@ def page():
         assert page.messages == []
 
 
-def nodes_in_use(plane):
+def pods_by_node(plane):
+    """The number of pods on each node in use."""
     pods = plane.get("/api/v1/pods?fieldSelector=status.phase%3DRunning")["items"]
-    return {pod["spec"]["nodeName"] for pod in pods if pod["metadata"]["ownerReferences"][0]["kind"] != "DaemonSet"}
+    pods = [pod for pod in pods if pod["metadata"]["ownerReferences"][0]["kind"] != "DaemonSet"]
+    return Counter(pod["spec"]["nodeName"] for pod in pods)
+
+
+def patch_spec(plane, path, spec):
+    header = "content-type: application/merge-patch+json"
+    assert plane.curl(path, "-X", "PATCH", "-H", header, "-d", json.dumps({"spec": spec}))[0] == 200
+
+
+def planned_targets(page):
+    return page.run("""import("/model/simulation.js")
+        .then(({ simulate }) => simulate({ strategy: "bin-packing", consolidate: {} }))
+        .then(({ moves }) => moves.map(({ to }) => to))""")
+
+
+def displayed(page, selector):
+    return page.run(f"[...document.querySelectorAll({json.dumps(selector)})].map((one) => one.innerText)")
 
 
 def test_the_plan_for_the_demo_is_reviewed_started_watched_and_stopped(page, tmp_path):
     plane = start_demo(tmp_path)
     try:
-        assert len(nodes_in_use(plane)) == 12
+        assert len(pods_by_node(plane)) == 12
         with Console(plane.kubeconfig) as console:
             page.show(console).go("strategies")
-            page.wait_text("12 → ", CARD)
+            page.wait_text("12 → ", CARD, seconds=120)
             page.click("Review the plan…")
             page.wait_text("Free node-", "dialog")
             assert not plane.get(POLICY)["spec"].get("rebalance"), "a review changes nothing"
 
             # The plan that is displayed is no longer possible.
-            planned = page.text("dialog tbody td:last-child")
-            patch = ("-X", "PATCH", "-H", "content-type: application/merge-patch+json", "-d")
-            assert plane.curl(f"/api/v1/nodes/{planned}", *patch, json.dumps({"spec": {"unschedulable": True}}))[0] == 200
-            eventually(lambda: planned not in page.run("""import("/model/simulation.js")
-                .then(({ simulate }) => simulate({ strategy: "bin-packing", consolidate: {} }))
-                .then(({ moves }) => moves.map(({ to }) => to))"""))
+            target = displayed(page, TARGETS)[0]
+            patch_spec(plane, f"/api/v1/nodes/{target}", {"unschedulable": True})
+            eventually(lambda: target not in planned_targets(page))
             page.click("Start rebalancing")
             page.wait_text("nothing was started", "dialog")
             assert not plane.get(POLICY)["spec"].get("rebalance")
 
-            steps = page.run("[...document.querySelectorAll('dialog th[scope=rowgroup]')].map((one) => one.innerText)")
-            freed = {step.removeprefix("Free ") for step in steps}
+            freed = {step.removeprefix("Free ") for step in displayed(page, "dialog th[scope=rowgroup]")}
             assert len(freed) >= 2
+            expected = Counter({node: pods for node, pods in pods_by_node(plane).items() if node not in freed})
+            expected.update(displayed(page, TARGETS))
             page.click("Start rebalancing")
             page.wait_text("Active strategy: bin-packing", seconds=120)
             page.wait_text("Balanced", ".rebalancing", seconds=180)
-            eventually(lambda: not freed & nodes_in_use(plane))
+            eventually(lambda: pods_by_node(plane) == expected)
             page.click("Stop rebalancing")
             page.wait("!document.querySelector('.rebalancing')")
             assert plane.get(POLICY)["spec"]["rebalance"]["mode"] == "Off"

@@ -16,7 +16,7 @@ import Wire
 final class LocalForecasts: Sendable {
     static let pathPrefix = "/local/"
     private static let bodyBytesMax = 1 << 20
-    /// A listing is reused for this multiple of the time that it took, which limits the load on the API server.
+    /// Explanations reuse a listing for this multiple of the time that it took, which limits the load on the API server.
     private static let reuseFactor = 10
 
     private struct Listing: Sendable {
@@ -54,7 +54,8 @@ final class LocalForecasts: Sendable {
         guard let simulation = MartletSchedulingV1.SchedulingSimulation(object) else {
             throw .badRequest("the request body is not a SchedulingSimulation")
         }
-        let listing = try await listing()
+        // The page shows the result as that of the cluster at the time of its request.
+        let listing = try await listing(mayReuse: false)
         let status = try await compute(on: listing) { cluster throws(APIError) in
             try cluster.simulate(simulation.spec).tree
         }
@@ -79,7 +80,7 @@ final class LocalForecasts: Sendable {
     }
 
     /// Returns the cluster's objects. Concurrent requests share one listing.
-    private func listing(mayReuse: Bool = true) async throws(APIError) -> ClusterListing {
+    private func listing(mayReuse: Bool) async throws(APIError) -> ClusterListing {
         let task = latest.withLock { latest in
             if let latest, latest.expiry.map({ mayReuse && .now < $0 }) ?? true { return latest.task }
             let task = Task { await list() }

@@ -60,6 +60,24 @@ export function stepsOf({ moves = [] }) {
   return [...steps];
 }
 
+/** What a plan achieves, in one to three sentences.
+ *
+ * @param {Outcome} plan */
+export function effectOf({ moves = [], freedNodes = [], keptNodes = [], summary: { before, minNodes } }) {
+  const [free, make] = moves.length === 1 ? ["frees", "makes"] : ["free", "make"];
+  const helped = new Set(moves.flatMap(({ makesRoomFor }) => makesRoomFor ?? [])).size;
+  const goals = [
+    helped > 0 && `${make} room for ${count(helped, "pending pod")}`,
+    freedNodes.length > 0 && `${free} ${freedNodes.length} of ${count(before.nodesInUse, "node")}`,
+  ].filter(Boolean);
+  const isLimited = keptNodes.some(({ reason }) => reason === "EvictionLimit");
+  return [
+    moves.length ? `${count(moves.length, "eviction")} ${goals.join(" and ")}.` : "The plan frees no node.",
+    isLimited && "A higher eviction limit may free more.",
+    minNodes && `The pods' requests need at least ${count(minNodes, "node")}.`,
+  ].filter(Boolean).join(" ");
+}
+
 /** The numbers of a strategy's card.
  *
  * @param {Outcome} outcome
@@ -70,12 +88,12 @@ export function figuresOf({ summary, lostRedundancy = [] }, isPlan) {
   const losers = new Set(lostRedundancy.map(({ namespace, kind, name }) => `${namespace}/${kind}/${name}`));
   /** @type {(Figure | false)[]} */
   const figures = [
-    change(before.nodesInUse, after.nodesInUse, "nodes"),
-    Boolean(before.gpus) && change(before.gpusOfNodesInUse ?? 0, after.gpusOfNodesInUse ?? 0, "their GPUs"),
-    before.cost !== undefined && change(Number(before.cost), Number(after.cost ?? 0), "cost"),
+    change(before.nodesInUse, after.nodesInUse, "nodes", "Nodes in use"),
+    Boolean(before.gpus) && change(before.gpusOfNodesInUse ?? 0, after.gpusOfNodesInUse ?? 0, "GPUs", "GPUs of the nodes in use"),
+    before.cost !== undefined && change(Number(before.cost), Number(after.cost ?? 0), "cost", "Price of the nodes in use"),
     isPlan
       ? { value: moved.toLocaleString("en"), label: moved === 1 ? "eviction" : "evictions", tone: "" }
-      : { value: `${after.cpuUtilization}\u00a0%`, label: "their CPU", tone: "" },
+      : { value: `${after.cpuUtilization}\u00a0%`, label: "CPU", tone: "", title: "Requested CPU of the nodes in use" },
     {
       value: losers.size.toLocaleString("en"),
       label: "lose redundancy",
@@ -97,8 +115,9 @@ export function lossText({ namespace, kind, name, replicas, topology, domain }) 
  * @param {number} before
  * @param {number} after
  * @param {string} label
+ * @param {string} title
  * @returns {Figure} */
-function change(before, after, label) {
+function change(before, after, label, title) {
   const [old, next] = [before, after].map((number) => number.toLocaleString("en", { maximumFractionDigits: 2 }));
-  return { value: old === next ? old : `${old} → ${next}`, label, tone: after < before ? "good" : "" };
+  return { value: old === next ? old : `${old} → ${next}`, label, title, tone: after < before ? "good" : "" };
 }

@@ -13,12 +13,22 @@ export const builtIn = {
     },
   },
   "bin-packing": {
-    about: "Fills nodes before it uses the next one, so that nodes can be given up.",
-    weights: { fullness: 20, shape: 3, replicas: 6, nodeAffinity: 20, taintToleration: 30 },
+    about: "Prefers full nodes, so that other nodes stay empty and can be removed.",
+    weights: { fullness: 20, shape: 3, replicas: 6, podTopologySpread: 100, interPodAffinity: 100, nodeAffinity: 20, taintToleration: 30 },
   },
   affinity: {
-    about: "Places pods near those that they work with.",
-    weights: { sameOwner: 3, sameGroup: 3, sameZone: 4, leastAllocated: 1, nodeAffinity: 20, taintToleration: 30 },
+    about: "Co-locates the pods of an application, and keeps replicas apart.",
+    // sameOwner and sameGroup have no slider: any explicit value also makes them apply to replicas.
+    weights: {
+      sameApplication: 10,
+      sameZone: 4,
+      replicas: 1,
+      leastAllocated: 1,
+      podTopologySpread: 30,
+      interPodAffinity: 30,
+      nodeAffinity: 20,
+      taintToleration: 30,
+    },
   },
 };
 

@@ -1,7 +1,7 @@
 // The dialog in which a plan is reviewed and started.
 import { h, render } from "../lib/dom.js";
 import { count } from "../lib/format.js";
-import { haveSameMoves, stepsOf } from "../model/plan.js";
+import { effectOf, haveSameMoves, stepsOf } from "../model/plan.js";
 import { simulate } from "../model/simulation.js";
 import { ask, table } from "./parts.js";
 
@@ -37,12 +37,9 @@ export function reviewPlan(inputs, plan, starter) {
 
 /** @param {Outcome} plan */
 function describe(plan) {
-  const { moves = [], freedNodes = [], keptNodes = [], summary: { before, minNodes } } = plan;
-  const effect = moves.length
-    ? `${count(moves.length, "eviction")} ${moves.length === 1 ? "frees" : "free"} ${freedNodes.length} of ${count(before.nodesInUse, "node")}.`
-    : "No node can be freed.";
+  const { moves = [], keptNodes = [] } = plan;
   return [
-    h("p.answer", {}, effect, Boolean(minNodes) && ` The pods' requests need at least ${count(minNodes, "node")}.`),
+    h("p.answer", {}, effectOf(plan)),
     moves.length > 0 && table("Moves", ["Step", "Pod", "To"], stepsOf(plan).flatMap(([goal, own]) => own.map((move, index) => h("tr", {},
       index === 0 && h("th", { scope: "rowgroup", rowspan: own.length }, goal),
       h("td", {}, `${move.namespace}/${move.name}`),

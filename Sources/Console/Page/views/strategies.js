@@ -18,6 +18,8 @@ const podsTriedMax = 3000;
 /** Up to this, forecasts follow the cluster, with a delay in which more changes may come. */
 const podsFollowedMax = 500;
 const followMilliseconds = 3000;
+/** A forecast that the console computes lists the whole cluster. */
+const followLocallyMilliseconds = 15_000;
 const lossesMax = 3;
 const policyTarget = { group: "scheduling.martlet.dev", resource: "schedulingpolicies", name: "default" };
 
@@ -70,7 +72,7 @@ export function open(main, { cluster, rights }) {
     timer ??= setTimeout(() => {
       timer = null;
       for (const name of names()) if (forecasts.isStale(name)) compute(name);
-    }, followMilliseconds);
+    }, forecasts.of(selected)?.plan?.outcome.isLocal ? followLocallyMilliseconds : followMilliseconds);
   }
 
   function card(name, selected) {
