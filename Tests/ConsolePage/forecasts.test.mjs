@@ -36,3 +36,13 @@ test("a late result for earlier inputs is dropped", async () => {
   assert.deepEqual([forecasts.has(inputs(5)), forecasts.has(inputs(9))], [false, true]);
   assert.deepEqual(forecasts.of("bin-packing").plan.outcome, inputs(9));
 });
+
+test("a plan can be reviewed while it is refreshed, but not for other inputs", async () => {
+  const { page, forecasts } = await open();
+  forecasts.compute(inputs(5));
+  for (const request of page.requests) await request.respond({ status: request.json.spec });
+  forecasts.compute(inputs(5));
+  assert.deepEqual(forecasts.planFor(inputs(5)), inputs(5));
+  forecasts.compute(inputs(9));
+  assert.equal(forecasts.planFor(inputs(9)), undefined);
+});

@@ -96,9 +96,10 @@ def add_gpu_pod(cluster, name, gpus, node=None):
         cluster.must("PATCH", f"{path}/{name}/status", {"status": status})
 
 
-@needs_kubernetes
-def test_forecasts_are_computed_locally_on_kubernetes(page, tmp_path):
-    cluster = MixedCluster(tmp_path)
+@pytest.fixture(scope="module")
+def kubernetes(tmp_path_factory):
+    """kube-apiserver with three nodes, each of which uses one of its four GPUs."""
+    cluster = MixedCluster(tmp_path_factory.mktemp("kubernetes"))
     try:
         # There is no controller manager to create accounts and remove taints.
         cluster.use(SERVER, "kubernetes", "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition")
@@ -106,18 +107,58 @@ def test_forecasts_are_computed_locally_on_kubernetes(page, tmp_path):
         for name in "abc":
             add_gpu_node(cluster, f"gpu-{name}")
             add_gpu_pod(cluster, f"train-{name}", 1, f"gpu-{name}")
-        plugins = install_strategies(tmp_path / "plugins")
-        with Console(str(tmp_path / "admin.conf"), "--read-only", "--plugin-dir", plugins) as console:
-            page.show(console).go("strategies")
-            page.wait_text("forecasts only")
-            page.wait_text("12 → 4", CARD)
-            page.click("Review the plan…")
-            page.wait_text("2 evictions free 2 of 3 nodes", "dialog")
-            assert page.text("dialog .buttons") == "Close"
-            add_gpu_pod(cluster, "huge", 5)
-            page.go("nodes?pod=default%2Fhuge")
-            page.wait_text("It fits on no node", ".side")
-            page.wait_text("Insufficient nvidia.com/gpu", ".side")
-            page.wait_text("Computed by the console", ".side")
+        add_gpu_pod(cluster, "huge", 5)
+        install_strategies(cluster.folder / "plugins")
+        yield cluster
     finally:
         cluster.close()
+
+
+def console_of(cluster, user, resources, namespace=None):
+    """The console of a user who may only read these resources, in one namespace or in all."""
+    rbac = "/apis/rbac.authorization.k8s.io/v1"
+    rule = {"apiGroups": ["*"], "resources": resources, "verbs": ["get", "list", "watch"]}
+    cluster.must("POST", f"{rbac}/clusterroles", {"metadata": {"name": user}, "rules": [rule]})
+    binding = {
+        "metadata": {"name": user},
+        "roleRef": {"kind": "ClusterRole", "name": user},
+        "subjects": [{"kind": "User", "name": user}],
+    }
+    path = f"namespaces/{namespace}/rolebindings" if namespace else "clusterrolebindings"
+    cluster.must("POST", f"{rbac}/{path}", binding)
+    kubeconfig = cluster.folder / f"{user}.conf"
+    kubeconfig.write_text((cluster.folder / "admin.conf").read_text().replace("user: {", f"user: {{as: {user}, "))
+    return Console(str(kubeconfig), "--plugin-dir", str(cluster.folder / "plugins"))
+
+
+@needs_kubernetes
+def test_forecasts_are_computed_locally_on_kubernetes(page, kubernetes):
+    with console_of(kubernetes, "reader", ["*"]) as console:
+        page.show(console).go("strategies")
+        page.wait_text("This cluster has no SchedulingPolicy")
+        page.wait_text("12 → 4", CARD)
+        page.click("Review the plan…")
+        page.wait_text("2 evictions free 2 of 3 nodes", "dialog")
+        assert page.text("dialog .buttons") == "Close"
+        page.go("nodes?pod=default%2Fhuge")
+        page.wait_text("It fits on no node", ".side")
+        page.wait_text("Insufficient nvidia.com/gpu", ".side")
+        page.wait_text("Computed by the console", ".side")
+
+
+@needs_kubernetes
+def test_a_local_forecast_names_what_it_could_not_list(page, kubernetes):
+    with console_of(kubernetes, "planner", ["nodes", "pods"]) as console:
+        page.show(console).go("strategies")
+        page.wait_text("12 → 4", CARD)
+        page.wait_text("poddisruptionbudgets", ".warn")
+
+
+@needs_kubernetes
+def test_a_user_of_one_namespace_on_kubernetes_gets_no_forecast(page, kubernetes):
+    with console_of(kubernetes, "tenant", ["*"], "default") as console:
+        page.show(console)
+        page.wait_text("1 of 4 workloads needs attention")
+        assert page.text("#header nav").split() == ["Workloads", "Resources", "Cluster"]
+        page.go("pod/default/huge")
+        page.wait_text("The scheduler has not handled it yet.", ".answer")

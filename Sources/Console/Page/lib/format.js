@@ -51,3 +51,6 @@ export const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1
 export function count(number, noun, plural = `${noun}s`) {
   return `${number.toLocaleString("en")} ${number === 1 ? noun : plural}`;
 }
+
+/** Sorts node-2 before node-10. */
+export const collator = new Intl.Collator("en", { numeric: true });

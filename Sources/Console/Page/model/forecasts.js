@@ -7,8 +7,10 @@ import { simulate } from "./simulation.js";
 /** @typedef {{strategy: string, config?: object, consolidate: object}} Inputs */
 /** A simulation's status, and the nodes as they would be afterwards.
  * @typedef {{outcome: Outcome, nodes: object[]}} Result */
-/** `plan` is the result of rebalancing now, `replaced` that of replacing all pods.
- * @typedef {{inputs: string, epoch: number, isRunning: boolean, plan?: Result, replaced?: Result, error?: Error}} Forecast */
+/** `plan` is the result of rebalancing now, `replaced` that of replacing all pods. While the forecast is running, they
+ * are the previous results, which were computed from `resultInputs`.
+ * @typedef {{inputs: string, epoch: number, isRunning: boolean, plan?: Result, replaced?: Result, resultInputs?: string,
+ *   error?: Error}} Forecast */
 
 export class Forecasts {
   /** @type {Map<string, Forecast>} */
@@ -33,6 +35,14 @@ export class Forecasts {
     return this.of(inputs.strategy)?.inputs === JSON.stringify(inputs);
   }
 
+  /** The latest plan, if it was computed from these inputs.
+   *
+   * @param {Inputs} inputs */
+  planFor(inputs) {
+    const forecast = this.of(inputs.strategy);
+    return forecast?.resultInputs === JSON.stringify(inputs) ? forecast.plan?.outcome : undefined;
+  }
+
   /** Whether pods or nodes have changed since the forecast was computed.
    *
    * @param {string} strategy */
@@ -52,7 +62,7 @@ export class Forecasts {
     let results;
     try {
       const [plan, replaced] = await Promise.all([this.#result(inputs), this.#result({ strategy, config })]);
-      results = { plan, replaced };
+      results = { plan, replaced, resultInputs: basis.inputs };
     } catch (error) {
       results = { error: /** @type {Error} */ (error) };
     }

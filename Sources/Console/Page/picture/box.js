@@ -7,6 +7,7 @@ import { tilesOf } from "./tiles.js";
 /** Below this width, pods of one colour are drawn as one band. */
 const tilesWidthMin = 34;
 const headHeight = 22;
+const percentWidthMax = 44;
 /** A tile of at least this size has the name of its workload. */
 const labelSizeMin = { width: 30, height: 15 };
 const font = '12px system-ui, "Segoe UI", Roboto, "Noto Sans", sans-serif';
@@ -150,16 +151,19 @@ function drawHead(context, node, x, y, width, look, mark, ink) {
   context.font = font;
   context.textBaseline = "middle";
   const middle = y + headHeight / 2 + 1.5;
-  const right = mark?.text ?? (node.problems[0] || percent(node.fullness(look.resource)));
+  const title = `${node.taints.length ? "◆ " : ""}${node.name}`;
+  // The tiles show the percentage too, so it gives way if that makes room for the whole name.
+  const room = width - 14 - context.measureText(title).width;
+  const fullness = room >= 0 && room < percentWidthMax ? "" : percent(node.fullness(look.resource));
+  const right = mark?.text ?? (node.problems[0] || fullness);
   context.fillStyle = node.problems.length && !mark ? ink.problem : mark?.isBest ? ink.accent : mark?.isFreed ? ink.good : ink.muted;
-  const space = context.measureText(right).width;
+  const space = right ? context.measureText(right).width + 6 : 0;
   context.textAlign = "right";
   context.fillText(right, x + width - 7, middle);
   context.textAlign = "left";
   context.fillStyle = ink.text;
-  const taint = node.taints.length ? "◆ " : "";
   // The end of a name tells nodes apart.
-  const name = shortened(context, taint + node.name, width - space - 20, (text) => `…${text.slice(text.startsWith("…") ? 2 : 1)}`);
+  const name = shortened(context, title, width - space - 14, (text) => `…${text.slice(text.startsWith("…") ? 2 : 1)}`);
   context.fillText(name, x + 7, middle);
 }
 

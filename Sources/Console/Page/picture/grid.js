@@ -1,4 +1,5 @@
 // Where the boxes of the nodes are: in rows, below the title of their group.
+import { collator } from "../lib/format.js";
 
 export const gap = 10;
 const titleHeight = 30;
@@ -111,7 +112,6 @@ function stretchedLayouts(groups, width, height) {
 
 /** Nodes by a label or by nothing, with natural order of names: node-2 before node-10. */
 export function grouped(nodes, label, order) {
-  const collator = new Intl.Collator("en", { numeric: true });
   const groups = new Map();
   for (const node of nodes) {
     const title = label ? `${node.labels[label] ?? ""}` : "";

@@ -1,6 +1,6 @@
 // The picture as a table, for screen readers and exact numbers.
 import { h } from "../lib/dom.js";
-import { amount, count, percent } from "../lib/format.js";
+import { amount, collator, count, percent } from "../lib/format.js";
 import { link } from "../lib/router.js";
 import { chip } from "./parts.js";
 
@@ -9,7 +9,6 @@ const rowsMax = 500;
 export const stateOf = (node) => [...node.problems, ...(node.isCordoned ? ["SchedulingDisabled"] : [])].join(", ") || "Ready";
 
 export function nodeTable(nodes) {
-  const collator = new Intl.Collator("en", { numeric: true });
   const rows = [...nodes].sort((a, b) => collator.compare(a.name, b.name));
   return [
     h("table", {}, h("caption.hidden-text", {}, "Nodes"),

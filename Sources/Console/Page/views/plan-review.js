@@ -1,6 +1,6 @@
 // The dialog in which a plan is reviewed and started.
 import { h, render } from "../lib/dom.js";
-import { count } from "../lib/format.js";
+import { collator, count } from "../lib/format.js";
 import { effectOf, haveSameMoves, stepsOf } from "../model/plan.js";
 import { simulate } from "../model/simulation.js";
 import { ask, table } from "./parts.js";
@@ -37,7 +37,8 @@ export function reviewPlan(inputs, plan, starter) {
 
 /** @param {Outcome} plan */
 function describe(plan) {
-  const { moves = [], keptNodes = [] } = plan;
+  const { moves = [] } = plan;
+  const keptNodes = [...plan.keptNodes ?? []].sort((a, b) => collator.compare(a.name, b.name));
   return [
     h("p.answer", {}, effectOf(plan)),
     moves.length > 0 && table("Moves", ["Step", "Pod", "To"], stepsOf(plan).flatMap(([goal, own]) => own.map((move, index) => h("tr", {},

@@ -2,7 +2,7 @@
 import { pathOf } from "../lib/api.js";
 import { h, render } from "../lib/dom.js";
 import { Collection, follow, homeNamespace } from "../lib/follow.js";
-import { age, count } from "../lib/format.js";
+import { age, collator, count } from "../lib/format.js";
 import { link, route, setParameters } from "../lib/router.js";
 import { toneOf } from "../model/cells.js";
 import { namespacesOf, resources } from "../model/discovery.js";
@@ -10,7 +10,6 @@ import { busy, failed, search, select, table } from "./parts.js";
 
 const objectsMax = 5000;
 const rowsMax = 500;
-const collator = new Intl.Collator("en", { numeric: true });
 
 class Rows extends Collection {
   columns(definitions) {

@@ -133,9 +133,7 @@ export function open(main, { cluster, rights }) {
   const goBack = act(() => undo(policy()), "The previous strategy is restored.");
   const stop = act(stopRebalancing, "Rebalancing is off. No more pods are evicted.");
 
-  async function review(name) {
-    const inputs = inputsOf(name);
-    const { outcome } = forecasts.of(name).plan;
+  async function review(inputs, outcome) {
     const limit = hourlyLimit();
     const starter = { hourlyLimit: limit, start: () => startRebalancing(policy(), inputs, limit) };
     // Only a scheduler that simulates can also rebalance.
@@ -147,11 +145,12 @@ export function open(main, { cluster, rights }) {
     const isChosen = name === strategyOf(policy()?.spec);
     const isCurrent = isChosen && JSON.stringify(spec.config) === JSON.stringify(policy()?.spec?.config);
     const isShadow = policy()?.spec?.shadow === name;
-    const effect = policy()?.spec?.rebalance?.mode === "Apply" ? "Rebalancing uses it too." : "Running pods stay.";
+    const isRebalancing = policy()?.spec?.rebalance?.mode === "Apply";
+    const effect = isRebalancing ? "Rebalancing uses it too." : "Running pods stay.";
     const old = former(policy());
     return [
       !isCurrent && h("button", { onclick: act(() => choose(policy(), spec), `New pods are scheduled by ${name}. ${effect}`, goBack) },
-        `Use ${name} for new pods`),
+        `Use ${name} for new pods${isRebalancing ? " and rebalancing" : ""}`),
       !isChosen && h("button", {
         title: "A shadow decides nothing. The policy counts how often it would have chosen another node.",
         onclick: act(() => shadow(isShadow ? null : name), isShadow ? "The shadow is removed." : `${name} runs as a shadow.`),
@@ -161,11 +160,11 @@ export function open(main, { cluster, rights }) {
   }
 
   function actions(name) {
-    const forecast = forecasts.of(name);
-    const isReady = forecast?.plan && forecasts.has(inputsOf(name)) && !forecast.isRunning;
+    const inputs = inputsOf(name);
+    const plan = forecasts.planFor(inputs);
     return h("div.strategy-actions", {},
       h("div.buttons", {},
-        h("button.primary", { disabled: !isReady, onclick: () => review(name) }, "Review the plan…"),
+        h("button.primary", { disabled: !plan, onclick: () => review(inputs, plan) }, "Review the plan…"),
         mayChange() && policyButtons(name),
         forecasts.isStale(name) && (cluster.pods.size > podsFollowedMax)
           && h("button.quiet", { onclick: () => compute(name) }, "The cluster has changed: simulate again")),
