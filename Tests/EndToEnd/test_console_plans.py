@@ -93,6 +93,7 @@ def add_gpu_pod(cluster, name, gpus, node=None):
     cluster.must("POST", path, {"metadata": {"name": name, "ownerReferences": [owner]}, "spec": spec})
     if node:
         status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+        status["containerStatuses"] = [{"name": "main", "ready": True}]
         cluster.must("PATCH", f"{path}/{name}/status", {"status": status})
 
 

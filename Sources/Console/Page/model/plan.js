@@ -100,7 +100,12 @@ export function figuresOf({ summary, lostRedundancy = [] }, isPlan) {
       tone: losers.size ? "bad" : "",
       title: lostRedundancy.map(lossText).join("\n") || "No workload ends up on one node or in one zone.",
     },
-    unschedulable > 0 && { value: unschedulable.toLocaleString("en"), label: "pending", tone: "bad" },
+    unschedulable > 0 && {
+      value: unschedulable.toLocaleString("en"),
+      label: "pending",
+      tone: "bad",
+      title: "Pods that fit on no node, including those that are already pending",
+    },
   ];
   return figures.flatMap((figure) => figure || []);
 }

@@ -2,8 +2,9 @@
 import { count, sentence } from "../lib/format.js";
 
 /** @typedef {{name: string, score?: number}} NodeResult */
-/** The status of a PodPlacement.
- * @typedef {{strategy?: string, message?: string, totalNodes: number, smallestChange?: string, nodes?: NodeResult[]}} Placement */
+/** The status of a PodPlacement. `isLocal` says that the console has computed it, without the resources in `unreadable`.
+ * @typedef {{strategy?: string, message?: string, totalNodes: number, smallestChange?: string, nodes?: NodeResult[],
+ *   isLocal?: boolean, unreadable?: string[]}} Placement */
 /** @typedef {{state?: {waiting?: {reason?: string, message?: string}}}} ContainerStatus */
 /** @typedef {object} Pod
  * @property {{deletionTimestamp?: string}} metadata
@@ -23,6 +24,16 @@ export function verdict(pod, placement) {
  * @param {Placement | null} placement */
 export const feasibleNodes = (placement) => (placement?.nodes ?? []).filter(({ score }) => score !== undefined);
 
+/** Why the pod cannot be scheduled on any node. A claim that the user may not list would be reported as missing.
+ *
+ * @param {Placement | null} placement */
+export const obstacleOf = (placement) => (placement?.unreadable?.length ? undefined : placement?.message);
+
+/** The strategy that computed the scores. Without a policy, the console uses the built-in copy of spread.
+ *
+ * @param {Placement} placement */
+export const scorerOf = ({ strategy, isLocal }) => (isLocal && strategy === "built-in" ? "spread" : strategy);
+
 /** @param {Pod} pod */
 const customScheduler = ({ spec: { schedulerName = "" } }) => (schedulerName === "default-scheduler" ? "" : schedulerName);
 
@@ -41,12 +52,14 @@ function pending(pod, placement) {
       ? `Its scheduler, ${scheduler}, reports: ${sentence(failure)}`
       : `Its schedulerName is ${scheduler}, and no scheduler has handled it. Check that a scheduler with this name is running.`;
   }
-  if (placement?.message) return `It cannot be scheduled: ${placement.message}.`;
+  const remedy = placement?.smallestChange ? ` Smallest change that would help: ${placement.smallestChange}.` : "";
+  // The cluster's scheduler may have plugins and settings that the console does not know.
+  if (failure && placement?.isLocal) return `The scheduler reports: ${sentence(failure)}${remedy}`;
+  if (obstacleOf(placement)) return `It cannot be scheduled: ${obstacleOf(placement)}.`;
   if (status.nominatedNodeName) return `It is nominated for ${status.nominatedNodeName}, and waits until there is room.`;
   const feasible = feasibleNodes(placement);
   if (placement && !feasible.length) {
     if (!placement.totalNodes) return "The cluster has no nodes.";
-    const remedy = placement.smallestChange ? ` Smallest change that would help: ${placement.smallestChange}.` : "";
     return `It fits on no node.${remedy}`;
   }
   const fits = feasible.length ? ` It passes the filters on ${count(feasible.length, "node")}.` : "";
@@ -63,16 +76,16 @@ function scheduled(pod, placement) {
   const runs = `It runs on ${nodeName}`;
   if (customScheduler(pod)) return `${runs}. Its scheduler is ${customScheduler(pod)}.`;
   if (!placement) return `${runs}.`;
-  if (placement.message) return `${runs}. A replacement could not be scheduled: ${placement.message}.`;
+  if (obstacleOf(placement)) return `${runs}. A replacement could not be scheduled: ${obstacleOf(placement)}.`;
   const feasible = feasibleNodes(placement);
   const own = feasible.find(({ name }) => name === nodeName);
   if (!own) return `${runs}. It would not be scheduled there now.`;
   if (feasible.length === 1) return `${runs}, the only node that it fits on.`;
   const [best] = feasible;
-  if (own.score !== best.score) return `${runs}. If it were scheduled now, ${placement.strategy} would prefer ${best.name}.`;
+  if (own.score !== best.score) return `${runs}. If it were scheduled now, ${scorerOf(placement)} would prefer ${best.name}.`;
   const ties = feasible.filter(({ score }) => score === own.score).length - 1;
   const tied = ties ? `, tied with ${count(ties, "other")}` : "";
-  return `${runs}, the best of ${feasible.length} nodes for the strategy ${placement.strategy}${tied}.`;
+  return `${runs}, the best of ${feasible.length} nodes for the strategy ${scorerOf(placement)}${tied}.`;
 }
 
 /** The end of a sentence, with the reason of the first container that waits.

@@ -47,11 +47,8 @@ export function open(main, { about }) {
   }
 
   function requests() {
-    if (state.metricsError) return state.metricsError.code === 403 ? h(
-      "p.hint",
-      {},
-      state.metricsError.message,
-    ) : failed(state.metricsError);
+    if (state.metricsError?.code === 403) return h("p.hint", {}, "You may not read the API server's /metrics.");
+    if (state.metricsError) return failed(state.metricsError);
     const last = state.rates.at(-1);
     if (!last) return h("p.hint", {}, "Measuring…");
     const most = Math.max(1, ...state.rates.map(({ all }) => all));
@@ -73,7 +70,8 @@ export function open(main, { about }) {
   function store() {
     if (state.storeError) {
       const { code, message } = state.storeError;
-      return h("p.hint", {}, code === 404 ? "The store's status is available only on Martlet." : message);
+      const reasons = { 403: "You may not read the store's status.", 404: "The store's status is available only on Martlet." };
+      return h("p.hint", {}, reasons[code] ?? message);
     }
     if (!state.store) return null;
     const { members = [], logBytes, revision } = state.store;

@@ -5,7 +5,7 @@ import { amount, count } from "../lib/format.js";
 import { link } from "../lib/router.js";
 import { bestNodes, decidingParts } from "../model/scores.js";
 import { explain } from "../model/simulation.js";
-import { feasibleNodes, verdict } from "../model/verdict.js";
+import { feasibleNodes, obstacleOf, scorerOf, verdict } from "../model/verdict.js";
 import { Palette } from "../picture/colors.js";
 import { busy, chip, facts, failed } from "./parts.js";
 
@@ -41,12 +41,14 @@ export class Placement {
 
   async #load(signal) {
     const { namespace, name, phase } = this.pod;
-    const [object, placement] = await Promise.allSettled([
-      get(pathOf({ resource: "pods", namespace, name }), { signal }),
-      explain(this.pod, signal),
-    ]);
+    const explained = Promise.allSettled([explain(this.pod, signal)]);
+    const [object] = await Promise.allSettled([get(pathOf({ resource: "pods", namespace, name }), { signal })]);
     if (signal.aborted) return;
+    // The pod is shown first, because an explanation may have to list the whole cluster.
     this.object = object.value ?? null;
+    this.changed();
+    const [placement] = await explained;
+    if (signal.aborted) return;
     this.status = placement.value ?? null;
     this.error = object.reason ?? placement.reason ?? null;
     this.marks = this.status && marksOf(this.status);
@@ -57,20 +59,20 @@ export class Placement {
   /** The sentence about the pod. It needs only the pod if there is no PodPlacement. */
   answer() {
     if (this.object) return h("p.answer", {}, verdict(this.object, this.status));
-    return this.error ? failed(this.error) : busy("Asking the scheduler…");
+    return this.error ? failed(this.error) : busy("Loading…");
   }
 
   /** The scores of the best nodes, and the reasons against the others. */
   details() {
     const { object, status, error } = this;
     if (!object) return null;
-    if (!status) return h("p.hint", {}, `No details for each node: ${error.message}`);
+    if (!status) return error ? h("p.hint", {}, `No details for each node: ${error.message}`) : busy("Checking each node…");
     const feasible = feasibleNodes(status);
     const rejected = (status.nodes ?? []).filter((node) => node.score === undefined);
     return [
       feasible.length > 0 && scores(feasible, status),
       rejected.length > 0 && [h("h3", {}, `It does not fit on ${count(rejected.length, "node")}`), reasons(rejected)],
-      status.isLocal && h("p.hint", {}, `Computed by the console with the strategy ${status.strategy}. `,
+      status.isLocal && h("p.hint", {}, `Computed by the console with the strategy ${scorerOf(status)}. `,
         "The cluster's scheduler may be configured differently.",
         status.unreadable?.length > 0 && ` It ignores what you may not list: ${status.unreadable.join(", ")}.`),
     ];
@@ -112,7 +114,8 @@ function marksOf(status) {
 }
 
 /** The best nodes and the pod's own. The bars show only the parts of the scores that differ. */
-function scores(feasible, { node }) {
+function scores(feasible, status) {
+  const { node } = status;
   const shown = bestNodes(feasible, node);
   // If the best nodes are tied, the bars show their lead over the others.
   const isTied = decidingParts(shown).size === 0;
@@ -122,7 +125,7 @@ function scores(feasible, { node }) {
   partColors.learn(floors.keys());
   return [
     h("table.scores", {},
-      h("caption", {}, "Scores of the best nodes"),
+      h("caption", {}, "Scores of the best nodes", obstacleOf(status) && ", once that is resolved"),
       h("tbody", {}, shown.map((one) => scoreRow(one, one.name === node, leadOf(one), most)))),
     floors.size > 0 && h("p.parts", {}, "Lead in",
       [...floors.keys()].map((part) => h("span", {}, h("i", { style: { background: partColors.of(part) } }), part))),
