@@ -75,8 +75,11 @@ final class LocalForecasts: Sendable {
     }
 
     private static func response(_ status: Message, _ listing: ClusterListing) -> HTTPResponse {
-        let fields = ValueMap([("status", .message(status)), ("unreadable", .list(listing.unreadable.map { .string($0) }))])
-        return HTTPResponse(status: 200, headers: ["content-type": "application/json"], body: .bytes(Value.map(fields).json))
+        let fields = ValueMap([
+            ("status", .message(status)), ("unreadable", .list(listing.unreadable.map { .string($0) })),
+        ])
+        return HTTPResponse(
+            status: 200, headers: ["content-type": "application/json"], body: .bytes(Value.map(fields).json))
     }
 
     /// Returns the cluster's objects. Concurrent requests share one listing.

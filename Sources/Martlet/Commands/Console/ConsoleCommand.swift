@@ -36,7 +36,9 @@ struct ConsoleCommand: AsyncParsableCommand {
         guard Self.isLoopback(host) else {
             throw SettingError("--listen", "takes a loopback address such as 127.0.0.1:8001, not \(listen)")
         }
-        if let pluginDir, !Files.exists(pluginDir) { throw SettingError("--plugin-dir", "\(pluginDir): there is no such directory") }
+        if let pluginDir, !Files.exists(pluginDir) {
+            throw SettingError("--plugin-dir", "\(pluginDir): there is no such directory")
+        }
         let config: Kubeconfig = try await cluster.load()
         let signals = Signals(endsAtHangup: true)
         let settings = ConsoleServer.Settings(
