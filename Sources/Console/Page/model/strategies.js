@@ -2,7 +2,7 @@
 
 export const builtIn = {
   spread: {
-    about: "Prefers nodes with free resources, and replicas on different nodes.",
+    about: "Prefers nodes with free resources, like kube-scheduler.",
     weights: {
       leastAllocated: 1,
       balancedAllocation: 1,
@@ -13,11 +13,11 @@ export const builtIn = {
     },
   },
   "bin-packing": {
-    about: "Prefers full nodes, so that other nodes stay empty and can be removed.",
+    about: "Prefers full nodes, so that other nodes stay empty.",
     weights: { fullness: 20, shape: 3, replicas: 6, podTopologySpread: 100, interPodAffinity: 100, nodeAffinity: 20, taintToleration: 30 },
   },
   affinity: {
-    about: "Co-locates the pods of an application, and keeps replicas apart.",
+    about: "Co-locates the pods of an application.",
     // sameOwner and sameGroup have no slider: any explicit value also makes them apply to replicas.
     weights: {
       sameApplication: 10,
