@@ -150,8 +150,11 @@ def strategy(plane):
 def test_a_strategy_is_tried_chosen_and_given_up(shown):
     before = strategy(shown.console.plane)
     shown.go("strategies?try=bin-packing")
-    shown.wait_text("As pods are replaced", ".strategy[data-key=bin-packing]")
+    # The forecasts and the permitted buttons move "Settings" when they arrive.
+    shown.wait("document.querySelectorAll('.strategy .numbers').length === 6", 120)
+    shown.wait_text("Use bin-packing for new pods")
     shown.click("Settings")
+    shown.wait("document.querySelector('.weights').open")
     shown.run("document.querySelector('.weights [type=range]').focus()")
     shown.press("ArrowRight")
     shown.press("ArrowLeft")
