@@ -168,7 +168,7 @@ def test_a_strategy_is_tried_chosen_and_given_up(shown):
     assert strategy(shown.console.plane) in (before, None, "spread")
 
 
-def test_the_sliders_begin_at_the_defaults_of_the_strategies(shown):
+def test_the_strategies_accept_the_weights_of_the_sliders(shown):
     differing = shown.run("""(async () => {
       const [{ builtIn }, { simulate }] = await Promise.all([import("/model/strategies.js"), import("/model/simulation.js")]);
       const nodes = async (spec) => (await simulate(spec)).pods.map(({ node }) => node).join();

@@ -14,7 +14,7 @@ export const builtIn = {
   },
   "bin-packing": {
     about: "Prefers full nodes, so that other nodes stay empty.",
-    weights: { fullness: 20, shape: 3, replicas: 6, podTopologySpread: 100, interPodAffinity: 100, nodeAffinity: 20, taintToleration: 30 },
+    weights: { fullness: 20, shape: 3, replicas: 6, podTopologySpread: 60, interPodAffinity: 60, nodeAffinity: 60, taintToleration: 90 },
   },
   affinity: {
     about: "Co-locates the pods of an application.",
@@ -26,8 +26,8 @@ export const builtIn = {
       leastAllocated: 1,
       podTopologySpread: 30,
       interPodAffinity: 30,
-      nodeAffinity: 20,
-      taintToleration: 30,
+      nodeAffinity: 30,
+      taintToleration: 45,
     },
   },
 };
