@@ -9,7 +9,7 @@ import random
 import pytest
 
 from conftest import eventually
-from twins import MAKERS, MERGE, Twins, differences
+from twins import MAKERS, MERGE, Request, Twins, differences, send
 from upstream import CONTROLLERS, SCHEDULER, needs_kubernetes
 
 pytestmark = needs_kubernetes
@@ -124,3 +124,55 @@ def test_seeded_changes(twins, group, name, specs):
             twins.must("PATCH", f"{path}/{name}", {"spec": history[-1]}, MERGE)
         recent.clear()
         eventually(have_settled, 180)
+
+
+def add_family(cluster, name):
+    """Creates an owner, and dependents whose references are right or wrong. Returns the paths of all, by role."""
+    here, there = "/api/v1/namespaces/default/configmaps", "/api/v1/namespaces/kube-public/configmaps"
+    roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles"
+
+    def create(collection, role, *owners):
+        metadata = {"name": f"{name}-{role}", "ownerReferences": owners}
+        response = send(cluster, Request("POST", collection, {"metadata": metadata}))
+        assert response.status == 201, response.body
+        paths[role] = f"{collection}/{name}-{role}"
+        found = response.body
+        return {key: (found | found["metadata"])[key] for key in ("apiVersion", "kind", "name", "uid")}
+
+    paths = {}
+    owner, other = create(here, "owner"), create(roles, "cluster-owner")
+    create(here, "right", owner | {"blockOwnerDeletion": True})
+    create(there, "other-namespace", owner)
+    create(there, "other-namespace-and-cluster-owner", owner, other)
+    create(roles, "cluster-scoped", owner)
+    create(here, "other-kind", owner | {"kind": "Secret"})
+    create(here, "other-name", owner | {"name": "other"})
+    create(here, "other-kind-and-cluster-owner", owner | {"kind": "Secret"}, other)
+    create(here, "unknown-kind", owner | {"apiVersion": "example.com/v1", "kind": "Unknown"})
+    create(here, "unserved-version", owner | {"apiVersion": "extensions/v1beta1", "kind": "Deployment"})
+    return paths
+
+
+def owners(cluster, paths):
+    """The kinds of each existing object's owners, by its role."""
+    found = {role: send(cluster, Request("GET", path)) for role, path in paths.items()}
+    return {
+        role: [owner["kind"] for owner in response.body["metadata"].get("ownerReferences", [])]
+        for role, response in found.items()
+        if response.status != 404
+    }
+
+
+@pytest.mark.parametrize("policy", ["Background", "Foreground", "Orphan"])
+def test_wrong_owner_references(twins, policy):
+    paths, _ = (add_family(cluster, policy.lower()) for cluster in twins.clusters)
+
+    def agree_without(*roles):
+        theirs, ours = (owners(cluster, paths) for cluster in twins.clusters)
+        assert differences(theirs, ours) == []
+        return not theirs.keys() & set(roles)
+
+    eventually(lambda: agree_without("other-namespace", "other-kind", "other-name"), 180)
+    assert {"owner", "right", "cluster-scoped", "unknown-kind"} <= owners(twins.clusters[1], paths).keys()
+    twins.must("DELETE", paths["owner"], {"propagationPolicy": policy})
+    eventually(lambda: agree_without("owner", *(["right"] if policy != "Orphan" else [])), 180)
