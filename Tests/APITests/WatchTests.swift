@@ -7,6 +7,7 @@ import Kubernetes
 import Registry
 import Store
 import Testing
+import Waiting
 import Wire
 
 @Suite("Watches")
@@ -44,6 +45,23 @@ struct WatchTests {
     }
 
     private let maps = "/api/v1/namespaces/a/configmaps"
+
+    @Test("have the age of an object at its event in tables")
+    func ages() async throws {
+        let world = try await World()
+        let table = "application/json;as=Table;v=v1;g=meta.k8s.io"
+        let response = await world.respond(.get("\(maps)?watch=true").with("accept", table))
+        guard case .watch(let feed) = response.body else { throw WorldError(what: "status \(response.status)") }
+        world.time.advance(by: .seconds(20))
+        try await world.configMap("late")
+        world.time.advance(by: .seconds(7))
+        var event = ""
+        try await wait(while: {
+            if case .bytes(let bytes) = feed.next() { event += String(decoding: bytes, as: UTF8.self) }
+            return event.isEmpty
+        })
+        #expect(event.contains(#""cells":["late",1,"7s"]"#), "\(event)")
+    }
 
     @Test("tell what happened since a version, and then what happens")
     func fromVersion() async throws {

@@ -180,7 +180,7 @@ extension APIServer {
             for text in operation.warnings.shortened { response.warn(text) }
             return response
         }
-        let encoder = ResponseEncoder(form: form, operation: operation, now: registry.environment.now())
+        let encoder = ResponseEncoder(form: form, operation: operation, now: registry.environment.now)
         guard outcome.isLong else {
             let response = try encoder.encode(outcome)  // 500
             if case .watch(let feed) = response.body { feed.limit(by: responseMemory) }

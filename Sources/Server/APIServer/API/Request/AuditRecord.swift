@@ -239,7 +239,7 @@ final class AuditRecord: OperationAudit {
         if case .watch = outcome { return }
         guard level == .requestResponse else { return }
         do throws(APIError) {
-            let response = try ResponseEncoder(form: .json, operation: operation, now: received).encode(outcome)
+            let response = try ResponseEncoder(form: .json, operation: operation, now: now).encode(outcome)
             let object = shown(try await response.json(upTo: Self.responseBytesMax))
             change { $0.responseObject = object }
         } catch { annotate("audit.k8s.io/truncated", "true") }

@@ -16,7 +16,7 @@ extension ResponseEncoder {
         case (.table, .json) where TableLayout.layout(of: operation.type).isOrdered: return try tableOf(list)
         case (.table, .json):
             let table = TableWriter(
-                of: operation.type, included: operation.list.tableObjects, apiVersion: form.metaVersion, now: now)
+                of: operation.type, included: operation.list.tableObjects, apiVersion: form.metaVersion, now: now())
             return try parts(of: list, .table, table)
         case (.metadata, .json): return try parts(of: list, .metadata(apiVersion: form.metaVersion))
         case (.object, .yaml) where list.type.isCustom: return try customYAML(list)

@@ -9,8 +9,8 @@ import Wire
 struct ResponseEncoder: Sendable {
     let form: ResponseFormat
     let operation: Operation
-    /// The current time, for ages in tables.
-    let now: Timestamp
+    /// Returns the current time, for ages in tables. A watch reads it for each event.
+    let now: @Sendable () -> Timestamp
 
     /// The number of bytes to buffer before they are sent to the transport.
     static let chunkBytes = 64 * 1024
@@ -84,7 +84,7 @@ struct ResponseEncoder: Sendable {
     ) {
         TableWriter.write(
             trees, of: type, list: metadata, included: operation.list.tableObjects,
-            apiVersion: form.metaVersion, showsColumns: showsColumns, now: now, into: &writer)
+            apiVersion: form.metaVersion, showsColumns: showsColumns, now: now(), into: &writer)
     }
 
     /// Returns a response with a table.
