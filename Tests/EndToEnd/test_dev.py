@@ -99,6 +99,10 @@ def test_words_after_the_dashes_belong_to_the_command(environment):
     (["--node-labels", "a=b,c"], 64, '--node-labels "c" is not KEY=VALUE'),
     (["--node-labels", "node-role.kubernetes.io/worker="], 64, "--node-labels cannot set "
      "node-role.kubernetes.io/worker, which nodes may not set on themselves: use kubectl label nodes"),
+    (["--simulated-nodes", "0", "--simulated-strict"], 64,
+     "--simulated-strict applies to simulated nodes: add --simulated-nodes 1 or more"),
+    (["--from", "cluster.yaml", "--node-cpu", "8"], 64,
+     "--node-cpu applies to simulated nodes: add --simulated-nodes 1 or more"),
     (["--listen", "nonsense"], 64, '--listen takes ADDRESS:PORT, not "nonsense"'),
     (["--join", "https://127.0.0.1:1"], 64, "martlet: Unknown option '--join'"),
 ])

@@ -32,6 +32,17 @@ struct SimulatedNodeFlags: ParsableArguments {
                 + " \(NodeTemplate.leaseSecondsUsual)."))
     var nodeLeaseDurationSeconds: Int?
 
+    /// Rejects flags that would apply to no node. Copied nodes keep their size and labels.
+    func checkUse(count: Int, hasCopiedNodes: Bool = false) throws(SettingError) {
+        let given: [(flag: String, isSet: Bool)] = [
+            ("--simulated-strict", simulatedStrict && !hasCopiedNodes), ("--node-cpu", nodeCpu != nil),
+            ("--node-memory", nodeMemory != nil), ("--node-pods", nodePods != nil), ("--node-zones", nodeZones != nil),
+            ("--node-labels", !nodeLabels.isEmpty),
+        ]
+        guard count == 0, let unused = given.first(where: \.isSet) else { return }
+        throw SettingError(unused.flag, "applies to simulated nodes: add --simulated-nodes 1 or more")
+    }
+
     /// The properties of the nodes.
     ///
     /// - Parameters:

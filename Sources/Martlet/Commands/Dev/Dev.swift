@@ -119,6 +119,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
 
     /// The settings of `martlet serve` for a control plane that is removed at its end.
     private func settings(_ directory: String) throws -> Settings {
+        try flags.nodes.checkUse(count: addedNodeCount, hasCopiedNodes: !source.from.isEmpty)
         var serve = try Serve.parse([])
         (serve.dataDir, serve.listen, serve.simulatedNodes) = (directory, listen, addedNodeCount)
         serve.flags = flags

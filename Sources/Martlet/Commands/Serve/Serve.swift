@@ -51,6 +51,7 @@ struct Serve: AsyncParsableCommand, ServingCommand {
         let signals = Signals()
         do {
             var settings = try Settings(self)
+            try flags.nodes.checkUse(count: simulatedNodes)
             settings.trust = trust
             settings.startLogging()
             GoCommandLine.logIgnored()
