@@ -1,14 +1,17 @@
 """Writing a strategy with nothing but the binary: `martlet scheduler new` and `martlet scheduler test`."""
 import json
+import os
 import subprocess
 from pathlib import Path
 
-from plane import BIN
+from plane import BIN, ROOT
 
 
 def scheduler(directory: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
     command = [str(BIN / "martlet"), "scheduler", *arguments]
-    return subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
+    # On a busy machine, Swift's backtrace of a crash takes so long that the strategy seems to hang.
+    environment = os.environ | {"SWIFT_BACKTRACE": "enable=no"}
+    return subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, check=False)
 
 
 def build_and_test(directory: Path, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -43,6 +46,14 @@ def test_the_example_for_shared_gpus_is_better_than_spreading(tmp_path: Path) ->
     figures = {line["strategy"]: line for line in map(json.loads, tested.stdout.splitlines())}
     assert figures["sharing"]["sharedGPUAllocationPercent"] > figures["spread"]["sharedGPUAllocationPercent"]
     assert figures["sharing"]["workloadsOnOneNode"] == 0
+
+
+def test_the_checkout_creates_the_same_files_without_a_build(tmp_path: Path) -> None:
+    subprocess.run([ROOT / "tools/new-strategy", "mine"], cwd=tmp_path, check=True)
+    by_tool = (tmp_path / "mine").rename(tmp_path / "by-tool")
+    assert scheduler(tmp_path, "new", "mine").returncode == 0
+    for name in ["Makefile", "martlet_scheduler.h", "mine.c"]:
+        assert (by_tool / name).read_text() == (tmp_path / "mine" / name).read_text()
 
 
 def test_invalid_names_create_nothing(tmp_path: Path) -> None:
