@@ -6,7 +6,8 @@ import StoreCore
 /// An engine guarantees:
 ///
 /// - **Revisions.** Each change of an object has a revision of its own, above all earlier ones. The revision names the
-///   state of all objects at that moment, which can be read until it is compacted.
+///   state of all objects at that moment, which can be read until it is compacted. On etcd, the changes of an atomic
+///   batch share one revision.
 /// - **Compare-and-set.** A write names the revision of the version that it replaces, and fails if there is another one.
 /// - **Transactions.** What is written with an object is written at the same revision, or nothing is.
 /// - **Consistent reads.** A read returns what is durable, and never an older state than the read before. After
