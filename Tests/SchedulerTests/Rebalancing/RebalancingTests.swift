@@ -17,7 +17,10 @@ struct RebalancingTests {
         for seed in 1...20 as ClosedRange<UInt64> {
             var world = RebalancingWorld(seed: seed, evictionsPerHour: 1000)
             for _ in 0..<200 { world.step(faultsPermille: 40) }
-            for _ in 0..<120 { world.step(faultsPermille: 0) }
+            for _ in 0..<60 { world.step(faultsPermille: 0) }
+            // A workload whose move has failed stays for an hour, or until the leader changes.
+            world.changeLeader()
+            for _ in 0..<90 { world.step(faultsPermille: 0) }
             let violations: [String] = world.violations
             let strays: [String] = world.strays
             let phase: String = world.progress.status.phase

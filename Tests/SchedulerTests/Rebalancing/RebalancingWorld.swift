@@ -150,7 +150,7 @@ struct RebalancingWorld: ~Copyable {
 
     // MARK: The scheduler
 
-    private mutating func changeLeader() {
+    mutating func changeLeader() {
         engine = SchedulerEngine()
         for node in nodes { engine.upsert(node) }
         for pod in pods { engine.upsert(pod, now: uptime) }
