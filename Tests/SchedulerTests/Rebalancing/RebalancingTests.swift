@@ -43,17 +43,15 @@ struct RebalancingTests {
         for (earlier, later) in zip(evictions, evictions.dropFirst(5)) { #expect(later - earlier >= 3600) }
     }
 
-    @Test("makes no plan until the strategy of the same change is loaded or refused")
+    @Test("makes no plan until the strategy that the policy names is active")
     func waitsForTheStrategy() {
         var policy: MartletSchedulingV1.SchedulingPolicy = policy("Apply")
-        policy.metadata.generation = 2
         policy.spec.strategy = "bin-packing"
-        policy.status.observedGeneration = 1
         policy.status.active = MartletSchedulingV1.ActiveStrategy { $0.id = "spread" }
         var progress = RebalanceProgress()
         progress.follow(RebalanceRequest(policy), now: start)
         #expect(progress.duePlan(changes: 0, now: start) == nil)
-        policy.status.observedGeneration = 2
+        policy.status.active = MartletSchedulingV1.ActiveStrategy { $0.id = "bin-packing" }
         progress.follow(RebalanceRequest(policy), now: start)
         #expect(progress.duePlan(changes: 0, now: start) != nil)
     }

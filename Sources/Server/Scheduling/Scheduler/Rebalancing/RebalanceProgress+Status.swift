@@ -32,6 +32,7 @@ extension RebalanceProgress {
 
     private var state: (phase: String, message: String) {
         if request.mode == .off { return ("Off", "") }
+        if request.awaitsStrategy { return ("Waiting", "the strategy of the policy is not active") }
         if let obstacle, running.isEmpty { return ("Waiting", obstacle.message) }
         guard let plan else { return (running.isEmpty ? "Waiting" : "Moving", "a plan is being made") }
         if plan.moves > 0 {

@@ -1,4 +1,5 @@
 import Kubernetes
+import StrategyHost
 import Wire
 
 /// What a SchedulingPolicy asks of rebalancing. A change makes a plan invalid.
@@ -15,7 +16,7 @@ struct RebalanceRequest: Equatable, Sendable {
     var evictionsPerHourMax: Int
     var evictionsPerNodeMax: Int?
     var strategy: RequestedStrategies
-    /// Whether the policy names a new strategy that is neither loaded nor refused yet. No plan is made meanwhile.
+    /// Whether the policy names a strategy that is not active. A plan with another one was not reviewed.
     var awaitsStrategy: Bool
 
     init(_ policy: MartletSchedulingV1.SchedulingPolicy?) {
@@ -24,7 +25,8 @@ struct RebalanceRequest: Equatable, Sendable {
         evictionsPerHourMax = max(0, spec?.maxEvictionsPerHour ?? Self.defaultEvictionsPerHour)
         evictionsPerNodeMax = spec?.maxEvictionsPerNode
         strategy = RequestedStrategies(inUseBy: policy)
-        awaitsStrategy =
-            strategy != RequestedStrategies(policy) && policy?.status.observedGeneration != policy?.metadata.generation
+        let named: String = RequestedStrategies(policy).strategy
+        let isDefault: Bool = named == PolicyStatus.defaultStrategy && strategy.strategy == PluginHost.builtInID
+        awaitsStrategy = strategy.strategy != named && !isDefault
     }
 }
