@@ -53,7 +53,9 @@ struct Bootstrap {
         builtIn.frontProxies = settings.frontProxies
         builtIn.frontProxyAuthorities = String(decoding: outgoing.frontProxyAuthorityPEM, as: UTF8.self)
         builtIn.simulatedNodesUser = SimulatedNodes.watcher.user
-        if settings.simulatedNodes > 0, settings.nodeTemplate.copied.isEmpty { builtIn.volumeProvisioner = HostPathProvisioner.name }
+        if settings.simulatedNodes > 0, settings.nodeTemplate.copied.isEmpty {
+            builtIn.volumeProvisioner = HostPathProvisioner.name
+        }
         builtIn.servingAuthority = String(decoding: ownPEM, as: UTF8.self)
         builtIn.podRange = settings.controllers.nodeNetworks?.description
         builtIn.runsControllers = settings.runsControllers

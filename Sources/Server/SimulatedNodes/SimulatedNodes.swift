@@ -143,7 +143,9 @@ public final class SimulatedNodes: Sendable {
         } else if let number = places[index].network.number(of: pod.status.podIP) {
             state.withLock { $0.pools[index].record(number, of: pod.metadata.uid) }
         }
-        if change.new != nil, !shape.copied.leavesAlone(pod) { podWork.add(IndexedKey(index: index, subject: change.key)) }
+        if change.new != nil, !shape.copied.leavesAlone(pod) {
+            podWork.add(IndexedKey(index: index, subject: change.key))
+        }
     }
 
     private func work(on podKey: IndexedKey) async -> Workers<IndexedKey>.Outcome {

@@ -49,7 +49,9 @@ struct ClusterObjects {
         gaps += dump.unreadable.sorted { $0.key < $1.key }.map {
             "Objects of the kind \($0.key) are ignored (\($0.value)): this API version is not supported."
         }
-        gaps += dump.kindsWithUnknownFields.sorted().map { "Unknown or duplicate fields of the kind \($0) are ignored." }
+        gaps += dump.kindsWithUnknownFields.sorted().map {
+            "Unknown or duplicate fields of the kind \($0) are ignored."
+        }
     }
 
     init(of config: Kubeconfig) async throws {
@@ -148,7 +150,11 @@ struct ClusterObjects {
         var unreadable: [String] = []
         try contents.forEachEntry(in: .prefix(Array("/registry/".utf8)), at: nil) { key, value, _ in
             guard let object = stored.object(value, of: key) else { return unreadable.append(key.text) }
-            if object.type.isCustom { otherObjects.append(ObjectCodec.encode(object, .json)) } else { objects.append(object) }
+            if object.type.isCustom {
+                otherObjects.append(ObjectCodec.encode(object, .json))
+            } else {
+                objects.append(object)
+            }
         }
         if let first = unreadable.first {
             gaps.append("Encrypted or unknown objects are ignored (\(unreadable.count)), such as \(first).")

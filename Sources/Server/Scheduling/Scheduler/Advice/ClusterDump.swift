@@ -34,7 +34,9 @@ public struct ClusterDump {
                 documents.allSatisfy({ $0.issue == nil })
             else { throw error }
             read = ClusterDump(keepsAll: keepsAll)
-            do throws(DumpError) { for document in documents { try read.add(DumpParts(document.json)) } } catch _ { throw error }
+            do throws(DumpError) { for document in documents { try read.add(DumpParts(document.json)) } } catch _ {
+                throw error
+            }
         }
         objects += read.objects
         otherObjects += read.otherObjects
@@ -86,9 +88,12 @@ public struct ClusterDump {
                     unreadable["\(apiVersion) \(kind)", default: 0] += 1
                 }
             case .malformed(let problem, let apiVersion, let kind):
-                guard let type = Schema.kind(apiVersion, kind), keepsAll || StoredCluster.kinds.contains(type) else { return }
+                guard let type = Schema.kind(apiVersion, kind), keepsAll || StoredCluster.kinds.contains(type) else {
+                    return
+                }
                 throw parts.error(at: offset, "the \(kind) that begins here cannot be read: \(problem)")
-            case .unrecognized(let problem): throw parts.error(at: offset, "this is not a Kubernetes object: \(problem)")
+            case .unrecognized(let problem):
+                throw parts.error(at: offset, "this is not a Kubernetes object: \(problem)")
             case .tooBig: throw parts.error(at: offset, "the object that begins here is too large")
             }
         }
