@@ -36,7 +36,6 @@ extension Operation {
         case .patch: try await readPatch(request, query)
         case .delete, .deletecollection: try await readDeletion(request, query)
         }
-        acceptUnquotedOff()
     }
 
     private mutating func readObject(
@@ -116,7 +115,6 @@ extension Operation {
         self.name = name
         warnings = Warnings()
         if case .encoded(_, let mediaType) = body { body = .encoded(bytes, mediaType: mediaType) }
-        acceptUnquotedOff()
     }
 }
 
