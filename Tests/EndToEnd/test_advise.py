@@ -122,6 +122,16 @@ def test_a_dump_gives_the_same_advice(cluster: MixedCluster, form: str, encoding
     assert dumped["pendingPods"] == live["pendingPods"]
 
 
+def test_no_subdirectory_of_a_dump_is_skipped(cluster: MixedCluster) -> None:
+    deep = cluster.folder / "nested/1/2/3/4/5"
+    deep.mkdir(parents=True)
+    (deep / "all.json").write_text(kubectl(cluster, "get", KINDS, "-A", "-o", "json"))
+    assert "running pods" in output(cluster, "--from=nested")
+    (deep / "cycle").symlink_to(".")
+    done = advise(cluster, "--from=nested")
+    assert done.returncode == 1 and "is nested too deeply" in done.stderr, done.stderr
+
+
 def test_an_incomplete_dump_says_what_is_missing(cluster: MixedCluster) -> None:
     pods, nodes = (kubectl(cluster, "get", kind, "-o", "yaml") for kind in ("pods", "nodes"))
     assert "no PodDisruptionBudgets" in output(cluster, "--from=-", stdin=pods + nodes)

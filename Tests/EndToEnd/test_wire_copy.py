@@ -181,3 +181,42 @@ def test_a_copy_keeps_its_volumes(tmp_path: pathlib.Path) -> None:
 
     earlier[0]["metadata"]["name"] = "second"
     assert "`selector` not auto-generated" in new.submit(yaml.safe_dump(earlier[0]), status=1)
+
+
+STALE = """
+apiVersion: v1
+kind: List
+items:
+- apiVersion: v1
+  kind: PersistentVolume
+  metadata: {name: alone}
+  spec: &volume
+    {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, csi: {driver: a, volumeHandle: a},
+     persistentVolumeReclaimPolicy: Delete, claimRef: {namespace: default, name: gone, uid: old}}
+- apiVersion: v1
+  kind: PersistentVolume
+  metadata: {name: claimed, ownerReferences: [{apiVersion: v1, kind: Node, name: old, uid: old-node}]}
+  spec: {<<: *volume, claimRef: {namespace: default, name: data, uid: old}}
+- apiVersion: v1
+  kind: PersistentVolumeClaim
+  metadata:
+    name: data
+    annotations: {pv.kubernetes.io/bind-completed: "yes"}
+    ownerReferences: [{apiVersion: apps/v1, kind: StatefulSet, name: db, uid: old-set}]
+  spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}, storageClassName: "", volumeName: claimed}
+"""
+
+
+def test_objects_with_stale_uids_keep_their_data(tmp_path: pathlib.Path) -> None:
+    new, kubectl = start(tmp_path / "new")
+    assert new.submit(STALE).count("without its owner references") == 2
+    volumes = kubectl.json("get", "pv")["items"]
+    assert [one["spec"]["persistentVolumeReclaimPolicy"] for one in volumes] == ["Retain", "Retain"]
+    eventually(lambda: kubectl.json("get", "pvc", "data")["status"]["phase"] == "Bound")
+    assert not any("ownerReferences" in one["metadata"] for one in kubectl.json("get", "pv,pvc")["items"])
+
+    # Neither may count as an unchanged object that every cluster has.
+    dns = "apiVersion: v1\nkind: Service\nmetadata: {name: kube-dns, namespace: kube-system}\n"
+    assert "failed to allocate IP" in new.submit(dns + "spec: {clusterIP: 172.20.0.10, ports: [port: 53]}", status=1)
+    role = "apiVersion: rbac.authorization.k8s.io/v1\nkind: ClusterRole\nmetadata: {name: view}\n"
+    assert 'the cluster keeps its own "view"' in new.submit(role)

@@ -1,5 +1,6 @@
 """martlet-wire validate: its flags, output formats and exit status. Tests/OfflineValidationTests has the findings."""
 
+import gzip
 import json
 import pathlib
 import subprocess
@@ -97,3 +98,29 @@ def test_the_pre_commit_hook_skips_other_files(files: pathlib.Path) -> None:
     assert validate(files, *flags, "Chart.yaml", "kustomization.yaml").returncode == 0
     assert validate(files, *flags, "Chart.yaml", "all/inner/a,b.yaml").returncode == 1
     assert "kubectl kustomize ." in validate(files, "kustomization.yaml").stdout
+
+
+def test_off_needs_no_quotes_as_on_the_server(tmp_path: pathlib.Path) -> None:
+    policy = "apiVersion: scheduling.martlet.dev/v1\nkind: SchedulingPolicy\nmetadata: {name: default}\n"
+    done = validate(tmp_path, "-f", "-", stdin=policy + "spec: {rebalance: {mode: Off}}")
+    assert (done.returncode, done.stdout) == (0, "")
+    assert validate(tmp_path, "-f", "-", stdin=policy + "spec: {rebalance: {mode: On}}").returncode == 1
+
+
+def test_concatenated_gzip_files_are_read_to_their_end(tmp_path: pathlib.Path) -> None:
+    both = gzip.compress(f"{CUSTOM}---\n".encode()) + gzip.compress(BROKEN.encode())
+    (tmp_path / "both.gz").write_bytes(both)
+    assert 'unknown field "imutable"' in validate(tmp_path, "-f", "both.gz").stdout
+    (tmp_path / "cut.gz").write_bytes(both[:-9])
+    done = validate(tmp_path, "-f", "cut.gz")
+    assert done.returncode != 0 and "the gzip stream is damaged" in done.stdout + done.stderr
+
+
+def test_an_object_before_a_list_needs_a_separator(tmp_path: pathlib.Path) -> None:
+    done = validate(tmp_path, "-f", "-", stdin=CUSTOM + "apiVersion: v1\nkind: List\nitems: []\n")
+    assert done.returncode == 1 and done.stdout.startswith('<stdin>:5: error: duplicate field "kind"')
+
+
+def test_a_link_to_a_directory_is_reported(files: pathlib.Path) -> None:
+    (files / "all/link").symlink_to("inner")
+    assert "all/link is a link to a directory" in validate(files, "-f", "all").stderr

@@ -173,10 +173,11 @@ package struct ManifestReader {
         of outline: Outline, _ list: ObjectIdentity, _ document: inout Documents.Outlined, _ origin: Manifest.Origin
     ) {
         var origin = origin
-        let repeated = outline.members.filter { $0.key == "items" }.dropFirst()
-        if let second = repeated.first {
+        for (key, documents) in [("items", "lists"), ("kind", "objects")] {
+            guard let second = outline.members.filter({ $0.key == key }).dropFirst().first else { continue }
             origin.line = second.value.line
-            return fail(origin, .syntax(nil), "duplicate field \"items\"", suggestion: "separate the lists with ---")
+            return fail(
+                origin, .syntax(nil), "duplicate field \"\(key)\"", suggestion: "separate the \(documents) with ---")
         }
         for (index, item) in (outline["items"]?.elements ?? []).enumerated() {
             origin.line = item.line

@@ -30,13 +30,22 @@ enum Gzip {
                 throw Failure(.data, "zlib is out of memory")
             }
             defer { unsafe inflateEnd(&stream) }
-            let status = unsafe run(&stream, bytes, &out) { unsafe inflate(&$0, Z_FINISH) }
-            if status == Z_STREAM_END { return Array(out.prefix(unsafe Int(stream.total_out))) }
+            let status = unsafe run(&stream, bytes, &out, inflateMembers)
+            if status == Z_STREAM_END { return Array(out.dropLast(unsafe Int(stream.avail_out))) }
             let isFull = unsafe status == Z_BUF_ERROR && stream.avail_out == 0
             guard isFull, size < expandedBytesMax else {
                 throw Failure(.data, "the gzip stream is damaged or expands to too much")
             }
             size *= 4
+        }
+    }
+
+    /// Decompresses all input, which has several members if files were concatenated.
+    private static func inflateMembers(_ stream: inout z_stream) -> Int32 {
+        while true {
+            let status = unsafe inflate(&stream, Z_FINISH)
+            guard status == Z_STREAM_END, unsafe stream.avail_in > 0 else { return status }
+            guard unsafe inflateReset(&stream) == Z_OK else { return Z_STREAM_ERROR }
         }
     }
 

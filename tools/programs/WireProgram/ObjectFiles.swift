@@ -50,8 +50,16 @@ enum ObjectFiles {
             let directory: String = (error as? CocoaError)?.filePath ?? path
             throw Failure(.noInput, "cannot read the directory \(directory): check its permissions")
         }
-        return names.sorted().filter { name in extensions.contains { name.lowercased().hasSuffix(".\($0)") } }
-            .map { path.hasSuffix("/") ? path + $0 : "\(path)/\($0)" }.filter { !isDirectory($0) }
+        var files: [String] = []
+        for name in names.sorted() {
+            let file: String = path.hasSuffix("/") ? path + name : "\(path)/\(name)"
+            if !isDirectory(file) {
+                if extensions.contains(where: { name.lowercased().hasSuffix(".\($0)") }) { files.append(file) }
+            } else if (try? FileManager.default.destinationOfSymbolicLink(atPath: file)) != nil {
+                Files.say("warning: \(file) is a link to a directory, which is only read if -f names it")
+            }
+        }
+        return files
     }
 
     private static func isDirectory(_ path: String) -> Bool {

@@ -16,6 +16,8 @@ struct ClusterObjects {
     /// Writes all that is read of a cluster.
     static let dumpCommand = "kubectl get nodes,namespaces,pods,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
     private static let fileBytesMax = 4 << 30
+    /// Of directories. Also ends a cycle of symbolic links.
+    private static let depthMax = 16
     private static let dumpSuffixes = [".json", ".yaml", ".yml"]
 
     /// The files or the server.
@@ -95,7 +97,10 @@ struct ClusterObjects {
         var files: [String] = []
         for name in try Files.names(in: directory).sorted() where !name.hasPrefix(".") {
             let path = "\(directory)/\(name)"
-            if Files.isDirectory(path), depth < 4 {
+            if Files.isDirectory(path) {
+                guard depth < depthMax else {
+                    throw StoreCommandError(description: "\(path) is nested too deeply: name it with --from")
+                }
                 files += try dumpFiles(in: path, depth: depth + 1)
             } else if dumpSuffixes.contains(where: name.hasSuffix) {
                 files.append(path)

@@ -9,8 +9,7 @@ struct ExportRepair {
     let object: ValueMap
     let warning: String?
 
-    /// - Parameter namespace: Of objects that name none.
-    static func all(for manifests: [Manifest], namespace: String) -> [ExportRepair] {
+    static func all(for manifests: [Manifest]) -> [ExportRepair] {
         func objects(_ kind: String) -> [(index: Int, object: ValueMap)] {
             manifests.indices.compactMap { index in
                 guard manifests[index].identity.qualifiedKind == kind else { return nil }
@@ -23,22 +22,22 @@ struct ExportRepair {
             repair(volume: volume, index, isClaimed: claimed.contains(volume.text("metadata", "name")))
         }
         return volumes + claims.compactMap { repair(claim: $0.object, $0.index) }
+            + objects("VolumeSnapshotContent.snapshot.storage.k8s.io").compactMap {
+                repair(snapshot: $0.object, $0.index)
+            }
             + objects("Job.batch").compactMap { repair(job: $0.object, $0.index) }
     }
 
     /// - Parameter isClaimed: Whether a claim of the same submission names the volume.
     private static func repair(volume: ValueMap, _ index: Int, isClaimed: Bool) -> ExportRepair? {
-        let annotations: ValueMap = volume.map("metadata", "annotations")
-        let wasBound: Bool = [VolumeAnnotation.provisionedBy, VolumeAnnotation.boundByController].contains {
-            annotations[$0] != nil
-        }
-        guard !volume.text("spec", "claimRef", "uid").isEmpty, isClaimed || wasBound else { return nil }
+        guard !volume.text("spec", "claimRef", "uid").isEmpty else { return nil }
         var object: ValueMap = volume
         var changes: [String] = []
         if isClaimed {
             object.unbindVolume()
             changes.append("without spec.claimRef.uid")
         }
+        if object.removeOwners() { changes.append("without its owner references") }
         if object.retainStorage() { changes.append("with the reclaim policy Retain") }
         guard !changes.isEmpty else { return nil }
         return ExportRepair(
@@ -50,7 +49,17 @@ struct ExportRepair {
         guard claim[at: "metadata", "annotations", VolumeAnnotation.bindCompleted] != nil else { return nil }
         var object: ValueMap = claim
         object.unbindClaim()
-        return ExportRepair(index: index, object: object, warning: nil)
+        let warning: String? =
+            object.removeOwners() ? "sent without its owner references, since its owners may not be here" : nil
+        return ExportRepair(index: index, object: object, warning: warning)
+    }
+
+    private static func repair(snapshot: ValueMap, _ index: Int) -> ExportRepair? {
+        var object: ValueMap = snapshot
+        guard !snapshot.text("spec", "volumeSnapshotRef", "uid").isEmpty, object.retainStorage() else { return nil }
+        return ExportRepair(
+            index: index, object: object,
+            warning: "sent with the deletion policy Retain, since it was bound to a snapshot that may not be here")
     }
 
     /// A Job with the labels of another name is left to the server, which rejects it.

@@ -78,8 +78,12 @@ enum StandardObjects {
     }
 
     private static func match(rbac object: ValueMap, _ identity: ObjectIdentity) -> Match? {
-        guard object.text("metadata", "labels", "kubernetes.io/bootstrapping") == "rbac-defaults" else {
-            return builtIn[identity] != nil || identity.name.hasPrefix("kubeadm:") ? .unchanged : nil
+        func isLabelled(_ object: ValueMap?) -> Bool {
+            object?.text("metadata", "labels", "kubernetes.io/bootstrapping") == "rbac-defaults"
+        }
+        guard isLabelled(object) else {
+            guard let initial = builtIn[identity] else { return identity.name.hasPrefix("kubeadm:") ? .unchanged : nil }
+            return isLabelled(ObjectCodec.encode(initial, .json).jsonObject) ? .customized : .unchanged
         }
         let isFrozen: Bool =
             object.text("metadata", "annotations", "rbac.authorization.kubernetes.io/autoupdate") == "false"

@@ -32,7 +32,7 @@ struct Submission {
         self.manifests = manifests
         self.settings = settings
         results = manifests.map { _ in .unsent }
-        for repair in ExportRepair.all(for: manifests, namespace: settings.namespace) {
+        for repair in ExportRepair.all(for: manifests) {
             self.manifests[repair.index].bytes = Value.map(repair.object).json
             if let warning = repair.warning { warnings[repair.index] = [warning] }
         }
@@ -130,7 +130,11 @@ struct Submission {
             }
         }
         // Kubernetes allocates the address of a Service before it checks the name.
-        let isTaken: Bool = outcome.reason == "AlreadyExists" || outcome.message.contains("failed to allocate IP")
+        // The Service `kubernetes` exists even if its address is outside the Service CIDR.
+        let hasAddressInUse: Bool =
+            outcome.message.contains("failed to allocate IP")
+            && (manifest.identity.name == "kubernetes" || outcome.message.contains("already allocated"))
+        let isTaken: Bool = outcome.reason == "AlreadyExists" || hasAddressInUse
         guard isTaken, let object = manifest.content else { return .rejected(outcome.message) }
         switch StandardObjects.match(object, in: namespace) {
         case nil: return .rejected(outcome.message)

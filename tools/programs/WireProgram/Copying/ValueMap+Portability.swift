@@ -49,6 +49,12 @@ extension ValueMap {
             from: "metadata", "annotations")
     }
 
+    /// Keeps the garbage collector from deleting an object whose owners have other UIDs. Returns whether it had owners.
+    mutating func removeOwners() -> Bool {
+        defer { remove(["ownerReferences"], from: "metadata") }
+        return !maps("metadata", "ownerReferences").isEmpty
+    }
+
     /// Keeps a cluster from deleting the data behind a volume or a snapshot. Returns whether the policy has changed.
     mutating func retainStorage() -> Bool {
         let fields = [
