@@ -13,6 +13,15 @@ import Testing
         #expect(packed.workloadsOnOneNode == 0 && packed.servicePodsPending == 0)
     }
 
+    @Test func aStrategyThatIsTooSlowForAServerFailsItsTrial() throws {
+        var now = Duration.zero
+        let trial = StrategyTrial(try PluginDirectory("bin-packing").load("bin-packing")) {
+            now += .milliseconds(200)
+            return now
+        }
+        #expect(trial.run().failure?.reason.contains("takes longer than") == true)
+    }
+
     /// With many pods, the engine reuses the scores of the first replica for the others.
     @Test func theThirdReplicaTakesNoThirdNode() throws {
         let nodes = ["a", "b", "c"].map { "node \($0) cpu=8 memory=16Gi" }

@@ -14,7 +14,7 @@ struct BinPackingStrategy: Strategy {
     var nodeLabels: [[UInt8]] = []
 
     private var scarcity = Scarcity()
-    /// The lowest price per size of all nodes; nil if none has a price.
+    /// The lowest price per size above 0; nil if no node has a price.
     private var priceMin: Double?
 
     // With the largest weights, the sum of all parts is below MARTLET_SCORE_MAX.
@@ -22,7 +22,7 @@ struct BinPackingStrategy: Strategy {
     /// Points for stranding nothing. They are 0 for stranding ``strandedMax``, and double for the opposite.
     private static var strandingPoints: Double { 100_000 }
     private static var strandedMax: Double { 0.25 }
-    /// Exceeds the sum of fullness, shape and replicas with their default weights.
+    /// The least weight of a node being in use. It grows to exceed the sum of fullness, shape and replicas.
     private static var inUse: Int64 { 80 }
     /// With ``inUse``, an empty node of the largest size costs as much as stranding 6 % of it.
     private static var nodeCost: Int64 { 160 }
@@ -48,7 +48,8 @@ struct BinPackingStrategy: Strategy {
         scarcity = Scarcity(input)
         guard !nodeLabels.isEmpty else { return }
         for node in input.nodes {
-            if let price = price(node, input) { priceMin = min(priceMin ?? price, price) }
+            guard let price = price(node, input) else { continue }
+            priceMin = min(priceMin ?? .infinity, price > 0 ? price : .infinity)
         }
     }
 
@@ -69,7 +70,10 @@ struct BinPackingStrategy: Strategy {
             let points = Int64(Self.strandingPoints * (1 - part))
             body(Part("Stranding", weight: 1, raw: Int64(1000 * part * Self.strandedMax), normalized: points))
         }
-        body(Part("InUse", weight: Self.inUse, raw: pods, normalized: pods > 0 ? 100 : 0))
+        body(
+            Part(
+                "InUse", weight: max(Self.inUse, fullness + shape + replicas + 1), raw: pods,
+                normalized: pods > 0 ? 100 : 0))
         let saving = pods > 0 ? 100 : Int64(100 * self.saving(node, input))
         body(Part("NodeCost", weight: Self.nodeCost, raw: 100 - saving, normalized: saving))
         // With prices, the fit of the first pod must not decide which node is used next.
@@ -88,7 +92,8 @@ struct BinPackingStrategy: Strategy {
     private func saving(_ node: Int, _ input: StrategyInput) -> Double {
         guard let priceMin else { return max(1 - scarcity.size(of: node, input), 0) }
         guard let price = price(node, input) else { return 0 }
-        return price > priceMin ? priceMin / price : 1
+        // Only a free node gets all points.
+        return price > 0 ? 0.99 * min(priceMin / price, 1) : 1
     }
 
     @inline(__always)

@@ -8,26 +8,15 @@ import StrategyKit
 struct SpreadStrategy: Strategy {
     var leastAllocated: Int64 = 1
     var balancedAllocation: Int64 = 1
-    var podTopologySpread: Int64 = 2
-    var interPodAffinity: Int64 = 2
-    var nodeAffinity: Int64 = 2
-    var taintToleration: Int64 = 3
+    var rules = SoftRules(weight: 2, factor: 1)
 
     mutating func set(_ name: ConfigName, to value: Int64) -> Bool {
         if name.is("leastAllocated") {
             leastAllocated = value
         } else if name.is("balancedAllocation") {
             balancedAllocation = value
-        } else if name.is("podTopologySpread") {
-            podTopologySpread = value
-        } else if name.is("interPodAffinity") {
-            interPodAffinity = value
-        } else if name.is("nodeAffinity") {
-            nodeAffinity = value
-        } else if name.is("taintToleration") {
-            taintToleration = value
         } else {
-            return false
+            return rules.set(name, to: value)
         }
         return true
     }
@@ -35,9 +24,9 @@ struct SpreadStrategy: Strategy {
     var kubernetesWeights: martlet_weights? {
         martlet_weights(
             size: UInt32(MemoryLayout<martlet_weights>.size), least_allocated: Int32(leastAllocated),
-            balanced_allocation: Int32(balancedAllocation), pod_topology_spread: Int32(podTopologySpread),
-            inter_pod_affinity: Int32(interPodAffinity), node_affinity: Int32(nodeAffinity),
-            taint_toleration: Int32(taintToleration))
+            balanced_allocation: Int32(balancedAllocation), pod_topology_spread: Int32(rules.podTopologySpread),
+            inter_pod_affinity: Int32(rules.interPodAffinity), node_affinity: Int32(rules.nodeAffinity),
+            taint_toleration: Int32(rules.taintToleration))
     }
 
     struct Overview {
@@ -69,7 +58,7 @@ struct SpreadStrategy: Strategy {
                 "BalancedAllocation", weight: balancedAllocation, raw: balanced,
                 normalized: balanced))
         if !input.avoidsTaints {
-            body(Part("TaintToleration", weight: taintToleration, raw: 0, normalized: 100))
+            body(Part("TaintToleration", weight: rules.taintToleration, raw: 0, normalized: 100))
         }
     }
 
@@ -86,11 +75,11 @@ struct SpreadStrategy: Strategy {
         if input.spreadCount > 0 {
             body(
                 Part(
-                    "PodTopologySpread", weight: podTopologySpread, raw: Int64(kept),
+                    "PodTopologySpread", weight: rules.podTopologySpread, raw: Int64(kept),
                     normalized: overview.crowding.leastIsBest(kept)))
         }
-        if input.prefersNodes { body(overview.preferences.nodeAffinity(node, input, weight: nodeAffinity)) }
-        if input.avoidsTaints { body(overview.preferences.taintToleration(node, input, weight: taintToleration)) }
+        if input.prefersNodes { body(overview.preferences.nodeAffinity(node, input, weight: rules.nodeAffinity)) }
+        if input.avoidsTaints { body(overview.preferences.taintToleration(node, input, weight: rules.taintToleration)) }
     }
 
     /// First node: half full, 25 left, balance unchanged (75), one pod of the group (raw 3 and 2: 66 to 100),

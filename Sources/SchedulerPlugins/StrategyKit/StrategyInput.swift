@@ -128,10 +128,6 @@ public import CSchedulerABI
         @inline(__always)
         public var skewMax: Int32 { unsafe spread.skew_max }
 
-        /// Whether every node is a domain of its own.
-        @inline(__always)
-        public var isByNode: Bool { unsafe spread.domain_of_node == nil }
-
         /// Number of matching pods in the node's domain; nil if the node is in none.
         @inline(__always)
         public func pods(around node: Int) -> Int32? {

@@ -115,7 +115,9 @@ extension SchedulerEngine {
     mutating func evaluate(_ podClass: PodClass) -> ClassCache {
         let cache = caches.current(for: podClass, weights(for: podClass) ?? ScoreWeights(), table)
         let stamp = stamp(for: podClass)
-        if cache.interPodStamp != stamp {
+        // A new driver, strategy or shadow changes the size of the arrays that a strategy reads.
+        let hasOtherDrivers: Bool = cache.devices.map { $0.shares?.drivers ?? 0 != listedDriverCount } ?? false
+        if cache.interPodStamp != stamp || hasOtherDrivers {
             let against = interPod.terms(against: podClass)
             let isFree = podClass.rules.excludeNothing && against.isEmpty
             let filters =
@@ -148,10 +150,9 @@ extension SchedulerEngine {
 
     func stamp(for podClass: PodClass) -> InterPodStamp {
         let version = interPod.version &+ nominations.version
-        // A new strategy may need more of the device cache.
         return InterPodStamp(
             position: table.changes.position,
-            version: podClass.key.devices == nil ? version : version &+ deviceChanges.version &+ strategy.epoch)
+            version: podClass.key.devices == nil ? version : version &+ deviceChanges.version)
     }
 
     mutating func schedulePod(_ entry: PodEntry, now: Duration) -> SchedulingStep {

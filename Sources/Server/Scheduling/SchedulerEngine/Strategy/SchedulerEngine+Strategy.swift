@@ -127,9 +127,11 @@ extension SchedulerEngine {
 
     /// Lets the strategy order the next waiting pods, unless it has done so.
     mutating func orderWaitingPods() {
-        guard queue.activeCount > 1, queue.firstActive?.isOrdered == false, table.nodeCount > 0 else { return }
-        let strategy = strategy
         let profile = configuration.strategyProfile
+        guard queue.activeCount > 1, let first = queue.firstActive, !first.isOrdered,
+            first.description.schedulerName == profile, table.nodeCount > 0
+        else { return }
+        let strategy = strategy
         let nodes = unsafe CArray([strategyNodes(reads: strategy.reads)])
         let feasible = Column<UInt8>(count: table.stride)
         let notes = Column<Int32>(count: table.stride)

@@ -1,7 +1,7 @@
 /// Plans the moves that make room for waiting pods and free nodes.
 ///
 /// Tries to empty the nodes one after the other, the cheapest first, until none can be emptied. So a second plan for the
-/// resulting cluster has no moves. Every move passes the scheduler's filters, and the strategy chooses its target. A pod
+/// resulting cluster has no moves, unless rules about zones, devices or waiting pods fix a target. Every move passes the scheduler's filters, and the strategy chooses its target. A pod
 /// whose target is emptied later gets another target, and is still evicted once.
 struct ConsolidationPlanner: ~Copyable {
     var engine: SchedulerEngine
