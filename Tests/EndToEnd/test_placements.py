@@ -39,6 +39,13 @@ def test_a_pod_that_fits_nowhere_says_what_would_help(kubectl, namespace):
     assert "podplacements" in kubectl("api-resources", "--api-group", "scheduling.martlet.dev")
 
 
+def test_a_finished_pod_has_no_placement(kubectl, namespace):
+    kubectl("-n", namespace, "create", "job", "once", "--image", "once")
+    [done] = eventually(lambda: kubectl.json(
+        "-n", namespace, "get", "pods", "--field-selector", "status.phase=Succeeded")["items"])
+    assert "has finished" in kubectl.run("-n", namespace, "get", "podplacement", done["metadata"]["name"]).stderr
+
+
 def test_a_pod_of_another_scheduler_names_it(kubectl, namespace):
     foreign = pod("foreign")
     foreign["spec"]["schedulerName"] = "absent"
