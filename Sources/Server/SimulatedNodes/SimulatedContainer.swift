@@ -173,9 +173,6 @@ extension CoreV1.ContainerStatus {
 }
 
 extension CoreV1.Container {
-    /// Whether an init container keeps running beside the pod's containers.
-    var isSidecar: Bool { restartPolicy == "Always" }
-
     /// The first of the container's own rules for an exit code.
     fileprivate func restartRule(for code: Int) -> CoreV1.ContainerRestartRule? {
         restartPolicyRules.first { rule in

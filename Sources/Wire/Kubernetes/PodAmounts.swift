@@ -104,7 +104,8 @@ extension CoreV1.PodSpec {
 }
 
 extension CoreV1.Container {
-    fileprivate var isSidecar: Bool { restartPolicy == "Always" }
+    /// Whether an init container keeps running beside the pod's containers.
+    public var isSidecar: Bool { restartPolicy == "Always" }
 }
 
 private func larger(_ a: Quantity, _ b: Quantity) -> Quantity { a.compare(b) < 0 ? b : a }

@@ -112,11 +112,6 @@ extension MetaV1.OwnerReference {
     }
 }
 
-extension CoreV1.Container {
-    /// Whether it is an init container that keeps running with the others.
-    fileprivate var isSidecar: Bool { restartPolicy == "Always" }
-}
-
 extension InterPodRules {
     fileprivate init(_ spec: CoreV1.PodSpec, namespace: String, _ labels: Labels) {
         func terms(_ terms: [CoreV1.PodAffinityTerm]?) -> [PodAffinityTerm] {

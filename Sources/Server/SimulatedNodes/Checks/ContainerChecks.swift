@@ -20,8 +20,11 @@ struct ContainerChecks {
 
     /// Returns the first reason why the container cannot be created; nil if it can.
     func creationProblem(_ sources: inout PodSources) -> PodProblem? {
-        let image = container.image
-        if let reason = ImageReference.problem(image) {
+        let mounted: [CoreV1.Volume] = pod.spec.volumes.filter { volume in
+            volume.volumeSource.image != nil && container.volumeMounts.contains { $0.name == volume.name }
+        }
+        for image in [container.image] + mounted.compactMap({ $0.volumeSource.image?.reference }) {
+            guard let reason = ImageReference.problem(image) else { continue }
             let message =
                 "Failed to apply default image tag \(image.quoted): couldn't parse image name \(image.quoted): \(reason)"
             return PodProblem(
