@@ -73,8 +73,9 @@ class Cluster:
     @property
     def log(self) -> str:
         """The warnings and errors that the control plane has logged."""
-        self._log.seek(0)
-        return self._log.read().decode(errors="replace")
+        # The server shares the file's offset, so reading must not move it.
+        descriptor = self._log.fileno()
+        return os.pread(descriptor, os.fstat(descriptor).st_size, 0).decode(errors="replace")
 
     def apply(self, *paths: FilePath, namespace: str | None = None) -> None:
         """Applies the manifests in files and directories with server-side apply.
