@@ -86,7 +86,7 @@ struct ManyWatchesTests {
         try await wait(while: { !isHeld.load(ordering: .acquiring) })
         for _ in 0..<Self.count { _ = try store.watch(.all, from: start) { tally.note($0) } }
         let more = Task { try await store.put("third", "1") }
-        let compacted = Task { try await store.compact(at: start.next.next) }
+        let compacted = Task { try await store.compact(at: start.next) }
         mayGo.store(true, ordering: .releasing)
         _ = try await (put.value, more.value)
         try await compacted.value
