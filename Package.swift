@@ -387,6 +387,7 @@ targets += group(
             "StoreSimulation",
             uses: "Raft RaftChecks Replica SeededRandomness StoreCore StoreHistory StoreSimulator",
             lifetimes + simulating + faultInjection),
+        module("ClosedPorts"),
         module("TemporaryFiles"),
         module("Waiting"),
     ])
@@ -457,7 +458,7 @@ targets += group(
         tests("EtcdStorage", uses: "EtcdStorage Kubernetes Wire"),
         tests("Etcd", uses: "Etcd GRPC Kubernetes SeededRandomness Wire", data: ["Cases"]),
         tests("FlowControl", uses: "CaseFiles FlowControl Monitoring SeededRandomness Waiting", data: ["Cases"]),
-        tests("Forwarding", uses: "API Forwarding PKI Transport"),
+        tests("Forwarding", uses: "API ClosedPorts Forwarding PKI Transport"),
         // The entry points for libFuzzer, which tools/fuzz links. Built with the rest, so that they keep compiling.
         module(
             "Fuzzing",
@@ -479,7 +480,7 @@ targets += group(
         tests("OpenAPI", uses: "OpenAPI Wire"),
         tests("OpenIDConnect", uses: "Authentication CaseFiles OpenIDConnect PKI Wire", data: ["Cases"]),
         tests("PKI", uses: "Encodings PKI"),
-        tests("Peers", uses: "Joining NIOCore NIOPosix Peers PKI Transport"),
+        tests("Peers", uses: "ClosedPorts Joining NIOCore NIOPosix Peers PKI Transport"),
         tests("PodSecurity", uses: "CaseFiles Kubernetes PodSecurity Wire", data: ["Cases"]),
         tests("Posix", uses: "Posix Store StoreCore TemporaryFiles"),
         tests("Raft", uses: "CaseFiles Raft RaftChecks SeededRandomness", data: ["Cases"]),
@@ -510,7 +511,7 @@ targets += group(
             "Transport",
             uses: "COpenSSL NIOCore NIOEmbedded NIOPosix PKI SeededRandomness Transport Waiting", data: ["Cases"]),
         tests("Validation", uses: "APIErrors CaseFiles Examples Kubernetes Validation Wire", data: ["Cases"]),
-        tests("Webhooks", uses: "API PKI Registry Transport Webhooks"),
+        tests("Webhooks", uses: "API ClosedPorts PKI Registry Transport Webhooks"),
         tests("Wire", uses: "CaseFiles CSchema Examples Kubernetes SeededRandomness Wire", data: ["Cases"]),
     ])
 

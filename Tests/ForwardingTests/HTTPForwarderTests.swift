@@ -1,4 +1,5 @@
 import API
+import ClosedPorts
 import Forwarding
 import Glibc
 import PKI
@@ -76,7 +77,10 @@ struct HTTPForwarderTests {
         let trusting = HTTPForwarder(identities: [:], kubeletAuthoritiesPEM: [])
         #expect(await ask(trusting, remote("127.0.0.1", .kubelets)) == "nobody")
         await server.shutdown(grace: .zero)
-        #expect(
-            await ask(trusting, remote("127.0.0.1", .any)) == "dial tcp 127.0.0.1:\(port): connect: connection refused")
+        let closed = ClosedPort()
+        defer { closed.release() }
+        var gone = remote("127.0.0.1", .any)
+        gone.port = closed.number
+        #expect(await ask(trusting, gone) == "dial tcp 127.0.0.1:\(closed.number): connect: connection refused")
     }
 }

@@ -1,3 +1,4 @@
+import ClosedPorts
 import Joining
 import PKI
 import Synchronization
@@ -88,15 +89,16 @@ struct JoinNetworkTests {
 
     @Test("Who is patient is told what it waits for, and joins once the member is there")
     func patient() async throws {
-        let gone = try await member(joinServer: joinServer)
-        await gone.network.shutdown()
+        let closed = ClosedPort()
+        defer { closed.release() }
+        let address = PeerAddress(host: "127.0.0.1", port: closed.number)
         let waits = Mailbox<String>()
         async let grant = JoinClient.joinWithRetries(
-            at: gone.address, token: Self.token, request: Self.request, patience: .seconds(50),
+            at: address, token: Self.token, request: Self.request, patience: .seconds(50),
             onWait: { waits.put($0) })
         #expect(try await waits.first() == "Connection refused")
         let one = try await TestMember.start(
-            authority.member("n1"), believes: authority, port: gone.address.port, joinServer: joinServer)
+            authority.member("n1"), believes: authority, port: closed.number, joinServer: joinServer)
         #expect(try await grant.secrets == Self.secrets)
         await [one].stop()
     }
@@ -110,9 +112,11 @@ struct JoinNetworkTests {
                 patience: .seconds(600))
         }
         await one.network.shutdown()
+        let closed = ClosedPort()
+        defer { closed.release() }
         await #expect(throws: JoinClient.Failure.unreachable("Connection refused")) {
             try await JoinClient.joinWithRetries(
-                at: one.address, token: Self.token, request: Self.request,
+                at: PeerAddress(host: "127.0.0.1", port: closed.number), token: Self.token, request: Self.request,
                 patience: .milliseconds(300))
         }
     }

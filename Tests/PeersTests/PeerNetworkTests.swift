@@ -1,3 +1,4 @@
+import ClosedPorts
 import Joining
 import NIOCore
 import NIOPosix
@@ -200,9 +201,10 @@ struct PeerNetworkTests {
 
     @Test("What waits for a member that cannot be reached is dropped at each attempt")
     func unreachable() async throws {
-        let (one, two) = try await pair()
-        await two.network.shutdown()
-        one.send([1], to: two)
+        let one = try await TestMember.start(authority.member("n1"), believes: authority)
+        let closed = ClosedPort()
+        defer { closed.release() }
+        one.network.send([1], to: 2, at: "127.0.0.1:\(closed.number)")
         #expect(try await one.complaint() == "Connection refused")
         #expect(one.network.counts.framesDropped == 1)
         #expect(one.network.counts.framesSent == 0)
@@ -243,7 +245,11 @@ struct PeerNetworkTests {
 
     @Test("A member that is gone is tried no more when nothing is sent to it, and again with the next frame")
     func abandoned() async throws {
-        let (one, two) = try await pair(limits: { $0.idleAttemptsMax = 3 })
+        let reserved = ClosedPort()
+        defer { reserved.release() }
+        let one = try await TestMember.start(
+            authority.member("n1"), believes: authority, limits: { $0.idleAttemptsMax = 3 })
+        let two = try await TestMember.start(authority.member("n2"), believes: authority, port: reserved.number)
         one.send([1], to: two)
         #expect(try await two.frames.first() == [1])
         await two.network.shutdown()

@@ -1,4 +1,5 @@
 import API
+import ClosedPorts
 import Glibc
 import PKI
 import Registry
@@ -14,11 +15,11 @@ struct HTTPWebhookClientTests {
     /// Posts `body` to a server of its own, which listens as `hook.b.svc`.
     private func post(
         _ target: String, as name: String = "hook.b.svc", timeout: Duration = .seconds(30),
-        isTrusted: Bool = true, _ server: TestWebhook
+        isTrusted: Bool = true, port: Int? = nil, _ server: TestWebhook
     ) async -> Result<String, WebhookFailure> {
         let endpoint = WebhookEndpoint(
             server: .init(
-                host: "127.0.0.1", port: server.port, name: name,
+                host: "127.0.0.1", port: port ?? server.port, name: name,
                 authoritiesPEM: isTrusted ? server.authorityPEM : server.otherAuthorityPEM),
             authority: "\(name):443", target: target)
         do throws(WebhookFailure) {
@@ -81,11 +82,13 @@ struct HTTPWebhookClientTests {
     func proxy() async throws {
         let server = try await TestWebhook()
         await server.stop()
-        let proxies = HTTPProxies { $0 == "HTTPS_PROXY" ? "127.0.0.1:\(server.port)" : nil }
+        let closed = ClosedPort()
+        defer { closed.release() }
+        let proxies = HTTPProxies { $0 == "HTTPS_PROXY" ? "127.0.0.1:\(closed.number)" : nil }
         var outside = WebhookEndpoint.Server(
             host: "hook.invalid", port: 443, name: "hook.invalid", authoritiesPEM: server.authorityPEM)
         outside.allowsProxy = true
-        let refusal = "dial tcp 127.0.0.1:\(server.port): connect: connection refused"
+        let refusal = "dial tcp 127.0.0.1:\(closed.number): connect: connection refused"
         await #expect(throws: WebhookFailure("proxyconnect tcp: \(refusal)")) {
             try await HTTPWebhookClient(proxies: proxies).post(
                 [], to: WebhookEndpoint(server: outside, authority: "hook.invalid", target: "/"), timeout: .seconds(30))
@@ -104,11 +107,11 @@ struct HTTPWebhookClientTests {
     func refused() async throws {
         let server = try await TestWebhook()
         await server.stop()
+        let closed = ClosedPort()
+        defer { closed.release() }
         #expect(
-            await post("/echo", server)
-                == .failure(
-                    WebhookFailure(
-                        "dial tcp 127.0.0.1:\(server.port): connect: connection refused")))
+            await post("/echo", port: closed.number, server)
+                == .failure(WebhookFailure("dial tcp 127.0.0.1:\(closed.number): connect: connection refused")))
     }
 }
 
