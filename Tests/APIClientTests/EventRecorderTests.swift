@@ -39,11 +39,14 @@ struct EventRecorderTests {
     @Test("combines events that differ only in their message, and writes only some about one object")
     func similar() async throws {
         for number in 1...40 { recorder.record(note("Created", about: "web", "Created pod \(number)")) }
-        recorder.record(note("Created", about: "other"))
+        // Only events about objects with the same name are written in order.
+        var last = note("Finished")
+        last.regarding.uid = "other"
+        recorder.record(last)
         let task = Task { await recorder.run() }
-        #expect(await eventually { events.contains { $0.involvedObject.name == "other" } })
+        #expect(await eventually { events.contains { $0.reason == "Finished" } })
         task.cancel()
-        let own = events.filter { $0.involvedObject.name == "web" }
+        let own = events.filter { $0.reason == "Created" }
         #expect(own.count == 10)
         let combined = try #require(own.first { $0.count > 1 })
         #expect(combined.message == "(combined from similar events): Created pod 25")
