@@ -220,6 +220,9 @@ def run(folder, rounds, seed, say=lambda line: None):
     for figures.rounds in range(1, rounds + 1):
         for client in clients:
             client.start()
+        # On a busy machine, the first response can take longer than the whole round.
+        while not any(client.writes or not client.is_alive() for client in clients):
+            time.sleep(0.005)
         time.sleep(chance.uniform(0.02, 0.8))
         plane.kill()
         for client in clients:
