@@ -33,7 +33,9 @@ struct ClusterFeeds: Sendable {
         placesGroups: Bool = false, readsTemplates: Bool = false, rules: ResourceRules = ResourceRules(),
         strategy: String? = nil
     ) {
-        pods = ResourceFeed(name: { PodName($0.namespace, $0.name) }, describe: rules.described)
+        let replicas: RecentReplicas = RecentReplicas()
+        pods = ResourceFeed(
+            name: { PodName($0.namespace, $0.name) }, describe: { rules.described($0, known: replicas) })
         followsPolicy = strategy == nil
         if let strategy {
             let policy = MartletSchedulingV1.SchedulingPolicy {

@@ -46,17 +46,37 @@ extension ResourceAmounts {
     }
 }
 
-extension PodDescription {
+extension ReplicaTraits {
     init(_ pod: CoreV1.Pod) {
+        let spec: CoreV1.PodSpec = pod.spec
+        let containers: [CoreV1.Container] = spec.containers
+        let initContainers: [CoreV1.Container] = spec.initContainers
+        let labels: Labels = Labels(of: pod.metadata)
+        self.init(
+            labels: labels, demand: NodeDemand(spec), requests: PodRequests(pod),
+            hostPorts: (containers + initContainers.filter(\.isSidecar)).flatMap(\.ports).compactMap(HostPort.init),
+            interPodRules: InterPodRules(spec, namespace: pod.metadata.namespace, labels),
+            images: PodImages(
+                (initContainers + containers).map(\.image)
+                    + spec.volumes.compactMap { $0.volumeSource.image?.reference },
+                containerCount: initContainers.count + containers.count),
+            containerDevices: ContainerDeviceRequests(spec))
+    }
+}
+
+extension PodDescription {
+    /// - Parameter known: What was derived from recent pods.
+    init(_ pod: CoreV1.Pod, known: RecentReplicas? = nil) {
         let (meta, spec, status) = (pod.metadata, pod.spec, pod.status)
-        let (containers, initContainers) = (spec.containers, spec.initContainers)
         // The scheduler has no concern with the volume of the token, which nearly every pod has.
         let volumes = spec.volumes.filter { $0.volumeSource.projected == nil }
         let (node, scheduler, nominated) = (spec.nodeName, spec.schedulerName, status.nominatedNodeName)
-        let labels = Labels(of: meta)
         let owner = meta.ownerReferences.first { $0.controller == true }
+        // Images of volumes are among the traits, but volumes are not compared.
+        let recent: RecentReplicas? = volumes.contains { $0.volumeSource.image != nil } ? nil : known
+        let traits: ReplicaTraits = owner.flatMap { recent?.traits(of: pod, owner: $0.uid) } ?? ReplicaTraits(pod)
         self.init(
-            name: PodName(meta.namespace, meta.name), uid: meta.uid, labels: labels,
+            name: PodName(meta.namespace, meta.name), uid: meta.uid, labels: traits.labels,
             nodeName: node.isEmpty ? nil : node,
             schedulerName: scheduler.isEmpty ? "default-scheduler" : scheduler,
             priority: Int32(clamping: spec.priority ?? 0),
@@ -67,21 +87,16 @@ extension PodDescription {
             isGated: !spec.schedulingGates.isEmpty, isTerminating: meta.deletionTimestamp != nil,
             isPreempted: meta.deletionTimestamp != nil && pod.isPreempted,
             isFinished: ["Succeeded", "Failed"].contains(status.phase),
-            demand: NodeDemand(spec), requests: PodRequests(pod),
-            hostPorts: (containers + initContainers.filter(\.isSidecar)).flatMap(\.ports).compactMap(HostPort.init),
-            owner: owner?.uid, isReplica: owner?.controlsReplicas ?? false,
-            interPodRules: InterPodRules(spec, namespace: meta.namespace, labels),
+            demand: traits.demand, requests: traits.requests, hostPorts: traits.hostPorts,
+            owner: owner?.uid, isReplica: owner?.controlsReplicas ?? false, interPodRules: traits.interPodRules,
             volumes: PodVolumes(
                 claims: volumes.compactMap { $0.claimName(inPod: meta.name) },
                 attached: Set(volumes.compactMap { AttachedVolume($0.volumeSource) }),
                 disks: volumes.compactMap { InlineDisk($0.volumeSource) }))
-        images = PodImages(
-            (initContainers + containers).map(\.image)
-                + volumes.compactMap { $0.volumeSource.image?.reference },
-            containerCount: initContainers.count + containers.count)
+        images = traits.images
         group = spec.schedulingGroup?.podGroupName
         deviceClaims = PodDeviceClaims(pod)
-        containerDevices = ContainerDeviceRequests(spec)
+        containerDevices = traits.containerDevices
         mobility = PodMobility(pod, owner: owner, volumes: volumes, self)
     }
 }

@@ -175,3 +175,24 @@ extension ByteCursor {
         return knownElement(field, bytes) == element
     }
 }
+
+extension ByteCursor {
+    /// Whether two canonical messages have the same bytes before, between and after some fields.
+    func hasSameFields(as other: ByteCursor, except ignored: FieldNumbers) -> Bool {
+        var one: ByteCursor = self
+        var other: ByteCursor = other
+        for number in ignored {
+            guard equals(one.skip(upTo: number), other, other.skip(upTo: number)) else { return false }
+            _ = one.seek(number + 1)
+            _ = other.seek(number + 1)
+        }
+        return equals(one.position..<one.end, other, other.position..<other.end)
+    }
+
+    /// Moves past the fields with lower numbers, and returns their range.
+    private mutating func skip(upTo number: Int) -> Range<Int> {
+        let start: Int = position
+        _ = seek(number)
+        return start..<position
+    }
+}

@@ -194,6 +194,19 @@ extension Message: Hashable {
         return hasSame(field.number, as: other)
     }
 
+    /// Whether all fields but some are the same as in another message of the type.
+    public func equals(_ other: Message, except ignored: FieldNumbers) -> Bool {
+        guard case .encoded(let bytes, let part) = storage, case .encoded(let others, let otherPart) = other.storage
+        else {
+            return fieldNumbers.union(other.fieldNumbers).allSatisfy { ignored.contains($0) || hasSame($0, as: other) }
+        }
+        return bytes.withCursor { one in
+            others.withCursor {
+                one.subrange(part.range).hasSameFields(as: $0.subrange(otherPart.range), except: ignored)
+            }
+        }
+    }
+
     public func hash(into hasher: inout Hasher) {
         hasher.combine(type)
         hasher.combine(slots)

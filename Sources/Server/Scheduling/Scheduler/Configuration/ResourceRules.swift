@@ -8,8 +8,8 @@ struct ResourceRules: Sendable {
     /// By scheduler name: extended resources, and the domains of such, that NodeResourcesFit ignores.
     var ignored: [String: Set<String>] = [:]
 
-    func described(_ pod: CoreV1.Pod) -> PodWithClaims {
-        var described = PodWithClaims(pod)
+    func described(_ pod: CoreV1.Pod, known: RecentReplicas) -> PodWithClaims {
+        var described = PodWithClaims(pod, known: known)
         guard !extenders.isEmpty || !ignored.isEmpty else { return described }
         described.pod.needsExtenders = extenders.contains {
             ($0.filterVerb ?? $0.prioritizeVerb) != nil && $0.manages(pod)

@@ -22,13 +22,16 @@ struct PodWithClaims: Sendable {
     var pod: PodDescription
     var claims: [Claim]
 
-    init(_ pod: CoreV1.Pod) {
-        self.pod = PodDescription(pod)
-        claims = pod.spec.volumes.compactMap { volume in
-            volume.claimName(inPod: pod.metadata.name).map {
-                Claim(name: $0, isEphemeral: volume.volumeSource.ephemeral != nil)
+    init(_ pod: CoreV1.Pod, known: RecentReplicas? = nil) {
+        self.pod = PodDescription(pod, known: known)
+        claims =
+            self.pod.volumes.claims.isEmpty
+            ? []
+            : pod.spec.volumes.compactMap { volume in
+                volume.claimName(inPod: pod.metadata.name).map {
+                    Claim(name: $0, isEphemeral: volume.volumeSource.ephemeral != nil)
+                }
             }
-        }
     }
 }
 

@@ -1,0 +1,63 @@
+import Kubernetes
+import SchedulerEngine
+import Synchronization
+import Wire
+
+/// The parts of a pod's description that its replicas, and its own later versions, usually have too.
+struct ReplicaTraits: Sendable {
+    let labels: Labels
+    let demand: NodeDemand
+    let requests: PodRequests
+    let hostPorts: [HostPort]
+    let interPodRules: InterPodRules
+    let images: PodImages
+    let containerDevices: ContainerDeviceRequests?
+}
+
+/// The traits of recent pods by their controller, so that they are derived, and held in memory, once for all replicas.
+final class RecentReplicas: Sendable {
+    private struct Entry: Sendable {
+        let pod: CoreV1.Pod
+        let traits: ReplicaTraits
+    }
+
+    private static let ownersMax: Int = 256
+    /// A binding adds the labels of the node's zone, so the pods of one owner have several sets of labels.
+    private static let entriesOfOwnerMax: Int = 4
+
+    /// The fields in which replicas differ, and that no trait depends on.
+    private static let ofSpec: FieldNumbers = numbers(
+        CoreV1.PodSpec.messageType, "nodeName", "volumes", "hostname", "containers", "initContainers")
+    private static let ofContainer: FieldNumbers = numbers(CoreV1.Container.messageType, "volumeMounts", "env")
+
+    private let entries: Mutex<[String: [Entry]]> = Mutex([:])
+
+    /// Returns nil for a pod that has been changed, whose requests may be those in its status.
+    func traits(of pod: CoreV1.Pod, owner: String) -> ReplicaTraits? {
+        guard pod.metadata.generation <= 1 else { return nil }
+        let known: [Entry] = entries.withLock { $0[owner] } ?? []
+        if let entry = known.last(where: { Self.haveSameTraits($0.pod, pod) }) { return entry.traits }
+        let entry: Entry = Entry(pod: pod, traits: ReplicaTraits(pod))
+        entries.withLock { entries in
+            if known.isEmpty, entries.count >= Self.ownersMax { entries = [:] }
+            entries[owner] = known.suffix(Self.entriesOfOwnerMax - 1) + [entry]
+        }
+        return entry.traits
+    }
+
+    private static func haveSameTraits(_ one: CoreV1.Pod, _ other: CoreV1.Pod) -> Bool {
+        func areSame(_ containers: [CoreV1.Container], _ others: [CoreV1.Container]) -> Bool {
+            containers.elementsEqual(others) { $0.tree.equals($1.tree, except: ofContainer) }
+        }
+        guard MetadataField.labels.isSame(in: one.tree, other.tree), one.metadata.namespace == other.metadata.namespace
+        else { return false }
+        let spec: CoreV1.PodSpec = one.spec
+        let others: CoreV1.PodSpec = other.spec
+        return spec.tree.equals(others.tree, except: ofSpec) && areSame(spec.containers, others.containers)
+            && areSame(spec.initContainers, others.initContainers)
+    }
+
+    private static func numbers(_ type: MessageType, _ names: String...) -> FieldNumbers {
+        type.fields.filter { names.contains($0.name) }.reduce(into: FieldNumbers()) { $0.insert($1.number) }
+    }
+}
