@@ -33,7 +33,7 @@ public struct ListResult: Sendable {
     /// The most objects in a page.
     private static let pageObjects = 256
     /// The size of the stored objects at which a page ends. It has at least one object.
-    static let pageBytes = 128 * 1024
+    package static let pageBytes = 128 * 1024
 
     /// - Parameter limit: 0 for no limit.
     /// - Throws: 410 if `revision` is compacted, before the response begins.

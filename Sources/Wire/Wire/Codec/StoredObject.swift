@@ -11,6 +11,11 @@ extension ByteWriter {
     public mutating func appendObject(_ bytes: RawSpan, resourceVersion: Int64)
         throws(ProtobufError)
     {
+        append(bytes.extracting(droppingFirst: try appendHead(ofObject: bytes, resourceVersion: resourceVersion)))
+    }
+
+    /// Writes an object up to its resourceVersion, and returns the offset of the bytes that must follow unchanged.
+    private mutating func appendHead(ofObject bytes: RawSpan, resourceVersion: Int64) throws(ProtobufError) -> Int {
         try bytes.withCursor { (cursor) throws(ProtobufError) in
             let (part, insertion) = try ByteWriter.splice(cursor)
             let digits = ByteWriter.digits(resourceVersion)
@@ -20,7 +25,7 @@ extension ByteWriter {
             appendTag(ObjectMetaNumbers.resourceVersion, WireType.lengthDelimited)
             append(UInt8(truncatingIfNeeded: digits))
             append(decimal: resourceVersion)
-            append(cursor, insertion..<cursor.end)
+            return insertion
         }
     }
 
@@ -152,10 +157,15 @@ extension ByteWriter {
     public mutating func appendListItem(_ bytes: RawSpan, resourceVersion: Int64)
         throws(ProtobufError)
     {
+        append(bytes.extracting(droppingFirst: try appendHead(ofListItem: bytes, resourceVersion: resourceVersion)))
+    }
+
+    /// Writes an item up to its resourceVersion, and returns the offset of the bytes that must follow unchanged.
+    public mutating func appendHead(ofListItem bytes: RawSpan, resourceVersion: Int64) throws(ProtobufError) -> Int {
         let size = try ByteWriter.objectSize(bytes, resourceVersion: resourceVersion)
         appendTag(2, WireType.lengthDelimited)
         appendVarint(UInt64(size))
-        try appendObject(bytes, resourceVersion: resourceVersion)
+        return try appendHead(ofObject: bytes, resourceVersion: resourceVersion)
     }
 
     /// Writes the part after the items.

@@ -121,6 +121,7 @@ private struct ListParts: Sendable {
 
     /// Returns the next part: ``ResponseEncoder/chunkBytes`` and up to a page more, or the rest.
     mutating func next() throws(APIError) -> [UInt8] {
+        if case .protobuf(let itemBytes) = format { return try nextInProtobuf(itemBytes: itemBytes) }
         // Most lists are short. A writer that grows copies what it has.
         var writer = ByteWriter(capacity: hasBegun ? 4 * ResponseEncoder.chunkBytes : 16 * 1024)
         var transcoder = Transcoder()
@@ -137,6 +138,31 @@ private struct ListParts: Sendable {
         }
         self.pages = pages
         return writer.array()
+    }
+
+    /// Copies the objects from the store into the part itself, since they need no conversion.
+    private mutating func nextInProtobuf(itemBytes: Int) throws(APIError) -> [UInt8] {
+        var part: [UInt8] = []
+        part.reserveCapacity(min(itemBytes, ResponseEncoder.chunkBytes + ListResult.pageBytes) + 1024)
+        var writer: ByteWriter = ByteWriter(capacity: 256)
+        func append(_ bytes: RawSpan) { unsafe bytes.withUnsafeBytes { unsafe part.append(contentsOf: $0) } }
+        if !hasBegun { begin(&writer) }
+        hasBegun = true
+        let type: MessageType = list.type
+        while part.count < ResponseEncoder.chunkBytes, !isComplete {
+            isComplete = try !pages.next { (bytes, revision) throws(APIError) in
+                let rest: Int
+                do throws(ProtobufError) {
+                    rest = try writer.appendHead(ofListItem: bytes, resourceVersion: revision.number)
+                } catch { throw .damaged(type, error) }
+                writer.withBytes(append)
+                writer.removeAll()
+                append(bytes.extracting(droppingFirst: rest))
+            }
+        }
+        if isComplete { end(&writer) }
+        writer.withBytes(append)
+        return part
     }
 
     private func begin(_ writer: inout ByteWriter) {
@@ -168,8 +194,7 @@ private struct ListParts: Sendable {
             case .objects:
                 return try transcoder.transcode(
                     protobuf: bytes, as: list.type, resourceVersion: revision.number, withKind: false, into: &writer)
-            case .protobuf: return try writer.appendListItem(bytes, resourceVersion: revision.number)
-            case .metadata, .table: break
+            case .protobuf, .metadata, .table: break
             }
         } catch { throw .damaged(list.type, error) }
         let object = list.object(bytes, revision)
