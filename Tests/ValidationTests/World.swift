@@ -119,14 +119,14 @@ struct World {
         ObjectAdmission.addProtectionFinalizer(to: &object)
         ObjectAdmission.addNotReadyTaint(to: &object)
         guard var pod = CoreV1.Pod(object) else { return nil }
-        let account = PodAdmission.serviceAccountName(of: pod)
+        let account = PodAdmission.serviceAccountName(of: pod.tree)
         if !["default", "robot"].contains(account) {
             return PodAdmission.missingServiceAccount(account, namespace: Self.namespace).message
         }
-        DefaultTolerations().apply(to: &pod)
-        PodAdmission.applyServiceAccount(CoreV1.ServiceAccount(), to: &pod, volumeSuffix: "abcde")
+        pod.tree.apply(DefaultTolerations().edits())
+        PodAdmission.applyServiceAccount(CoreV1.ServiceAccount(), to: &pod.tree, volumeSuffix: "abcde")
         do throws(PodAdmission.Refusal) {
-            try PodAdmission.applyPriority(of: priorityClass(pod.spec.priorityClassName), to: &pod)
+            try PodAdmission.applyPriority(of: priorityClass(pod.spec.priorityClassName), to: &pod.tree)
         } catch { return error.message }
         object = pod.tree
         return nil

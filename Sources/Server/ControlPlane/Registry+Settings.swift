@@ -24,6 +24,7 @@ extension Registry {
         let key = tokenKeys.signing
         var environment: Environment = .system(time)
         environment.recipeUse = settings.recipeUse
+        environment.usesOnePass = settings.usesOnePass
         try self.init(
             store: store, environment: environment, serviceRange: settings.services ?? .standard,
             nodePorts: settings.nodePorts,

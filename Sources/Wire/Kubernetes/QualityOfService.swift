@@ -1,4 +1,4 @@
-import Wire
+public import Wire
 
 /// The quality of service class of a pod.
 public enum QualityOfService: String {
@@ -7,30 +7,33 @@ public enum QualityOfService: String {
     /// Returns Guaranteed if every container has limits for CPU and memory that equal its requests, BestEffort if no
     /// container has any, and Burstable otherwise.
     public static func of(_ spec: CoreV1.PodSpec) -> QualityOfService {
+        of(pod: spec.tree["resources"], containers: spec.tree.values(at: resources)[...])
+    }
+
+    private static let resources: FieldPaths = FieldPaths(
+        ["containers.resources", "initContainers.resources"], in: CoreV1.PodSpec.messageType)
+    private static let amounts: FieldPaths = FieldPaths(
+        ["limits", "requests"], in: CoreV1.ResourceRequirements.messageType)
+
+    /// The same for the resources of the pod as a whole, and of each container; `.null` if a container has none.
+    public static func of(pod: Value?, containers: ArraySlice<Value>) -> QualityOfService {
         var asksForNothing = true
         var isGuaranteed = true
-        func look(at resources: Message?) {
-            for name in ["cpu", "memory"] {
-                let limit = amount(of: name, in: resources?["limits"])
-                let request = amount(of: name, in: resources?["requests"])
-                if limit != nil || request != nil { asksForNothing = false }
-                guard let limit, let request else { isGuaranteed = false; continue }
-                if limit.text != request.text, limit.compare(request) != 0 { isGuaranteed = false }
-            }
+        func look(at name: String, _ limits: Value?, _ requests: Value?) {
+            let limit = amount(of: name, in: limits)
+            let request = amount(of: name, in: requests)
+            if limit != nil || request != nil { asksForNothing = false }
+            guard isGuaranteed, let limit, let request else { return isGuaranteed = false }
+            if limit.text != request.text, limit.compare(request) != 0 { isGuaranteed = false }
         }
-        if case .message(let resources)? = spec.tree["resources"] {
-            look(at: resources)
-        } else {
-            for list in ["containers", "initContainers"] {
-                guard case .list(let containers)? = spec.tree[list] else { continue }
-                for case .message(let container) in containers {
-                    guard case .message(let resources)? = container["resources"] else {
-                        look(at: nil)
-                        continue
-                    }
-                    look(at: resources)
-                }
+        for value in pod.map({ [$0] }) ?? containers {
+            guard case .message(let resources) = value else {
+                isGuaranteed = false
+                continue
             }
+            let both: [Value] = resources.values(at: amounts)
+            look(at: "cpu", both[0], both[1])
+            look(at: "memory", both[0], both[1])
         }
         if asksForNothing { return .bestEffort }
         return isGuaranteed ? .guaranteed : .burstable

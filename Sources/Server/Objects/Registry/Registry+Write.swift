@@ -59,22 +59,12 @@ extension Registry {
         {
             return try await store(complete, over: current, operation)
         }
-        var admitted = proposal
-        if old == nil { admitted.removeDeletion() }
-        let isSentWithoutLabels = old == nil && admitted.metadata.tree["labels"] == nil
-        ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
-        await recordOwners(of: &admitted, replacing: old, operation)
-        try await mutate(&admitted, replacing: old, operation)
-        removeRepeatedOwners(from: &admitted, operation)
-        let prefix = admitted.metadata.generateName
-        let isNameGenerated = old == nil && admitted.metadata.name.isEmpty && !prefix.isEmpty
+        let isSentWithoutLabels = old == nil && proposal.metadata.tree["labels"] == nil
+        let admitted: Message = try await admitted(proposal, replacing: old, operation)
+        let isNameGenerated = old == nil && admitted.needsName
         for attempt in 1...Self.generatedNamesMax {
             var object = admitted
-            if isNameGenerated { object.metadata.name = generatedName(prefix) }
-            var context = rulesContext(operation)
-            context.isSentWithoutLabels = isSentWithoutLabels
-            prepare(&object, replacing: old, operation, context)
-            try validate(object, replacing: old, operation, context)
+            try complete(&object, replacing: old, operation, isSentWithoutLabels)
             try await Admission.validate(admissionRequest(object, replacing: old, operation))
             do throws(APIError) {
                 return try await store(object, over: current, operation)
@@ -86,6 +76,30 @@ extension Registry {
             }
         }
         preconditionFailure("the last attempt returns or throws")
+    }
+
+    /// Returns a proposal after its defaults, managed fields and mutating admission.
+    func admitted(
+        _ proposal: Message, replacing old: Message?, _ operation: Operation
+    ) async throws(APIError) -> Message {
+        var admitted = proposal
+        if old == nil { admitted.removeDeletion() }
+        ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
+        await recordOwners(of: &admitted, replacing: old, operation)
+        try await mutate(&admitted, replacing: old, operation)
+        removeRepeatedOwners(from: &admitted, operation)
+        return admitted
+    }
+
+    /// Names, prepares and validates an admitted object.
+    func complete(
+        _ object: inout Message, replacing old: Message?, _ operation: Operation, _ isSentWithoutLabels: Bool
+    ) throws(APIError) {
+        if old == nil, object.needsName { object.metadata.name = generatedName(object.metadata.generateName) }
+        var context = rulesContext(operation)
+        context.isSentWithoutLabels = isSentWithoutLabels
+        prepare(&object, replacing: old, operation, context)
+        try validate(object, replacing: old, operation, context)
     }
 
     /// Has mutating admission change an object.
@@ -144,6 +158,8 @@ extension Registry {
 }
 
 extension Message {
+    fileprivate var needsName: Bool { metadata.name.isEmpty && !metadata.generateName.isEmpty }
+
     /// A new object is not being deleted, so its creator must not own the fields that say so.
     fileprivate mutating func removeDeletion() {
         guard metadata.deletionTimestamp != nil || metadata.deletionGracePeriodSeconds != nil else { return }

@@ -34,6 +34,7 @@ public final class Registry: Sendable {
     let nodes: NodePodIndex
     private let decodedObjects: DecodedObjects
     let recipes: RecipeBook
+    let onePassCount: OnePassCount
     /// Nil if writes are real.
     let rehearsal: Rehearsal?
 
@@ -54,6 +55,7 @@ public final class Registry: Sendable {
         /// - Source: kube-apiserver's `--request-timeout`. The shorter limit of other changes does not apply.
         public var collectionDeletionMax = Duration.seconds(60)
         public var recipeUse: RecipeUse = .repeated
+        public var usesOnePass: Bool = true
 
         public init(
             now: @escaping @Sendable () -> Timestamp, makeUID: @escaping @Sendable () -> String,
@@ -85,6 +87,7 @@ public final class Registry: Sendable {
         (remoteChange, converter, tokenUses) = (Bell(), CurrentConverter(), TokenUses())
         (policy, decodedObjects) = (RBACPolicyCache(), DecodedObjects())
         recipes = RecipeBook()
+        onePassCount = OnePassCount()
         rehearsal = nil
         (priorityClasses, limitRanges, quotas) = (ObservedObjects(), ObservedObjects(), ObservedObjects())
         (flowSchemas, priorityLevels) = (ObservedObjects(), ObservedObjects())
@@ -123,6 +126,7 @@ public final class Registry: Sendable {
         limitRanges = other.limitRanges.over(batch)
         quotas = other.quotas.over(batch)
         recipes = other.recipes
+        onePassCount = other.onePassCount
         self.rehearsal = rehearsal
         self.environment = environment
         (flowSchemas, priorityLevels) = (other.flowSchemas, other.priorityLevels)

@@ -130,6 +130,7 @@ public struct DisabledFields: Sendable {
     public static let standard = DisabledFields(Features())
 
     private let plans: [MessageType: Plan]
+    private let uses: [MessageType: ConditionPlan]
 
     public init(_ features: Features) {
         let rows = (Self.pods + Self.devices + Self.others + Self.groupsOfPods).filter { !features[$0.feature] }
@@ -157,6 +158,9 @@ public struct DisabledFields: Sendable {
             }
         }
         self.plans = plans
+        uses = OnePassRules.kinds.reduce(into: [:]) { uses, type in
+            uses[type] = plans[type].map { ConditionPlan($0.isUsed(in: type), of: type) }
+        }
     }
 
     /// Removes the fields from an object that is written.
@@ -170,10 +174,22 @@ public struct DisabledFields: Sendable {
         if !used.isEmpty { plan.remove(used, from: &new) }
     }
 
+    /// Whether a draft of a kind in ``OnePassRules`` may have one of the fields.
+    func mayBeUsed(by draft: Draft) -> Bool { uses[draft.type].map(draft.meets) ?? false }
+
     /// Where the fields are in a message type and its nested types.
     private final class Plan: @unchecked Sendable {  // written only while the table of plans is created
         var own: [(mark: Rows, place: Place)] = []
         var children: [(number: Int, plan: Plan)] = []
+
+        func isUsed(in type: MessageType) -> FieldCondition {
+            let set: [FieldCondition] = own.flatMap(\.place.fields).compactMap(type.field).map { .isSet($0.name) }
+            let inner: [FieldCondition] = children.compactMap { number, plan in
+                guard let field = type.field(number), let inner = field.type else { return nil }
+                return .some(field.name, plan.isUsed(in: inner))
+            }
+            return .any(set + inner)
+        }
 
         /// Returns the rows with a field that a message uses.
         func rows(in message: Message) -> Rows {

@@ -18,10 +18,14 @@ struct Kind<View: MessageView> {
 
     /// Sets the fields that the server controls.
     var prepareForCreate: (@Sendable (inout View, ValidationContext) -> Void)?
+    /// Edits that do the same. They run first.
+    var preparation: [FieldEdit<ValidationContext>] = []
     /// Restores the fields that this update may not change: new object, old one, subresource.
     var prepareForUpdate: (@Sendable (inout View, View, String?, ValidationContext) -> Void)?
     /// Checks only new objects.
     var checkCreate: (@Sendable (View, inout ErrorCollector) -> Void)?
+    /// Which objects `checkCreate` runs for.
+    var checksCreateIf: FieldCondition = .always
     /// Compares the new object with the old one.
     var checkUpdate: (@Sendable (View, View, String?, inout ErrorCollector) -> Void)?
 
@@ -34,18 +38,15 @@ struct Kind<View: MessageView> {
 
     /// Warnings about a valid object; the old one is nil for a create.
     var warnings: (@Sendable (View, View?) -> [String])?
+    /// Which objects `warnings` runs for.
+    var warnsIf: FieldCondition = .always
     /// Warnings about an updated status.
     var statusWarnings: (@Sendable (View) -> [String])?
 }
 
 /// The same functions for untyped messages.
 extension Kind {
-    var erasedPrepareForCreate: KindRules.CreateStep? {
-        guard let prepareForCreate else { return nil }
-        return { tree, context in
-            Self.change(&tree) { view in prepareForCreate(&view, context) }
-        }
-    }
+    var editsForCreate: [FieldEdit<ValidationContext>] { preparation + (prepareForCreate.map { [.view($0)] } ?? []) }
 
     var erasedPrepareForUpdate: KindRules.UpdateStep? {
         guard let prepareForUpdate else { return nil }
@@ -58,7 +59,8 @@ extension Kind {
 
     var erasedCheckCreate: KindRules.CreateCheck? {
         guard let checkCreate else { return nil }
-        return { tree, errors in checkCreate(View(unchecked: tree), &errors) }
+        let condition: ConditionPlan = ConditionPlan(checksCreateIf, of: View.messageType)
+        return { tree, errors in if tree.meets(condition) { checkCreate(View(unchecked: tree), &errors) } }
     }
 
     var erasedCheckUpdate: KindRules.UpdateCheck? {

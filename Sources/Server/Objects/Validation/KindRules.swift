@@ -23,7 +23,6 @@ public final class KindRules: Sendable {
         public static let hasNoDependents = Traits(rawValue: 1 << 4)
     }
 
-    typealias CreateStep = @Sendable (inout Message, ValidationContext) -> Void
     typealias UpdateStep = @Sendable (inout Message, Message, String?, ValidationContext) -> Void
     typealias CreateCheck = @Sendable (Message, inout ErrorCollector) -> Void
     typealias UpdateCheck = @Sendable (Message, Message, String?, inout ErrorCollector) -> Void
@@ -39,14 +38,16 @@ public final class KindRules: Sendable {
     let checks: [TypeChecks]
     let immutableFields: [ImmutableField]
     let checksWholeUpdate: Bool
-    let prepareForCreate: CreateStep?
+    let preparation: EditPlan<ValidationContext>
     let prepareForUpdate: UpdateStep?
     let checkCreate: CreateCheck?
+    let checksCreateIf: FieldCondition
     let checkUpdate: UpdateCheck?
     let metadataKeptByStatus: [String]
     let checksStatus: Bool
     let checkStatus: StatusCheck?
     let warnings: Warnings?
+    let warnsIf: ConditionPlan
     let statusWarnings: Warnings?
 
     /// Returns the rules of a kind. Kinds without a declaration share one value, and so do custom kinds.
@@ -84,14 +85,16 @@ public final class KindRules: Sendable {
                 kind.immutableFields.map { ImmutableField($0, of: type) }
             } ?? []
         checksWholeUpdate = kind.checksWholeUpdate
-        prepareForCreate = kind.erasedPrepareForCreate
+        preparation = EditPlan(kind.editsForCreate, of: View.messageType)
         prepareForUpdate = kind.erasedPrepareForUpdate
         checkCreate = kind.erasedCheckCreate
+        checksCreateIf = kind.checksCreateIf
         checkUpdate = kind.erasedCheckUpdate
         metadataKeptByStatus = kind.metadataKeptByStatus
         checksStatus = kind.checksStatus
         checkStatus = kind.erasedCheckStatus
         warnings = kind.erasedWarnings
+        warnsIf = ConditionPlan(kind.warnsIf, of: View.messageType)
         statusWarnings = kind.erasedStatusWarnings
     }
 }

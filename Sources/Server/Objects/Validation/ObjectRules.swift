@@ -9,10 +9,10 @@ internal import Kubernetes
 /// ``validate(_:old:subresource:_:)``. Mutating admission runs after the defaults. All functions are pure.
 /// ``KindRules`` has the differences between kinds.
 public enum ObjectRules {
-    private static let defaultPlans = DefaultPlan.plans(
+    static let defaultPlans = DefaultPlan.plans(
         PodDefaults.tables + KindRules.all.flatMap(\.defaults))
 
-    private static let checkPlans = CheckPlan.plans(
+    static let checkPlans = CheckPlan.plans(
         shared.flatMap { $0 } + KindRules.all.flatMap(\.checks))
 
     /// Checks of types that several kinds use.
@@ -116,7 +116,9 @@ public enum ObjectRules {
         for new: Message, old: Message?, subresource: String? = nil
     ) -> [String] {
         let rules = KindRules.of(new.type)
-        return (subresource == "status" ? rules.statusWarnings : rules.warnings)?(new, old) ?? []
+        if subresource == "status" { return rules.statusWarnings?(new, old) ?? [] }
+        guard let warnings = rules.warnings, new.meets(rules.warnsIf) else { return [] }
+        return warnings(new, old)
     }
 
     /// Whether objects of a type are stored. Reviews and scales are not.

@@ -62,16 +62,20 @@ extension ManagedFields {
 
     private static let entryType = Schema.messageType("kubernetes.meta.v1.ManagedFieldsEntry")
 
-    private static func message(_ entry: Entry) -> Message {
-        var message = Message(entryType)
-        message[Number.manager] = .string(entry.manager.name)
-        message[Number.operation] = .string(entry.manager.operation.rawValue)
-        message[Number.apiVersion] = .string(entry.manager.apiVersion)
-        message[Number.time] = entry.time.map(Value.timestamp)
-        message[Number.fieldsType] = .string("FieldsV1")
-        message[Number.fieldsV1] = .bytes(entry.json ?? entry.fields.json)
-        message[Number.subresource] = .string(entry.manager.subresource)
-        return message
+    static func message(_ entry: Entry) -> Message {
+        var slots: [Message.Slot] = []
+        slots.reserveCapacity(7)
+        func add(_ number: Int, _ value: Value) {
+            if !value.isZero { slots.append(Message.Slot(number: number, value: value)) }
+        }
+        add(Number.manager, .string(entry.manager.name))
+        add(Number.operation, .string(entry.manager.operation.rawValue))
+        add(Number.apiVersion, .string(entry.manager.apiVersion))
+        if let time = entry.time { add(Number.time, .timestamp(time.wholeSeconds)) }
+        add(Number.fieldsType, .string("FieldsV1"))
+        add(Number.fieldsV1, .bytes(entry.json ?? entry.fields.json))
+        add(Number.subresource, .string(entry.manager.subresource))
+        return Message(entryType, slots)
     }
 }
 

@@ -97,7 +97,7 @@ public struct ManagedFields: Sendable {
 
     /// Fields without an owner, as every object has them or the server sets them.
     static let unowned = setByServer.union(FieldSet(paths: [["metadata"]]))
-    private static let setByServer = FieldSet(
+    static let setByServer = FieldSet(
         paths: [
             "name", "namespace", "creationTimestamp", "selfLink", "uid", "clusterName", "generation", "managedFields",
             "resourceVersion",

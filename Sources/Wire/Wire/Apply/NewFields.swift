@@ -3,7 +3,15 @@
 ///
 /// The result equals that of ``FieldChanges`` for no old object. For built-in kinds it has Kubernetes' order.
 struct NewFields: ~Copyable {
-    private var writer = ByteWriter(capacity: 1024)
+    /// Offsets in a member that is being written.
+    struct Marks {
+        let start: Int
+        /// After its brace.
+        let content: Int
+        let children: Int
+    }
+
+    var writer = ByteWriter(capacity: 1024)
 
     /// - Parameter excluded: Fields without an owner, with everything below them.
     static func json(of object: Message, excluding excluded: FieldSet) -> [UInt8] {
@@ -39,30 +47,47 @@ struct NewFields: ~Copyable {
     /// One value.
     ///
     /// - Parameter isNew: Whether JSON did not have the value before.
-    private mutating func write(
+    mutating func write(
         _ value: Value, _ schema: MergeSchema, _ step: PathElement, isNew: Bool, _ excluded: FieldSet = FieldSet()
     ) {
-        let start = writer.count
-        if writer.last != UInt8(ascii: "{") { writer.append(UInt8(ascii: ",")) }
+        let start: Int = separate()
         writer.appendJSON(step.text)
-        writer.append(":{" as StaticString)
-        let content = writer.count
-        if isNew { writer.append("\".\":{}" as StaticString) }
-        let children = writer.count
+        writer.append(UInt8(ascii: ":"))
+        let marks: Marks = open(start, isNew: isNew)
         switch (schema.resolved(nil, value), value) {
         case (.message, .message(let message)): write(message, isNew: isNew, excluded)
         case (.map(let members), .map(let map)): write(map, members)
         case (.list(let keys, let element), .list(let list)): write(list, keys, element)
         case (.set, .list(let list)): write(list, [], .whole)
         case (.whole, _), (.free, _):
-            writer.truncate(to: content)
+            writer.truncate(to: marks.content)
             writer.append(UInt8(ascii: "}"))
             return
         default: break
         }
-        if writer.count == children {
+        end(marks, isNew: isNew)
+    }
+
+    /// Begins a member, and returns its offset.
+    @discardableResult
+    mutating func separate() -> Int {
+        let start: Int = writer.count
+        if writer.last != UInt8(ascii: "{") { writer.append(UInt8(ascii: ",")) }
+        return start
+    }
+
+    /// Begins the members below the one whose name has been written.
+    mutating func open(_ start: Int, isNew: Bool) -> Marks {
+        writer.append(UInt8(ascii: "{"))
+        let content: Int = writer.count
+        if isNew { writer.append("\".\":{}" as StaticString) }
+        return Marks(start: start, content: content, children: writer.count)
+    }
+
+    mutating func end(_ marks: Marks, isNew: Bool) {
+        if writer.count == marks.children {
             // The value is empty: it is a member itself, or omitted.
-            writer.truncate(to: isNew ? content : start)
+            writer.truncate(to: isNew ? marks.content : marks.start)
             if !isNew { return }
         }
         writer.append(UInt8(ascii: "}"))

@@ -24,6 +24,21 @@
         return unsafe start[index]
     }
 
+    private init(_ other: FixedBytes, _ range: Range<Int>) {
+        precondition(range.lowerBound >= 0 && range.upperBound <= other.count, "part is outside of bytes")
+        unsafe start = unsafe other.start + range.lowerBound
+        count = range.count
+    }
+
+    func dropFirst() -> FixedBytes { FixedBytes(self, 1..<count) }
+
+    func dropLast(_ dropped: Int) -> FixedBytes { FixedBytes(self, 0..<count - dropped) }
+
+    func precedes(_ other: FixedBytes) -> Bool {
+        for index in 0..<min(count, other.count) where self[index] != other[index] { return self[index] < other[index] }
+        return count < other.count
+    }
+
     var text: String { unsafe String(decoding: buffer, as: UTF8.self) }
 
     var buffer: UnsafeBufferPointer<UInt8> {

@@ -35,7 +35,7 @@ enum ProtobufEncoder {
         }
     }
 
-    private static func encodeElement(
+    static func encodeElement(
         _ value: Value, _ field: Field, _ number: Int, into writer: inout ByteWriter
     ) {
         switch (field.kind, value) {

@@ -58,3 +58,15 @@ extension Syntax {
         pattern: "([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]",
         examples: ["MyName", "my.name", "123-abc"])
 }
+
+extension Syntax {
+    /// Whether the prefix of a label's or an annotation's key is `kubernetes.io` or ends with it.
+    public static func isOfKubernetes(_ key: String) -> Bool {
+        key.withBytes { bytes in
+            let domain: StaticString = "kubernetes.io"
+            let slash: Int = bytes.cursor.offset(of: UInt8(ascii: "/"), from: bytes.startIndex)
+            let start: Int = slash - domain.utf8CodeUnitCount
+            return start >= bytes.startIndex && bytes.cursor.equals(start..<slash, domain)
+        }
+    }
+}

@@ -1,8 +1,18 @@
-/// The schema in flat tables, for the transcoder.
+/// The schema in flat tables, for the transcoder and for drafts.
 ///
 /// A walk over classes and arrays would retain and release at each field, which measured several
 /// times the work itself.
 struct TranscodePlan: Sendable {
+    /// The common forms of a ``MergeSchema``.
+    enum Merge: UInt8, BitwiseCopyable {
+        case whole, message
+        /// A map whose values are replaced as a whole.
+        case map
+        /// A list of messages with one or two keys.
+        case list
+        case other
+    }
+
     struct Field: BitwiseCopyable {
         /// `"name":`
         let key: FixedBytes
@@ -18,6 +28,10 @@ struct TranscodePlan: Sendable {
         let isMap: Bool
         let isInline: Bool
         let saysKind: Bool
+        private(set) var merge: Merge = .other
+        /// The numbers of the fields that identify an element, by name; 0 for none.
+        private(set) var listKeys: (UInt8, UInt8) = (0, 0)
+        private(set) var hasAtomicElements: Bool = false
     }
 
     struct Message: BitwiseCopyable {
@@ -30,6 +44,8 @@ struct TranscodePlan: Sendable {
         /// Positions of fields that are processed even if absent: those that are always written, and inlined
         /// messages.
         let written: UInt64
+        /// The numbers of the same fields.
+        let writtenNumbers: UInt64
         /// Its numbers in ``positions``.
         let firstPosition: Int32
         let numberMax: Int32
@@ -54,7 +70,8 @@ struct TranscodePlan: Sendable {
                 Message(
                     opening: TranscodePlan.opening(type), firstField: Int32(fields.count),
                     fieldCount: Int32(type.fields.count), written: TranscodePlan.written(type),
-                    firstPosition: Int32(positions.count), numberMax: Int32(numberMax),
+                    writtenNumbers: type.alwaysWritten.bits, firstPosition: Int32(positions.count),
+                    numberMax: Int32(numberMax),
                     form: type.form))
             var places = [UInt8](repeating: .max, count: numberMax + 1)
             for (place, field) in type.fields.enumerated() {
@@ -107,5 +124,17 @@ extension TranscodePlan.Field {
         isMap = field.isMap
         isInline = field.isInline
         saysKind = field.saysKind
+        switch field.mergeSchema {
+        case .whole: merge = .whole
+        case .message: merge = .message
+        case .map(.all(.whole)): merge = .map
+        case .list(let names, .message(let type)), .list(let names, .atomic(let type)):
+            let keys: [Int] = names.sorted().compactMap { type.field($0)?.number }
+            guard keys.count == names.count, (1...2).contains(keys.count) else { break }
+            merge = .list
+            listKeys = (UInt8(keys[0]), UInt8(keys.count == 2 ? keys[1] : 0))
+            hasAtomicElements = type.isAtomic && !field.isGranular
+        default: break
+        }
     }
 }

@@ -56,12 +56,8 @@ public struct Quantity: Hashable, Sendable {
 
 extension Quantity {
     private var parsed: ParsedQuantity {
-        do {
-            return try ParsedQuantity(text.utf8)
-        } catch {
-            // Parsers reject such text. A value that was created without one counts as zero.
-            return ParsedQuantity()
-        }
+        // Parsers reject an invalid text. A value that was created without one counts as zero.
+        text.withBytes { (try? ParsedQuantity($0)) ?? ParsedQuantity() }
     }
 
     /// Its numeric value. O(length of ``text``).

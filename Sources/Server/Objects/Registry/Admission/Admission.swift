@@ -1,6 +1,7 @@
 import APIErrors
 import Kubernetes
 import Monitoring
+import Validation
 import Wire
 
 /// The admission plugins, which change or refuse writes before they are stored.
@@ -60,7 +61,7 @@ enum Admission {
     }
 
     private static func runMutating(_ request: inout AdmissionRequest) async throws(APIError) {
-        let plugins = request.registry.admission.plugins(for: request.object.type)
+        let plugins = request.registry.admission.mutatingPlugins(for: request.object.type)
         for plugin in plugins { try await plugin.mutate(&request) }
         guard request.policyReinvocation.isNeeded || request.webhookReinvocation.isNeeded else { return }
         request.policyReinvocation.isRunning = true
@@ -88,6 +89,10 @@ enum Admission {
 extension AdmissionRequest {
     fileprivate func recordPhase(isMutating: Bool, isRejected: Bool, since start: ContinuousClock.Instant) {
         let duration: Duration = registry.rehearsal == nil ? start.duration(to: .now) : .zero
+        recordPhase(isMutating: isMutating, isRejected: isRejected, taking: duration)
+    }
+
+    func recordPhase(isMutating: Bool, isRejected: Bool, taking duration: Duration) {
         let phase = AdmissionMetrics.Phase(isMutating: isMutating, operation: operationName, isRejected: isRejected)
         measure { $0.phases.observe(duration, phase) }
     }
@@ -102,9 +107,12 @@ package final class AdmissionChain: Sendable {
     let simulatedWebhooks = SimulatedWebhookWarnings()
     let mutatingPolicies = PolicySource<MutatingPolicy>()
     let validatingPolicies = PolicySource<ValidatingPolicy>()
+    let defaultTolerations: EditPlan<Void>
     private let plugins: [any AdmissionPlugin]
     /// The plugins of each kind, so that a write runs only these.
     private let pluginsByType: [MessageType: [any AdmissionPlugin]]
+    private let mutating: [any MutatingPlugin]
+    private let mutatingByType: [MessageType: [any MutatingPlugin]]
 
     init(_ settings: AdmissionSettings) {
         self.settings = settings
@@ -113,6 +121,10 @@ package final class AdmissionChain: Sendable {
         for type in Schema.resourceTypes { table[type] = plugins.filter { $0.handles(type) } }
         self.plugins = plugins
         pluginsByType = table
+        let mutating: [any MutatingPlugin] = plugins.compactMap { $0 as? any MutatingPlugin }
+        self.mutating = mutating
+        mutatingByType = table.keys.reduce(into: [:]) { all, type in all[type] = mutating.filter { $0.handles(type) } }
+        defaultTolerations = settings.defaultTolerations.edits()
     }
 
     /// Whether a plugin is enabled.
@@ -120,6 +132,10 @@ package final class AdmissionChain: Sendable {
 
     func plugins(for type: MessageType) -> [any AdmissionPlugin] {
         pluginsByType[type] ?? plugins.filter { $0.handles(type) }
+    }
+
+    func mutatingPlugins(for type: MessageType) -> [any MutatingPlugin] {
+        mutatingByType[type] ?? mutating.filter { $0.handles(type) }
     }
 
     /// Loads the existing configurations and observes changes.

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Sets the cluster's default ingress class on new ingresses without a class, if there is one.
-struct DefaultIngressClass: AdmissionPlugin {
+struct DefaultIngressClass: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool { type === NetworkingV1.Ingress.messageType }
 
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Sets the cluster's default storage class on new claims without a class, if there is one.
-struct DefaultStorageClass: AdmissionPlugin {
+struct DefaultStorageClass: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.PersistentVolumeClaim.messageType }
 
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Applies the defaults of the namespace's limit ranges to new pods, and refuses pods and claims outside of the ranges.
-struct LimitRanger: AdmissionPlugin {
+struct LimitRanger: MutatingPlugin {
     private static let annotation = "kubernetes.io/limit-ranger"
 
     func handles(_ type: MessageType) -> Bool {
@@ -16,6 +16,10 @@ struct LimitRanger: AdmissionPlugin {
         guard !ranges.isEmpty, var pod = CoreV1.Pod(request.object) else { return }
         for range in ranges { Self.applyDefaults(of: range, to: &pod) }
         request.object = pod.tree
+    }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool {
+        request.registry.limitRanges.current(in: request.namespace).isEmpty
     }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {

@@ -5,7 +5,7 @@ import Validation
 import Wire
 
 /// Calls mutating webhooks one after the other, in the order of the names of their configurations.
-struct MutatingAdmissionWebhook: AdmissionPlugin {
+struct MutatingAdmissionWebhook: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool { !Self.isExempt(type) }
 
     /// Webhooks are not called for webhook configurations. Otherwise a failing one could not be removed.
@@ -33,6 +33,11 @@ struct MutatingAdmissionWebhook: AdmissionPlugin {
                 match.webhook.id, isReinvoked: match.webhook.isReinvoked, hasChangedObject: request.object != before)
         }
         request.webhookReinvocation.end(request.object)
+    }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
+        let table: WebhookTable = request.registry.admission.mutatingWebhooks.table
+        return try table.isEmpty || request.withoutObject.webhooks(table).isEmpty
     }
 
     /// Calls the webhooks for a deletion, which they can refuse but not change.

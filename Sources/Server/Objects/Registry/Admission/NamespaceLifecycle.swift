@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Refuses to create objects in a namespace that does not exist or is being deleted, and to delete system namespaces.
-struct NamespaceLifecycle: AdmissionPlugin {
+struct NamespaceLifecycle: MutatingPlugin {
     private static let immortal: Set<String> = ["default", "kube-system", "kube-public"]
     /// How long to wait for a new namespace that another member created.
     private static let pause = Duration.milliseconds(50)
@@ -23,6 +23,11 @@ struct NamespaceLifecycle: AdmissionPlugin {
         throw .namespaceTerminating(
             request.operation.qualified, name: request.operation.name ?? request.object.metadata.name,
             namespace: request.namespace)
+    }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
+        let namespace: CoreV1.Namespace? = try request.registry.find(namespace: nil, name: request.namespace)
+        return namespace.map { $0.metadata.deletionTimestamp == nil } ?? false
     }
 
     private func namespace(

@@ -6,12 +6,19 @@ import PKI
 import Wire
 
 /// Restricts nodes to writes of their own objects and pods.
-struct NodeRestrictionPlugin: AdmissionPlugin {
+struct NodeRestrictionPlugin: MutatingPlugin {
     /// A node without a name may write nothing, whatever its kind.
     func handles(_ type: MessageType) -> Bool { true }
 
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {
         if request.verb != .connect { try check(request) }
+    }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
+        guard NodeRestriction(of: request.operation.caller) != nil else { return true }
+        let object: Message = request.operation.conversion?.stored(draft.message) ?? draft.message
+        try check(request.registry.admissionRequest(object, replacing: nil, request.operation))
+        return true
     }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {

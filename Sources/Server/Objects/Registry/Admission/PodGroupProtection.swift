@@ -4,7 +4,7 @@ import Validation
 import Wire
 
 /// Adds the finalizer that keeps a PodGroup as long as it has pods.
-struct PodGroupProtection: AdmissionPlugin {
+struct PodGroupProtection: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool { type === SchedulingV1alpha2.PodGroup.messageType }
 
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {

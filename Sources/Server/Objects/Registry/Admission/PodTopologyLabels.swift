@@ -4,7 +4,7 @@ import StoreCore
 import Wire
 
 /// Gives pods the zone and the region of their node as labels: a binding, or a new pod that names its node.
-struct PodTopologyLabels: AdmissionPlugin {
+struct PodTopologyLabels: MutatingPlugin {
     private static let labels = ["topology.kubernetes.io/zone", "topology.kubernetes.io/region"]
 
     func handles(_ type: MessageType) -> Bool {
@@ -28,6 +28,10 @@ struct PodTopologyLabels: AdmissionPlugin {
             request.object.metadata.labels[name] = value
         }
     }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool { !draft.meets(Self.namesNode) }
+
+    private static let namesNode: ConditionPlan = ConditionPlan(.has("spec.nodeName"), of: CoreV1.Pod.messageType)
 }
 
 extension Registry {

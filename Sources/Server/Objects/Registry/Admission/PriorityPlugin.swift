@@ -4,7 +4,7 @@ import Validation
 import Wire
 
 /// Sets the priority of new pods from their class. Refuses a second default class, and to delete system classes.
-struct PriorityPlugin: AdmissionPlugin {
+struct PriorityPlugin: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool {
         type === CoreV1.Pod.messageType || type === SchedulingV1.PriorityClass.messageType
             || type === SchedulingV1alpha2.PodGroup.messageType
@@ -24,11 +24,15 @@ struct PriorityPlugin: AdmissionPlugin {
         } else {
             let priorityClass = try priorityClass(pod.spec.priorityClassName, request.registry)
             do throws(PodAdmission.Refusal) {
-                try request.changePod { pod throws(PodAdmission.Refusal) in
-                    try PodAdmission.applyPriority(of: priorityClass, to: &pod)
-                }
+                try PodAdmission.applyPriority(of: priorityClass, to: &request.object)
             } catch { throw request.refusal(error.message) }
         }
+    }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
+        let name: String = PodAdmission.priorityClassName(of: draft)
+        try PodAdmission.applyPriority(of: priorityClass(name, request.registry), to: &draft)
+        return true
     }
 
     /// Returns the group with the priority of its class, which counts for all of its pods.

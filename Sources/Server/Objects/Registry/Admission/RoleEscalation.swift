@@ -7,7 +7,7 @@ import Wire
 /// Refuses writes of roles and bindings that grant rights which the caller does not have.
 ///
 /// Kubernetes checks this in the storage of these kinds, at the same point of a request.
-struct RoleEscalation: AdmissionPlugin {
+struct RoleEscalation: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool { type.group == "rbac.authorization.k8s.io" }
 
     /// - Throws: 403 with the rights that the caller lacks; 404 for a binding to a role that does not exist.

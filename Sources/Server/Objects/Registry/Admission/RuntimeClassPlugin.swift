@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Adds the overhead, the node selector and the tolerations of the runtime class to a new pod.
-struct RuntimeClassPlugin: AdmissionPlugin {
+struct RuntimeClassPlugin: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
     /// - Throws: 403 if the class does not exist or conflicts with the pod.
@@ -20,6 +20,11 @@ struct RuntimeClassPlugin: AdmissionPlugin {
         if let scheduling = runtime.scheduling { try apply(scheduling, to: &pod, request) }
         request.object = pod.tree
     }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool { !draft.meets(Self.namesClass) }
+
+    private static let namesClass: ConditionPlan = ConditionPlan(
+        .has("spec.runtimeClassName"), of: CoreV1.Pod.messageType)
 
     /// - Throws: 403 for an overhead that is not the class's. A webhook can have changed both.
     func validate(_ request: AdmissionRequest) throws(APIError) {

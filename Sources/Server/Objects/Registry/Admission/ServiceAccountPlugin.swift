@@ -5,7 +5,7 @@ import Validation
 import Wire
 
 /// Sets the service account of a new pod, with a token volume and image pull secrets, and checks which secrets it uses.
-struct ServiceAccountPlugin: AdmissionPlugin {
+struct ServiceAccountPlugin: MutatingPlugin {
     /// A controller creates the account `default` after its namespace, so the lookup is repeated.
     private static let lookupsOfDefault = 10
 
@@ -17,9 +17,16 @@ struct ServiceAccountPlugin: AdmissionPlugin {
         guard !pod.isMirror else { return try checkMirror(pod, request) }
         let account = try await existingAccount(of: pod, request)
         let random = request.registry.environment.random()
-        request.changePod { pod in
-            PodAdmission.applyServiceAccount(account, to: &pod, volumeSuffix: GeneratedName.suffix(random))
-        }
+        PodAdmission.applyServiceAccount(account, to: &request.object, volumeSuffix: GeneratedName.suffix(random))
+    }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
+        let name: String = PodAdmission.serviceAccountName(of: draft)
+        guard !draft.meets(PodAdmission.isMirror),
+            let account: CoreV1.ServiceAccount = try request.registry.find(namespace: request.namespace, name: name)
+        else { return false }
+        PodAdmission.applyServiceAccount(account, to: &draft, volumeSuffix: GeneratedName.suffix(request.random()))
+        return true
     }
 
     func validate(_ request: AdmissionRequest) async throws(APIError) {
@@ -64,7 +71,7 @@ struct ServiceAccountPlugin: AdmissionPlugin {
     private func existingAccount(
         of pod: CoreV1.Pod, _ request: AdmissionRequest
     ) async throws(APIError) -> CoreV1.ServiceAccount {
-        let name = PodAdmission.serviceAccountName(of: pod)
+        let name = PodAdmission.serviceAccountName(of: pod.tree)
         guard let account = try await account(name, request) else {
             throw request.refusal(PodAdmission.missingServiceAccount(name, namespace: request.namespace).message)
         }

@@ -4,7 +4,7 @@ import Validation
 import Wire
 
 /// Adds the finalizers that protect volumes, claims and VolumeAttributesClasses in use.
-struct StorageObjectInUseProtection: AdmissionPlugin {
+struct StorageObjectInUseProtection: MutatingPlugin {
     private static let types: Set<MessageType> = [
         CoreV1.PersistentVolume.messageType, CoreV1.PersistentVolumeClaim.messageType,
         StorageV1.VolumeAttributesClass.messageType,

@@ -62,6 +62,14 @@ extension Registry {
     }
 
     #if DEBUG
+        /// Whether admission reads the same objects as at a generation.
+        func isUnchanged(since generation: UInt64) async -> Bool {
+            // The general path may have read a change that the generation does not count yet.
+            let read: Revision = storage.revision
+            while hub.progress.offered < read, hub.problem == nil { await Task.yield() }
+            return hub.generation == generation && hub.problem == nil
+        }
+
         /// Traps if the general path has another result.
         private func compare(
             _ object: EncodedObject, withGeneralPath write: ScannedWrite, _ operation: Operation,
@@ -69,11 +77,7 @@ extension Registry {
         ) async {
             let expected: Rehearsal.Result? = await Rehearsal.run(
                 operation, over: write.current, at: write.now(write.variables), choices, in: self)
-            guard expected?.object.bytes != object.bytes else { return }
-            // The general path may have read a change that the generation does not count yet.
-            let read: Revision = storage.revision
-            while hub.progress.offered < read, hub.problem == nil { await Task.yield() }
-            guard hub.generation == write.generation, hub.problem == nil else { return }
+            guard expected?.object.bytes != object.bytes, await isUnchanged(since: write.generation) else { return }
             func json(_ object: EncodedObject?) -> String {
                 String(decoding: object?.responseJSON(at: 1) ?? Array("an error or a warning".utf8), as: UTF8.self)
             }

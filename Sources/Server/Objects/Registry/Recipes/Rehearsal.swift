@@ -39,7 +39,7 @@ final class Rehearsal: Sendable {
     let current: EncodedObject?
     private let state: Mutex<State> = Mutex(State())
 
-    private init(current: EncodedObject?) { self.current = current }
+    init(current: EncodedObject?) { self.current = current }
 
     /// Records that a similar write can have another result.
     func refuse() { state.withLock { $0.isRepeatable = false } }
@@ -58,14 +58,20 @@ final class Rehearsal: Sendable {
         var operation: Operation = original
         operation.slot = nil
         operation.warnings = Warnings()
-        let environment: Registry.Environment = Registry.Environment(
-            now: { now }, makeUID: { choices.uid }, random: { rehearsal.next(of: choices.randoms) },
-            isTimeZone: registry.environment.isTimeZone, sleep: { _ in throw CancellationError() })
-        let outcome: Outcome? = try? await registry.rehearsing(rehearsal, environment).executeHere(.objects, operation)
+        let outcome: Outcome? = try? await rehearsal.registry(like: registry, at: now, choices).executeHere(
+            .objects, operation)
         let state: State = rehearsal.state.withLock { $0 }
         guard case .object(let object, let status)? = outcome, state.isRepeatable, operation.warnings.all.isEmpty
         else { return nil }
         return Result(object: object, status: status, randomCount: state.randomCount, measurements: state.measurements)
+    }
+
+    /// Returns a registry that rehearses with this time and these choices.
+    func registry(like registry: Registry, at now: Timestamp, _ choices: ServerChoices) -> Registry {
+        let environment: Registry.Environment = Registry.Environment(
+            now: { now }, makeUID: { choices.uid }, random: { self.next(of: choices.randoms) },
+            isTimeZone: registry.environment.isTimeZone, sleep: { _ in throw CancellationError() })
+        return registry.rehearsing(self, environment)
     }
 
     private func next(of randoms: [UInt64]) -> UInt64 {

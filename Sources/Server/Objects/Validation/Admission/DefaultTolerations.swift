@@ -1,5 +1,5 @@
-public import Kubernetes
-internal import Wire
+internal import Kubernetes
+public import Wire
 
 /// How long pods stay on a node that is not ready or not reachable, unless they say so themselves.
 public struct DefaultTolerations: Hashable, Sendable {
@@ -11,26 +11,21 @@ public struct DefaultTolerations: Hashable, Sendable {
         self.unreachableSeconds = unreachableSeconds
     }
 
-    /// Adds the tolerations that the pod lacks.
-    public func apply(to pod: inout CoreV1.Pod) {
-        let given = pod.spec.tolerations
-        let missing = tolerations.filter { standard in
-            !given.contains { toleration in
-                (toleration.key.isEmpty || toleration.key == standard.key)
-                    && (toleration.effect.isEmpty || toleration.effect == standard.effect)
-            }
-        }
-        if !missing.isEmpty { pod.spec.tolerations = given + missing }
-    }
-
-    private var tolerations: [CoreV1.Toleration] {
-        [("not-ready", notReadySeconds), ("unreachable", unreachableSeconds)].map { state, seconds in
-            CoreV1.Toleration {
+    /// Returns the edits of a pod that add the tolerations that it lacks.
+    public func edits() -> EditPlan<Void> {
+        let edits: [FieldEdit<Void>] = [("not-ready", notReadySeconds), ("unreachable", unreachableSeconds)].map {
+            state, seconds in
+            let standard: CoreV1.Toleration = CoreV1.Toleration {
                 $0.key = "node.kubernetes.io/\(state)"
                 $0.operator = "Exists"
                 $0.effect = "NoExecute"
                 $0.tolerationSeconds = seconds
             }
+            let includesIt: FieldCondition =
+                (.lacks("key") || .equals("key", standard.key))
+                && (.lacks("effect") || .equals("effect", standard.effect))
+            return .when(!.some("tolerations", includesIt), [.append("tolerations", .checked(standard.tree))])
         }
+        return EditPlan([.within("spec", edits)], of: CoreV1.Pod.messageType)
     }
 }

@@ -1,5 +1,5 @@
 public import Kubernetes
-internal import Wire
+public import Wire
 
 /// The changes of Kubernetes' built-in admission to a pod before validation. Pure functions: the caller looks up other
 /// objects.
@@ -16,8 +16,20 @@ public enum PodAdmission {
     // MARK: Service accounts
 
     /// Returns the service account of a pod, `default` if it has none.
-    public static func serviceAccountName(of pod: CoreV1.Pod) -> String {
-        pod.spec.serviceAccountName.isEmpty ? "default" : pod.spec.serviceAccountName
+    public static func serviceAccountName(of pod: some RuleSubject) -> String {
+        let name: String = pod.text(at: accountName)
+        return name.isEmpty ? "default" : name
+    }
+
+    public static let isMirror: ConditionPlan = ConditionPlan(
+        .entry("metadata.annotations") { key, _ in key == PodAnnotations.mirror }, of: CoreV1.Pod.messageType)
+
+    private static let accountName: FieldPaths = paths("spec.serviceAccountName")
+
+    private static func paths(_ paths: String...) -> FieldPaths { FieldPaths(paths, in: CoreV1.Pod.messageType) }
+
+    private static func ofSpec<Input>(_ edits: FieldEdit<Input>...) -> EditPlan<Input> {
+        EditPlan([.within("spec", edits)], of: CoreV1.Pod.messageType)
     }
 
     /// Returns the refusal of a pod whose account does not exist.
@@ -32,48 +44,41 @@ public enum PodAdmission {
     ///
     /// - Parameter volumeSuffix: Five random characters.
     public static func applyServiceAccount(
-        _ account: CoreV1.ServiceAccount, to pod: inout CoreV1.Pod, volumeSuffix: String
+        _ account: CoreV1.ServiceAccount, to pod: inout some RuleSubject, volumeSuffix: String
     ) {
-        if pod.spec.serviceAccountName.isEmpty { pod.spec.serviceAccountName = "default" }
-        pod.spec.serviceAccount = pod.spec.serviceAccountName
-        if pod.spec.imagePullSecrets.isEmpty {
-            pod.spec.imagePullSecrets = account.imagePullSecrets
+        pod.apply(accountEdits, account)
+        guard pod.values(at: automount).first.flatMap(Bool.init) ?? account.automountServiceAccountToken ?? true else {
+            return
         }
-        let isMounted =
-            pod.spec.automountServiceAccountToken
-            ?? account.automountServiceAccountToken ?? true
-        if isMounted { mountToken(in: &pod, volumeSuffix) }
+        let present: String? = pod.values(at: volumeNames).lazy.compactMap(String.init).first {
+            $0.hasPrefix(volumePrefix)
+        }
+        let name: String = present ?? volumePrefix + volumeSuffix
+        if present == nil { pod.apply(tokenVolume, name) }
+        pod.apply(tokenMounts, name)
     }
 
-    private static func mountToken(in pod: inout CoreV1.Pod, _ volumeSuffix: String) {
-        let present = pod.spec.volumes.first { $0.name.hasPrefix(volumePrefix) }
-        let name = present?.name ?? volumePrefix + volumeSuffix
-        let isMountedInit = mount(name, into: &pod.spec.initContainers)
-        let isMounted = mount(name, into: &pod.spec.containers)
-        if (isMountedInit || isMounted), present == nil {
-            pod.spec.volumes.append(
-                CoreV1.Volume {
-                    $0.name = name
-                    $0.volumeSource = tokenSource
-                })
-        }
-    }
+    private static let automount: FieldPaths = paths("spec.automountServiceAccountToken")
+    private static let volumeNames: FieldPaths = paths("spec.volumes.name")
+    private static let lacksToken: FieldCondition = !.equals("volumeMounts.mountPath", tokenPath)
 
-    private static func mount(_ name: String, into containers: inout [CoreV1.Container]) -> Bool {
-        var isNeeded = false
-        for index in containers.indices {
-            let mounts = containers[index].volumeMounts
-            if mounts.contains(where: { $0.mountPath == tokenPath }) { continue }
-            containers[index].volumeMounts.append(
-                CoreV1.VolumeMount {
-                    $0.name = name
-                    $0.readOnly = true
-                    $0.mountPath = tokenPath
-                })
-            isNeeded = true
-        }
-        return isNeeded
-    }
+    private static let accountEdits: EditPlan<CoreV1.ServiceAccount> = ofSpec(
+        .fill("serviceAccountName", "default"), .set("serviceAccount", .copy("serviceAccountName")),
+        .fill("imagePullSecrets", .input { $0.tree["imagePullSecrets"] }))
+
+    /// The input is the volume's name.
+    private static let tokenVolume: EditPlan<String> = ofSpec(
+        .when(
+            .some("initContainers", lacksToken) || .some("containers", lacksToken),
+            [.appendNew("volumes", [.set("name", .input(\.value)), .set("volumeSource", .checked(tokenSource.tree))])]))
+
+    private static let tokenMounts: EditPlan<String> = {
+        let mount: [FieldEdit<String>] = [
+            .set("name", .input(\.value)), .set("readOnly", true), .set("mountPath", .value(tokenPath.value)),
+        ]
+        let edits: [FieldEdit<String>] = [.when(lacksToken, [.appendNew("volumeMounts", mount)])]
+        return ofSpec(.each("initContainers", edits), .each("containers", edits))
+    }()
 
     /// The source of every pod's token volume.
     static let tokenSource = CoreV1.VolumeSource {
@@ -119,30 +124,37 @@ public enum PodAdmission {
     /// - Parameter priorityClass: The class that the pod names, else the cluster's default class, else nil.
     /// - Throws: ``Refusal`` if the class does not exist or the pod has a different priority.
     public static func applyPriority(
-        of priorityClass: SchedulingV1.PriorityClass?, to pod: inout CoreV1.Pod
+        of priorityClass: SchedulingV1.PriorityClass?, to pod: inout some RuleSubject
     ) throws(Refusal) {
-        let name = pod.spec.priorityClassName
+        let name: String = priorityClassName(of: pod)
         if !name.isEmpty, priorityClass == nil {
             throw Refusal(message: "no PriorityClass with name \(name) was found")
         }
-        if let priorityClass { pod.spec.priorityClassName = priorityClass.metadata.name }
+        let own: [Value] = pod.values(at: priorityFields)
         let priority = priorityClass?.value ?? 0
-        if let given = pod.spec.priority, given != priority {
+        if let given = own.first.flatMap(Int.init), given != priority {
             throw Refusal(
                 message: "the integer value of priority (\(given)) must not be provided "
                     + "in pod spec; priority admission controller computed \(priority) from the given "
                     + "PriorityClass name")
         }
-        pod.spec.priority = priority
         let policy = priorityClass?.preemptionPolicy ?? "PreemptLowerPriority"
-        if let given = pod.spec.preemptionPolicy, given != policy {
+        if let given = own.last.flatMap(String.init), given != policy {
             throw Refusal(
                 message: "the string value of PreemptionPolicy (\(given)) must not be "
                     + "provided in pod spec; priority admission controller computed \(policy) from the "
                     + "given PriorityClass name")
         }
-        pod.spec.preemptionPolicy = policy
+        pod.apply(priorityEdits, (priorityClass?.metadata.name ?? "", priority, policy))
     }
+
+    public static func priorityClassName(of pod: some RuleSubject) -> String { pod.text(at: className) }
+
+    private static let className: FieldPaths = paths("spec.priorityClassName")
+    private static let priorityFields: FieldPaths = paths("spec.priority", "spec.preemptionPolicy")
+    private static let priorityEdits: EditPlan<(name: String, priority: Int, policy: String)> = ofSpec(
+        .set("priorityClassName", .input { $0.name.value }), .set("priority", .input { $0.priority.value }),
+        .set("preemptionPolicy", .input { $0.policy.value }))
 
     /// Whether the server creates the class with this name.
     public static func isSystemPriorityClass(_ name: String) -> Bool {

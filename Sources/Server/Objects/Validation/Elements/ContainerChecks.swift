@@ -26,28 +26,18 @@ enum ContainerChecks {
 
     // MARK: Ports
 
-    private static let ports = Check.field("ports") { (ports: [CoreV1.ContainerPort], errors) in
-        var names: Set<String> = []
-        errors.each("ports", of: ports) { port($1, &names, &$0) }
-    }
+    private static let ports: Check = .when(
+        .has("ports"), .suspect(.several(["ports"]) && .repeats("ports.name")),
+        .context { (_: CoreV1.Container, errors) in errors.pod.portNames = [] },
+        .inside(
+            "ports", .form("name", Syntax.portName), .related(portName), .required("containerPort"),
+            .zeroOrWithin("containerPort", 1...65535), .zeroOrWithin("hostPort", 1...65535),
+            .oneOf("protocol", protocols)))
 
-    private static func port(
-        _ port: CoreV1.ContainerPort, _ names: inout Set<String>, _ errors: inout ErrorCollector
-    ) {
-        if !port.name.isEmpty {
-            let problems = Syntax.portName(port.name)
-            errors.invalid("name", port.name, problems)
-            if problems.isEmpty, !names.insert(port.name).inserted {
-                errors.duplicate("name", port.name)
-            }
-        }
-        if port.containerPort == 0 {
-            errors.required("containerPort")
-        } else {
-            errors.within(1...65535, "containerPort", port.containerPort)
-        }
-        if port.hostPort != 0 { errors.within(1...65535, "hostPort", port.hostPort) }
-        errors.oneOf(protocols, "protocol", port.protocol)
+    @Sendable private static func portName(_ port: CoreV1.ContainerPort, _ errors: inout ErrorCollector) {
+        let name: String = port.name
+        guard !name.isEmpty, Syntax.portName(name).isEmpty else { return }
+        if !errors.pod.portNames.insert(name).inserted { errors.duplicate("name", name) }
     }
 
     // MARK: Resizing

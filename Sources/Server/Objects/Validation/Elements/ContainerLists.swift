@@ -3,51 +3,48 @@ internal import Wire
 
 /// Checks of a pod's lists of containers: conflicts between containers, and fields that some lists do not allow.
 enum ContainerLists {
-    @Sendable static func containers(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
-        guard case .list(let containers)? = spec.tree[PodField.containers] else {
-            return errors.required("containers")
-        }
-        var names: Set<String> = []
-        errors.at("containers") { errors in
-            errors.messages(containers) { errors, container in
-                ObjectRules.check(container, &errors)
-                let name: String = container.get(ContainerField.name)
-                if containers.count > 1, !names.insert(name).inserted { errors.duplicate("name", name) }
-                HandlerChecks.handlers(of: container, &errors)
-                restartRules(of: container, &errors)
-            }
-            hostPorts(of: containers, &errors)
-        }
-    }
+    /// The checks of a pod's spec.
+    static let all: Check = .all(
+        .suspect(.repeats("containers.name", "initContainers.name")),
+        .required("containers"),
+        .inside(
+            "containers", .own,
+            .related { (container: CoreV1.Container, errors) in
+                if !errors.pod.containerNames.insert(container.name).inserted {
+                    errors.duplicate("name", container.name)
+                }
+            }, HandlerChecks.handlers, restartRules),
+        .message(if: "containers.ports.hostPort") { spec, errors in
+            errors.at("containers") { hostPorts(of: list(spec[PodField.containers]), &$0) }
+        }, initContainers, .rule(ephemeralContainers, if: "ephemeralContainers"))
 
     // MARK: Init containers
 
-    @Sendable static func initContainers(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
-        guard case .list(let containers)? = spec.tree[PodField.initContainers] else { return }
-        var names = Set(names(in: spec.tree[PodField.containers]))
-        errors.at("initContainers") { errors in
-            errors.messages(containers) { errors, container in
-                ObjectRules.check(container, &errors)
-                restartRules(of: container, &errors)
-                let name: String = container.get(ContainerField.name)
-                if !names.insert(name).inserted, !name.isEmpty { errors.duplicate("name", name) }
-                if container[ContainerField.restartPolicy] == .string("Always") {
-                    HandlerChecks.handlers(of: container, &errors)
-                } else {
-                    onlyForSidecars(container, &errors)
-                }
-            }
+    private static let isSidecar: FieldCondition = .equals("restartPolicy", "Always")
+
+    private static let initContainers: Check = .all(
+        .inside(
+            "initContainers", .own, restartRules,
+            .related { (container: CoreV1.Container, errors) in
+                let name: String = container.name
+                if !errors.pod.containerNames.insert(name).inserted, !name.isEmpty { errors.duplicate("name", name) }
+            }, .when(isSidecar, HandlerChecks.handlers),
+            .when(
+                .any((sidecarFields.map(\.0) + ["resizePolicy"]).map(FieldCondition.isSet)) && !isSidecar,
+                .message(body: onlyForSidecars))),
+        .message(if: "initContainers.ports.hostPort") { spec, errors in
             // Init containers run one after the other, so each is compared only with itself.
-            for container in containers { hostPorts(of: [container], &errors) }
-        }
-    }
+            for container in list(spec[PodField.initContainers]) {
+                errors.at("initContainers") { hostPorts(of: [container], &$0) }
+            }
+        })
 
     private static let sidecarFields = [
         ("lifecycle", ContainerField.lifecycle), ("livenessProbe", ContainerField.livenessProbe),
         ("readinessProbe", ContainerField.readinessProbe), ("startupProbe", ContainerField.startupProbe),
     ]
 
-    private static func onlyForSidecars(_ container: Message, _ errors: inout ErrorCollector) {
+    @Sendable private static func onlyForSidecars(_ container: Message, _ errors: inout ErrorCollector) {
         for (name, number) in sidecarFields where container[number] != nil {
             errors.forbidden(name, "may not be set for init containers without restartPolicy=Always")
         }
@@ -67,7 +64,7 @@ enum ContainerLists {
         "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",
     ]
 
-    @Sendable static func ephemeralContainers(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
+    @Sendable private static func ephemeralContainers(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
         let others = names(in: spec.tree[PodField.containers]) + names(in: spec.tree[PodField.initContainers])
         var names = Set(others)
         let detail = "cannot be set for an Ephemeral Container"
@@ -92,9 +89,10 @@ enum ContainerLists {
 
     // MARK: Shared parts
 
+    private static func list(_ value: Value?) -> [Value] { if case .list(let list)? = value { list } else { [] } }
+
     private static func names(in containers: Value?) -> [String] {
-        guard case .list(let containers)? = containers else { return [] }
-        return containers.compactMap { element in
+        list(containers).compactMap { element in
             guard case .message(let container) = element else { return nil }
             return container.get(ContainerField.name)
         }
@@ -121,16 +119,15 @@ enum ContainerLists {
     }
 
     /// Checks the restart policy and rules of a container that override the pod's policy.
-    private static func restartRules(of container: Message, _ errors: inout ErrorCollector) {
+    private static let restartRules: Check = .message(if: "restartPolicy", "restartPolicyRules") { container, errors in
         let policy: String? = container.optional(ContainerField.restartPolicy)
-        let hasRules = container[ContainerField.restartPolicyRules] != nil
-        if policy == nil, !hasRules { return }
         if let policy {
             errors.oneOf(["Always", "Never", "OnFailure"], "restartPolicy", policy)
         } else {
             errors.required("restartPolicy", "must specify restartPolicy when restart rules are used")
         }
         let rules = CoreV1.Container(unchecked: container).restartPolicyRules
+        if rules.isEmpty { return }
         if rules.count > 20 { errors.tooMany("restartPolicyRules", count: rules.count, countMax: 20) }
         let restartsAll = errors.context.optionalAPIs.features.has(.restartAllContainersOnContainerExits)
         errors.each("restartPolicyRules", of: rules) { errors, rule in
@@ -146,7 +143,11 @@ enum ContainerLists {
     }
 
     /// Checks that images of a pod have no surrounding white space. Templates may have it, for compatibility.
-    @Sendable static func images(_ pod: CoreV1.Pod, _ errors: inout ErrorCollector) {
+    static let images: Check = .when(
+        .any(["containers", "initContainers"].map { .test("spec.\($0).image") { isPadded(String($0) ?? "") } }),
+        .rule(paddedImages))
+
+    @Sendable private static func paddedImages(_ pod: CoreV1.Pod, _ errors: inout ErrorCollector) {
         errors.at("spec") { errors in
             for (name, number) in [
                 ("containers", PodField.containers), ("initContainers", PodField.initContainers),
@@ -160,11 +161,14 @@ enum ContainerLists {
     }
 
     private static func image(_ image: String, _ errors: inout ErrorCollector) {
+        if isPadded(image) { errors.invalid("image", image, "must not have leading or trailing whitespace") }
+    }
+
+    private static func isPadded(_ image: String) -> Bool {
         guard let first = image.utf8.first, let last = image.utf8.last,
             // Most images begin and end with a visible ASCII character.
-            !(0x21...0x7E).contains(first) || !(0x21...0x7E).contains(last),
-            image.first?.isWhitespace == true || image.last?.isWhitespace == true
-        else { return }
-        errors.invalid("image", image, "must not have leading or trailing whitespace")
+            !(0x21...0x7E).contains(first) || !(0x21...0x7E).contains(last)
+        else { return false }
+        return image.first?.isWhitespace == true || image.last?.isWhitespace == true
     }
 }

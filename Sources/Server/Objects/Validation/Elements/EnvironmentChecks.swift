@@ -6,7 +6,7 @@ enum EnvironmentChecks {
     static let tables: [TypeChecks] = [
         checks(
             CoreV1.EnvVar.self,
-            .form("name", Syntax.environmentName, isRequired: true), .rule(valueFrom)),
+            .form("name", Syntax.environmentName, isRequired: true), .rule(valueFrom, if: "valueFrom")),
         checks(
             CoreV1.EnvVarSource.self,
             .each("fieldRef", "resourceFieldRef", "configMapKeyRef", "secretKeyRef", "fileKeyRef")),

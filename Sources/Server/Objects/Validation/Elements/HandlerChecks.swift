@@ -51,33 +51,19 @@ enum HandlerChecks {
     }
 
     /// Checks the lifecycle and the probes of a container.
-    static func handlers(of container: Message, _ errors: inout ErrorCollector) {
-        if case .message(let lifecycle)? = container[ContainerField.lifecycle] {
-            errors.at("lifecycle") { ObjectRules.check(lifecycle, &$0) }
-        }
-        probe("livenessProbe", container[ContainerField.livenessProbe], &errors, mustSucceedOnce)
-        probe("readinessProbe", container[ContainerField.readinessProbe], &errors) { probe, errors in
-            if let seconds = probe.terminationGracePeriodSeconds {
+    static let handlers: Check = .all(
+        .each("lifecycle"), .inside("livenessProbe", .own, succeedsOnce),
+        .inside(
+            "readinessProbe", .own,
+            .field("terminationGracePeriodSeconds") { (seconds: Int, errors) in
                 errors.invalid("terminationGracePeriodSeconds", seconds, "must not be set for readinessProbes")
-            }
-        }
-        probe("startupProbe", container[ContainerField.startupProbe], &errors, mustSucceedOnce)
-    }
+            }),
+        .inside("startupProbe", .own, succeedsOnce))
 
-    private static func probe(
-        _ name: String, _ probe: Value?, _ errors: inout ErrorCollector,
-        _ more: (CoreV1.Probe, inout ErrorCollector) -> Void
-    ) {
-        guard case .message(let probe)? = probe else { return }
-        errors.at(name) { errors in
-            ObjectRules.check(probe, &errors)
-            more(CoreV1.Probe(unchecked: probe), &errors)
-        }
-    }
-
-    private static func mustSucceedOnce(_ probe: CoreV1.Probe, _ errors: inout ErrorCollector) {
-        if probe.successThreshold != 1 { errors.invalid("successThreshold", probe.successThreshold, "must be 1") }
-    }
+    private static let succeedsOnce: Check = .when(
+        !.isOneOf("successThreshold", [.int(1)]),
+        .rule { (probe: CoreV1.Probe, errors) in errors.invalid("successThreshold", probe.successThreshold, "must be 1")
+        })
 }
 
 extension ErrorCollector {

@@ -3,6 +3,20 @@ internal import Wire
 
 /// The fields `matchLabelKeys` and `mismatchLabelKeys`, whose keys refer to the pod's own labels.
 enum LabelKeys {
+    /// Holds for a pod that ``merge(into:_:)`` may change.
+    static let areUsed: FieldCondition = .some(
+        "spec",
+        .has("topologySpreadConstraints.matchLabelKeys")
+            || .any(
+                ["podAffinity", "podAntiAffinity"].flatMap { kind in
+                    [
+                        "requiredDuringSchedulingIgnoredDuringExecution",
+                        "preferredDuringSchedulingIgnoredDuringExecution.podAffinityTerm",
+                    ]
+                    .map { .some("affinity.\(kind).\($0)", .has("matchLabelKeys", "mismatchLabelKeys")) }
+                })
+    )
+
     /// Adds requirements with the values of a new pod's labels to the selectors, as schedulers expect.
     static func merge(into pod: inout CoreV1.Pod, _ features: Features) {
         let hasSpreading =

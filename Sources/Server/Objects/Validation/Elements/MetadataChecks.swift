@@ -158,7 +158,7 @@ enum MetadataChecks {
     }
 
     /// Checks the labels and annotations of a template, which are its only metadata in use.
-    static func template(_ meta: MetaV1.ObjectMeta, _ errors: inout ErrorCollector) {
+    @Sendable static func template(_ meta: MetaV1.ObjectMeta, _ errors: inout ErrorCollector) {
         if case .map(let labels)? = meta.tree["labels"] { errors.labels("labels", labels) }
         if case .map(let map)? = meta.tree["annotations"] { annotations(map, &errors) }
     }

@@ -3,33 +3,40 @@ internal import Wire
 
 /// Checks of how containers use the pod's volumes.
 enum MountChecks {
-    static let mounts = Check.message(if: "volumeMounts") { container, errors in
-        let devices: [CoreV1.VolumeDevice] = container.views(ContainerField.volumeDevices)
-        let mounts: [CoreV1.VolumeMount] = container.views(ContainerField.volumeMounts)
-        var paths: Set<String> = []
-        errors.at("volumeMounts") { errors in
-            for (index, mount) in mounts.enumerated() {
-                errors.at(index) { Self.mount(mount, devices, &paths, &$0) }
-                // Kubernetes reports these at the list.
-                errors.descending("subPath", mount.subPath)
-                errors.descending("subPathExpr", mount.subPathExpr)
-                if mount.mountPropagation != nil || mount.recursiveReadOnly != nil {
-                    let context: CoreV1.SecurityContext? = container.optionalView(ContainerField.securityContext)
-                    propagation(of: mount, isPrivileged: context?.privileged == true, &errors)
-                }
-            }
-        }
+    /// Holds for a pod's spec if a mount names no volume.
+    static let unknownVolume: FieldCondition =
+        .has("ephemeralContainers")
+        || .container(.has("volumeMounts"))
+            && .refers("containers.volumeMounts.name", "initContainers.volumeMounts.name", outsideOf: "volumes.name")
+
+    static let mounts: Check = .when(
+        .has("volumeMounts"),
+        .suspect(
+            .has("volumeDevices"), .several(["volumeMounts"]) && .repeats("volumeMounts.mountPath"),
+            .some("volumeMounts", .lacks("mountPath") || .several(["subPath", "subPathExpr"]))),
+        .context { (container: CoreV1.Container, errors) in
+            errors.pod.mountPaths = []
+            errors.pod.devices = container.volumeDevices
+            errors.pod.isPrivileged = container.securityContext?.privileged == true
+        },
+        // Kubernetes reports the errors after the first rule's at the list.
+        .inside(
+            "volumeMounts", .related(mount), subPath("subPath"), subPath("subPathExpr"),
+            .rule(
+                { (mount: CoreV1.VolumeMount, errors) in errors.atList { propagation(of: mount, &$0) } },
+                if: "mountPropagation", "recursiveReadOnly")))
+
+    private static func subPath(_ name: String) -> Check {
+        .text(name) { path, errors in errors.atList { $0.descending(name, path) } }
     }
 
-    private static func mount(
-        _ mount: CoreV1.VolumeMount, _ devices: [CoreV1.VolumeDevice], _ paths: inout Set<String>,
-        _ errors: inout ErrorCollector
-    ) {
+    @Sendable private static func mount(_ mount: CoreV1.VolumeMount, _ errors: inout ErrorCollector) {
+        let devices: [CoreV1.VolumeDevice] = errors.pod.devices
         let (name, path) = (mount.name, mount.mountPath)
         if name.isEmpty { errors.required("name") }
         if errors.pod.volumes[name] == nil { errors.notFound("name", name) }
         if path.isEmpty { errors.required("mountPath") }
-        if !paths.insert(path).inserted { errors.invalid("mountPath", path, "must be unique") }
+        if !errors.pod.mountPaths.insert(path).inserted { errors.invalid("mountPath", path, "must be unique") }
         if devices.contains(where: { $0.name == name }) {
             errors.invalid("name", name, "must not already exist in volumeDevices")
         }
@@ -43,13 +50,11 @@ enum MountChecks {
         }
     }
 
-    private static func propagation(
-        of mount: CoreV1.VolumeMount, isPrivileged: Bool, _ errors: inout ErrorCollector
-    ) {
+    private static func propagation(of mount: CoreV1.VolumeMount, _ errors: inout ErrorCollector) {
         let propagation = mount.mountPropagation
         if let propagation {
             errors.oneOf(["Bidirectional", "HostToContainer", "None"], "mountPropagation", propagation)
-            if propagation == "Bidirectional", !isPrivileged {
+            if propagation == "Bidirectional", !errors.pod.isPrivileged {
                 errors.forbidden(
                     "mountPropagation",
                     "Bidirectional mount propagation is available only to privileged containers")

@@ -22,9 +22,9 @@ enum PlacementChecks {
             CoreV1.PreferredSchedulingTerm.self,
             .rule { (term: CoreV1.PreferredSchedulingTerm, errors) in
                 weight(term.weight, &errors)
-                errors.pod.isInPreference = true
+                errors.isInPreference = true
                 errors.at("preference") { ObjectRules.check(term.preference.tree, &$0) }
-                errors.pod.isInPreference = false
+                errors.isInPreference = false
             }),
         checks(
             CoreV1.PodAffinity.self,
@@ -79,7 +79,7 @@ enum PlacementChecks {
         default: break
         }
         errors.invalid("key", requirement.key, Syntax.qualifiedName(requirement.key))
-        if errors.pod.isInPreference { return }
+        if errors.isInPreference { return }
         errors.each("values", of: requirement.values) { errors, value in
             errors.invalid(nil, value, Syntax.labelValue(value))
         }

@@ -9,12 +9,21 @@ enum PodAnnotations {
         ["containers", "container-statuses"].map { "pod.\(stage).kubernetes.io/init-\($0)" }
     }
 
-    static func removeInitContainers(from metadata: inout MetaV1.ObjectMeta) {
-        if metadata.tree["annotations"] == nil { return }
-        let annotations = metadata.annotations
-        let kept = annotations.filter { !ofInitContainers.contains($0.key) }
-        if kept.count < annotations.count { metadata.annotations = kept }
-    }
+    /// Holds for a pod or a template with an annotation of Kubernetes. Others have no rules.
+    static let mayApply: FieldCondition = .entry("metadata.annotations") { key, _ in Syntax.isOfKubernetes(key) }
+
+    /// Edits a pod or a template.
+    static let removeInitContainers: FieldEdit<Void> = .when(
+        mayApply,
+        [
+            .each(
+                "metadata",
+                [
+                    .view { (metadata: inout MetaV1.ObjectMeta, _) in
+                        metadata.annotations = metadata.annotations.filter { !ofInitContainers.contains($0.key) }
+                    }
+                ])
+        ])
 
     static let mirror = "kubernetes.io/config.mirror"
     private static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"

@@ -5,27 +5,35 @@ internal import Wire
 enum PodChecks {
     static let tables: [TypeChecks] = [
         checks(
-            CoreV1.PodTemplateSpec.self, .rule(template), .each("spec"),
-            .rule { (template: CoreV1.PodTemplateSpec, errors) in
-                PodAnnotations.compareWithFields(template.metadata, template.spec, &errors)
-                if !template.spec.ephemeralContainers.isEmpty {
-                    errors.forbidden(
-                        "spec.ephemeralContainers",
-                        "ephemeral containers not allowed in pod template")
-                }
+            CoreV1.PodTemplateSpec.self, .context { (_: CoreV1.PodTemplateSpec, errors) in errors.pod.name = nil },
+            .field("metadata", MetadataChecks.template),
+            .when(
+                PodAnnotations.mayApply,
+                .rule { (template: CoreV1.PodTemplateSpec, errors) in
+                    errors.at("annotations") { PodAnnotations.check(template.metadata, template.spec, &$0) }
+                }),
+            .each("spec"),
+            .when(
+                PodAnnotations.mayApply,
+                .rule { (template: CoreV1.PodTemplateSpec, errors) in
+                    PodAnnotations.compareWithFields(template.metadata, template.spec, &errors)
+                }),
+            .message(if: "spec.ephemeralContainers") { _, errors in
+                errors.forbidden("spec.ephemeralContainers", "ephemeral containers not allowed in pod template")
             }),
         checks(
             CoreV1.PodSpec.self,
-            .rule(PodContext.enter), .rule(VolumeChecks.volumes), .rule(deviceClaims, if: "resourceClaims"),
-            .rule(ContainerLists.containers), .rule(ContainerLists.initContainers, if: "initContainers"),
-            .rule(ContainerLists.ephemeralContainers, if: "ephemeralContainers"), .rule(PodResources.check),
+            .context(PodContext.enter), VolumeChecks.volumes, .rule(deviceClaims, if: "resourceClaims"),
+            ContainerLists.all, .rule(PodResources.check, if: "overhead", "resources"),
             .rule(hostNetwork, if: "hostNetwork"),
             .oneOf("restartPolicy", "Always", "OnFailure", "Never", isRequired: true),
             .oneOf(
                 "dnsPolicy", "ClusterFirstWithHostNet", "ClusterFirst", "Default", "None",
                 isRequired: true),
-            .labels("nodeSelector"), .each("securityContext"), .rule(PodSecurityChecks.host),
-            .each("affinity"), .rule(dns), .each("readinessGates"), .rule(schedulingGates, if: "schedulingGates"),
+            .labels("nodeSelector"), .each("securityContext"),
+            .rule(PodSecurityChecks.host, if: "shareProcessNamespace", "securityContext.sysctls", "hostUsers"),
+            .each("affinity"), .when(.has("dnsConfig") || .equals("dnsPolicy", "None"), .rule(dns)),
+            .each("readinessGates"), .rule(schedulingGates, if: "schedulingGates"),
             .rule(schedulingGroup, if: "schedulingGroup"),
             .rule(PlacementChecks.spreading, if: "topologySpreadConstraints"),
             .rule(hostnameOverride, if: "hostnameOverride"),
@@ -37,7 +45,10 @@ enum PodChecks {
             .form("priorityClassName", Syntax.dnsSubdomain),
             .form("runtimeClassName", Syntax.dnsSubdomain),
             .oneOf("preemptionPolicy", "PreemptLowerPriority", "Never"),
-            .rule(OperatingSystemChecks.check), .rule(fileVolumes)),
+            .when(
+                .has("os", "securityContext.windowsOptions") || .container(.has("securityContext.windowsOptions")),
+                .rule(OperatingSystemChecks.check)),
+            .when(.container(.has("env.valueFrom.fileKeyRef")), .rule(fileVolumes))),
         checks(
             CoreV1.PodReadinessGate.self,
             .rule { (gate: CoreV1.PodReadinessGate, errors) in
@@ -54,14 +65,6 @@ enum PodChecks {
                 }
             }),
     ]
-
-    @Sendable private static func template(
-        _ template: CoreV1.PodTemplateSpec, _ errors: inout ErrorCollector
-    ) {
-        errors.pod.name = nil
-        MetadataChecks.template(template.metadata, &errors)
-        errors.at("annotations") { PodAnnotations.check(template.metadata, template.spec, &$0) }
-    }
 
     // MARK: Resource claims
 
@@ -231,5 +234,15 @@ extension ErrorCollector {
                 }
             }
         }
+    }
+}
+
+extension FieldCondition {
+    /// A container of any type in a pod's spec meets a condition.
+    static func container(_ condition: FieldCondition) -> FieldCondition {
+        .any(
+            ["containers", "initContainers", "ephemeralContainers.ephemeralContainerCommon"].map {
+                .some($0, condition)
+            })
     }
 }

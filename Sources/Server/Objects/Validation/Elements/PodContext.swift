@@ -11,8 +11,12 @@ struct PodContext {
     var volumes: [String: Bool] = [:]
     /// The names of the resource claims that containers may use.
     var deviceClaims: [String] = []
-    /// Whether the validation is in a preferred node affinity, which allows any values.
-    var isInPreference = false
+    var containerNames: Set<String> = []
+    /// Of the current container.
+    var portNames: Set<String> = []
+    var mountPaths: Set<String> = []
+    var devices: [CoreV1.VolumeDevice] = []
+    var isPrivileged: Bool = false
     var graceSeconds: Int?
     var restartPolicy = ""
     var hasHostUsers = true
@@ -21,6 +25,7 @@ struct PodContext {
     @Sendable static func enter(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
         errors.pod.volumes = [:]
         errors.pod.deviceClaims = []
+        errors.pod.containerNames = []
         errors.pod.graceSeconds = spec.tree.optional(PodField.gracePeriod)
         errors.pod.restartPolicy = spec.tree.get(PodField.restartPolicy)
         errors.pod.hasHostUsers = spec.tree[PodField.hostUsers] != .bool(false)

@@ -11,18 +11,12 @@ enum PodDefaults {
                     "dnsPolicy": "ClusterFirst", "restartPolicy": "Always",
                     "securityContext": .empty(CoreV1.PodSecurityContext.self),
                     "terminationGracePeriodSeconds": 30, "schedulerName": "default-scheduler",
-                ], then: serviceAccount),
-            defaults(CoreV1.PodTemplateSpec.self) { PodAnnotations.removeInitContainers(from: &$0.metadata) },
-            defaults(CoreV1.Container.self, containerValues) { container in
-                if container.imagePullPolicy.isEmpty {
-                    container.imagePullPolicy = pullPolicy(of: container.image)
-                }
-            },
-            defaults(CoreV1.EphemeralContainerCommon.self, containerValues) { container in
-                if container.imagePullPolicy.isEmpty {
-                    container.imagePullPolicy = pullPolicy(of: container.image)
-                }
-            },
+                ], edits: serviceAccount),
+            defaults(CoreV1.PodTemplateSpec.self, edits: [PodAnnotations.removeInitContainers]),
+            defaults(CoreV1.Container.self, containerValues, edits: [pullPolicy("imagePullPolicy", of: "image")]),
+            defaults(
+                CoreV1.EphemeralContainerCommon.self, containerValues,
+                edits: [pullPolicy("imagePullPolicy", of: "image")]),
             defaults(CoreV1.ContainerPort.self, ["protocol": "TCP"]),
             defaults(
                 CoreV1.Probe.self,
@@ -33,17 +27,13 @@ enum PodDefaults {
             defaults(CoreV1.GRPCAction.self, ["service": ""]),
             defaults(CoreV1.ObjectFieldSelector.self, ["apiVersion": "v1"]),
             defaults(CoreV1.FileKeySelector.self, ["optional": false]),
-            defaults(CoreV1.Volume.self) { volume in
-                if volume.volumeSource.tree.isEmpty {
-                    volume.volumeSource.emptyDir = CoreV1.EmptyDirVolumeSource()
-                }
-                if let image = volume.volumeSource.image, image.pullPolicy.isEmpty {
-                    volume.volumeSource.image?.pullPolicy = pullPolicy(of: image.reference)
-                }
-            },
+            defaults(
+                CoreV1.Volume.self,
+                edits: [
+                    .when(.lacks("volumeSource"), [.within("volumeSource.emptyDir", [])]),
+                    .each("volumeSource.image", [pullPolicy("pullPolicy", of: "reference")]),
+                ]),
         ] + volumes
-
-    private static let spec = CoreV1.Pod.number("spec")
 
     private static let containerValues: KeyValuePairs<String, Default> = [
         "terminationMessagePath": "/dev/termination-log", "terminationMessagePolicy": "File",
@@ -87,34 +77,30 @@ enum PodDefaults {
 
     /// Sets the defaults that a pod has, but not a pod template: requests from limits, host ports, service links. A
     /// negative grace period becomes a second.
-    @Sendable static func pod(_ pod: inout CoreV1.Pod) {
-        PodAnnotations.removeInitContainers(from: &pod.metadata)
-        pod.tree.modifyMessage(Self.spec) { spec in
-            if spec[PodField.enableServiceLinks] == nil {
-                spec[PodField.enableServiceLinks] = .bool(true)
-            }
-            let isOnHostNetwork = spec[PodField.hostNetwork] == .bool(true)
-            for list in [PodField.containers, PodField.initContainers] {
-                spec.modifyElements(list) { container in
-                    container.modifyMessage(ContainerField.resources, requestLimits)
-                    guard isOnHostNetwork else { return }
-                    container.modifyElements(ContainerField.ports) { port in
-                        if port[ContainerField.hostPort] == nil {
-                            port[ContainerField.hostPort] = port[ContainerField.containerPort]
-                        }
-                    }
-                }
-            }
-            if case .int(let seconds)? = spec[PodField.gracePeriod], seconds < 0 {
-                spec[PodField.gracePeriod] = .int(1)
-            }
-        }
-        if pod.spec.tree[PodField.resources] != nil { wholePod(&pod.spec) }
+    static let pod: [FieldEdit<Void>] = [
+        PodAnnotations.removeInitContainers,
+        .each(
+            "spec",
+            [.fill("enableServiceLinks", true)] + ["containers", "initContainers"].flatMap(containers) + [
+                .when(
+                    .test("terminationGracePeriodSeconds") { Int($0) ?? 0 < 0 },
+                    [.set("terminationGracePeriodSeconds", 1)]),
+                .when(.has("resources"), [.view(wholePod)]),
+            ]),
+    ]
+
+    private static func containers(_ list: String) -> [FieldEdit<Void>] {
+        [
+            .each(
+                "\(list).resources",
+                [.when(.has("limits"), [.set("requests", .computed(["requests", "limits"], requests))])]),
+            .when(.has("hostNetwork"), [.each("\(list).ports", [.fill("hostPort", .copy("containerPort"))])]),
+        ]
     }
 
     /// Completes the resources of the pod as a whole if it names some: limits of huge pages and requests from those of its
     /// containers, then requests from its limits.
-    private static func wholePod(_ spec: inout CoreV1.PodSpec) {
+    @Sendable private static func wholePod(_ spec: inout CoreV1.PodSpec, _: Void) {
         guard var own = spec.resources, !own.limits.isEmpty || !own.requests.isEmpty else { return }
         for (name, sum) in spec.total(each: { $0.resources.limits })
         where name.hasPrefix("hugepages-") && own.requests[name] == nil && own.limits[name] == nil {
@@ -130,25 +116,26 @@ enum PodDefaults {
         spec.resources = own
     }
 
-    /// Sets missing requests to the limits.
-    private static func requestLimits(_ resources: inout Message) {
-        guard case .map(let limits)? = resources[ContainerField.limits] else { return }
-        var requests = ValueMap()
-        if case .map(let given)? = resources[ContainerField.requests] { requests = given }
-        for entry in limits.entries where requests[entry.key] == nil {
-            requests[entry.key] = entry.value
-        }
-        resources[ContainerField.requests] = .map(requests)
+    /// Returns the requests, with the limits in place of missing ones.
+    @Sendable private static func requests(_ values: [Value], _: Void) -> Value? {
+        guard case .map(var requests) = values[0], case .map(let limits) = values[1] else { return values[1] }
+        for entry in limits.entries where requests[entry.key] == nil { requests[entry.key] = entry.value }
+        return .map(requests)
     }
 
     /// Copies the service account's name between the old and the new field.
-    @Sendable private static func serviceAccount(_ spec: inout CoreV1.PodSpec) {
-        if spec.serviceAccountName.isEmpty { spec.serviceAccountName = spec.serviceAccount }
-        spec.serviceAccount = spec.serviceAccountName
-    }
+    private static let serviceAccount: [FieldEdit<Void>] = [
+        .when(
+            .has("serviceAccountName", "serviceAccount"),
+            [.fill("serviceAccountName", .copy("serviceAccount")), .set("serviceAccount", .copy("serviceAccountName"))])
+    ]
 
-    /// Returns `Always` for an image with the tag `latest` or without a tag and digest, else `IfNotPresent`.
-    static func pullPolicy(of image: String) -> String {
-        ImageReference(image).isLatest ? "Always" : "IfNotPresent"
+    /// Sets `Always` for an image with the tag `latest` or without a tag and digest, else `IfNotPresent`.
+    private static func pullPolicy(_ name: String, of image: String) -> FieldEdit<Void> {
+        .fill(
+            name,
+            .computed([image]) { values, _ in
+                .string(ImageReference(String(values[0]) ?? "").isLatest ? "Always" : "IfNotPresent")
+            })
     }
 }

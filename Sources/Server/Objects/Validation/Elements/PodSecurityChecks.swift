@@ -7,10 +7,8 @@ enum PodSecurityChecks {
         checks(
             CoreV1.PodSecurityContext.self,
             .within("fsGroup", ids), .within("runAsUser", ids), .within("runAsGroup", ids),
-            .rule { (context: CoreV1.PodSecurityContext, errors) in
-                errors.each("supplementalGroups", of: context.supplementalGroups) {
-                    $0.within(ids, nil, $1)
-                }
+            .field("supplementalGroups") { (groups: [Int], errors) in
+                errors.each("supplementalGroups", of: groups) { $0.within(ids, nil, $1) }
             },
             .oneOf("fsGroupChangePolicy", "Always", "OnRootMismatch"),
             .each("seccompProfile", "windowsOptions", "appArmorProfile"),
@@ -19,8 +17,9 @@ enum PodSecurityChecks {
             .oneOf("seLinuxChangePolicy", "Recursive")),
         checks(
             CoreV1.SecurityContext.self, .within("runAsUser", ids), .within("runAsGroup", ids),
-            .oneOf("procMount", "Default", "Unmasked"), .rule(procMount), .each("seccompProfile"),
-            .rule(escalation), .each("windowsOptions", "appArmorProfile")),
+            .oneOf("procMount", "Default", "Unmasked"), .when(.equals("procMount", "Unmasked"), .rule(procMount)),
+            .each("seccompProfile"),
+            .rule(escalation, if: "privileged", "capabilities.add"), .each("windowsOptions", "appArmorProfile")),
         checks(CoreV1.SeccompProfile.self, .rule(seccomp)),
         checks(CoreV1.AppArmorProfile.self, .rule(appArmor)),
     ]
@@ -30,7 +29,7 @@ enum PodSecurityChecks {
     @Sendable private static func procMount(
         _ context: CoreV1.SecurityContext, _ errors: inout ErrorCollector
     ) {
-        if errors.pod.hasHostUsers, context.procMount == "Unmasked" {
+        if errors.pod.hasHostUsers {
             errors.invalid("procMount", "Unmasked", "`hostUsers` must be false to use `Unmasked`")
         }
     }

@@ -6,10 +6,26 @@ enum ResourceChecks {
     static let tables: [TypeChecks] = [
         checks(
             CoreV1.ResourceRequirements.self,
-            .rule { (resources: CoreV1.ResourceRequirements, errors) in
-                requirements(resources.tree, ofPod: false, &errors)
-            })
+            .when(
+                .has("claims") || .entry("limits", isUnusual) || .entry("requests", isUnusual)
+                    || .has("limits") && .compares(["requests"], ["limits"], exceeds),
+                .message { requirements($0, ofPod: false, &$1) }))
     ]
+
+    /// Whether an amount is negative, or of a resource that has rules of its own.
+    @Sendable private static func isUnusual(_ name: String, _ amount: Value) -> Bool {
+        name != "cpu" && name != "memory" || String(amount)?.utf8.first == UInt8(ascii: "-")
+    }
+
+    @Sendable private static func exceeds(_ requests: [Value], _ limits: [Value]) -> Bool {
+        guard case .map(let requests)? = requests.first, case .map(let limits)? = limits.first else { return false }
+        return requests.entries.contains { request in
+            guard let limit = limits[request.key].flatMap(Quantity.init), let amount = Quantity(request.value) else {
+                return false
+            }
+            return amount != limit && amount.compare(limit) > 0
+        }
+    }
 
     private static let standard: Set<String> = [
         "cpu", "memory", "ephemeral-storage", "storage", "pods", "services",

@@ -7,6 +7,7 @@ enum VolumeChecks {
     static let several = "may not specify more than 1 volume type"
 
     static let tables: [TypeChecks] = [
+        checks(CoreV1.Volume.self, .form("name", Syntax.dnsLabel, isRequired: true)),
         checks(
             CoreV1.VolumeSource.self,
             .union(
@@ -20,8 +21,8 @@ enum VolumeChecks {
                 ], none: "must specify a volume type", several: several)),
         checks(
             CoreV1.EmptyDirVolumeSource.self,
-            .rule { (source: CoreV1.EmptyDirVolumeSource, errors) in
-                if let limit = source.sizeLimit, limit.sign < 0 {
+            .field("sizeLimit") { (limit: Quantity, errors) in
+                if limit.sign < 0 {
                     errors.forbidden("sizeLimit", "SizeLimit field must be a valid resource quantity")
                 }
             }),
@@ -71,7 +72,13 @@ enum VolumeChecks {
     // MARK: All volumes
 
     /// Checks the sources and the unique names of a pod's volumes. Mounts cannot refer to an invalid volume.
-    @Sendable static func volumes(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
+    static let volumes: Check = .all(
+        .suspect(
+            .several(["volumes"]) && .repeats("volumes.name"), MountChecks.unknownVolume,
+            .some("volumes.volumeSource", .has("iscsi", "ephemeral"))),
+        .walk(eachVolume, over: .inside("volumes", .each("volumeSource"), .own)))
+
+    @Sendable private static func eachVolume(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
         for name in errors.pod.claimTemplates { errors.pod.volumes[name] = true }
         let volumes = spec.volumes
         let made =
@@ -85,17 +92,13 @@ enum VolumeChecks {
             // Most pods have this source from admission. It is valid, and comparing the shared buffer is fast.
             let source = volume.volumeSource
             if source != PodAdmission.tokenSource { check(source, of: name, &errors) }
-            if name.isEmpty {
-                errors.required("name")
-            } else {
-                errors.invalid("name", name, Syntax.dnsLabel(name))
-            }
-            if errors.pod.volumes[name] != nil { errors.duplicate("name", name) }
+            ObjectRules.check(volume.tree, &errors)
+            if errors.comparesParts, errors.pod.volumes[name] != nil { errors.duplicate("name", name) }
             let claim = source.persistentVolumeClaim
             if errors.isClean(since: mark) {
                 errors.pod.volumes[name] = claim != nil || source.ephemeral != nil
             }
-            if let claim, made.contains(claim.claimName) {
+            if errors.comparesParts, let claim, made.contains(claim.claimName) {
                 errors.invalid(
                     "persistentVolumeClaim.claimName", claim.claimName,
                     "must not reference a PVC that gets created for an ephemeral volume")
@@ -107,6 +110,7 @@ enum VolumeChecks {
         _ source: CoreV1.VolumeSource, of name: String, _ errors: inout ErrorCollector
     ) {
         ObjectRules.check(source.tree, &errors)
+        guard errors.comparesParts else { return }
         if let target = source.iscsi, target.initiatorName != nil,
             name.utf8.count + 1 + target.targetPortal.utf8.count > 64
         {

@@ -7,16 +7,52 @@ struct ErrorCollector {
         case field(String), index(Int), key(String)
     }
 
-    let context: ValidationContext
     private(set) var all: [FieldError] = []
+    /// Whether a condition of ``Check/suspect(_:)`` has held.
+    var isSuspect: Bool = false
+    /// Whether the validation is in a preferred node affinity, which allows any values.
+    var isInPreference: Bool = false
     private var steps: [Step] = []
-    /// The pod that contains the current path.
-    var pod = PodContext()
+    private let request: ValidationContext?
+    private var enclosingPod: PodContext = PodContext()
+    /// Whether a rule has used ``context`` or ``pod``.
+    private var isContextUsed: Bool = false
 
     init(_ context: ValidationContext) {
-        self.context = context
+        request = context
         steps.reserveCapacity(8)
     }
+
+    private init() { request = nil }
+
+    /// Runs a rule apart from its object and its request. Returns whether it finds an error, or needs either of them.
+    static func objects(_ rule: (inout ErrorCollector) -> Void) -> Bool {
+        var errors: ErrorCollector = ErrorCollector()
+        rule(&errors)
+        return errors.isContextUsed || errors.comparesParts
+    }
+
+    var context: ValidationContext {
+        mutating get {
+            isContextUsed = true
+            return request ?? ValidationContext(now: Timestamp(seconds: 0))
+        }
+    }
+
+    /// The pod that contains the current path.
+    var pod: PodContext {
+        mutating _read {
+            isContextUsed = true
+            yield enclosingPod
+        }
+        _modify {
+            isContextUsed = true
+            yield &enclosingPod
+        }
+    }
+
+    /// Whether rules that compare the parts of an object have to run.
+    var comparesParts: Bool { isSuspect || !all.isEmpty }
 
     // MARK: Paths
 
@@ -44,6 +80,13 @@ struct ErrorCollector {
         steps.append(.key(key))
         defer { steps.removeLast() }
         return body(&self)
+    }
+
+    /// Runs `body` at the list of which the current path is an element.
+    mutating func atList(_ body: (inout ErrorCollector) -> Void) {
+        let index: Step? = steps.popLast()
+        body(&self)
+        if let index { steps.append(index) }
     }
 
     /// Runs `body` for each element of a field, at its path.
@@ -156,10 +199,14 @@ struct ErrorCollector {
     /// Checks the keys and values of labels.
     mutating func labels(_ field: String, _ labels: ValueMap) {
         for entry in labels.entries {
-            invalid(field, entry.key, Syntax.qualifiedName(entry.key))
-            guard case .string(let text) = entry.value else { continue }
-            invalid(field, text, Syntax.labelValue(text))
+            for (text, problem) in Self.problems(ofLabel: entry.key, entry.value) { invalid(field, text, problem) }
         }
+    }
+
+    static func problems(ofLabel key: String, _ value: Value) -> [(text: String, problem: String)] {
+        let text: String = String(value) ?? ""
+        let (ofKey, ofText): ([String], [String]) = (Syntax.qualifiedName(key), Syntax.labelValue(text))
+        return ofKey.isEmpty && ofText.isEmpty ? [] : ofKey.map { (key, $0) } + ofText.map { (text, $0) }
     }
 
     mutating func labels(_ field: String, _ labels: [String: String]) {

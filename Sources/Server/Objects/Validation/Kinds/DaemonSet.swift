@@ -24,7 +24,7 @@ enum DaemonSetRules {
                 checks(AppsV1.DaemonSet.self, .each("spec")),
                 checks(
                     AppsV1.DaemonSetSpec.self,
-                    .rule { (spec: AppsV1.DaemonSetSpec, errors) in
+                    WorkloadTemplate.check { (spec: AppsV1.DaemonSetSpec, errors) in
                         if spec.tree["selector"] != nil {
                             WorkloadTemplate.selector(spec.selector, spec.tree, of: "daemonset", &errors)
                         }
@@ -47,6 +47,7 @@ enum DaemonSetRules {
             set.prepareForCreate = { set, _ in set.metadata.annotations[templateGeneration] = "1" }
             set.prepareForUpdate = countTemplates
             set.warnings = WorkloadWarnings.daemonSet
+            set.warnsIf = WorkloadWarnings.mayApply
         }
     ]
 

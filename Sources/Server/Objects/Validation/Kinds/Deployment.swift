@@ -11,20 +11,20 @@ enum DeploymentRules {
                     [
                         "replicas": 1, "revisionHistoryLimit": 10, "progressDeadlineSeconds": 600,
                     ]),
-                defaults(AppsV1.DeploymentStrategy.self, ["type": "RollingUpdate"]) { strategy in
-                    guard strategy.type == "RollingUpdate" else { return }
-                    var update = strategy.rollingUpdate ?? AppsV1.RollingUpdateDeployment()
-                    if update.maxUnavailable == nil { update.maxUnavailable = .string("25%") }
-                    if update.maxSurge == nil { update.maxSurge = .string("25%") }
-                    strategy.rollingUpdate = update
-                },
+                defaults(
+                    AppsV1.DeploymentStrategy.self, ["type": "RollingUpdate"],
+                    edits: [
+                        .when(
+                            .equals("type", "RollingUpdate"),
+                            [.within("rollingUpdate", [.fill("maxUnavailable", "25%"), .fill("maxSurge", "25%")])])
+                    ]),
             ]
             deployment.checks = [
                 checks(AppsV1.Deployment.self, .each("spec")),
                 checks(
                     AppsV1.DeploymentSpec.self,
                     .atLeast(0, "replicas"),
-                    .rule { (spec: AppsV1.DeploymentSpec, errors) in
+                    WorkloadTemplate.check { (spec: AppsV1.DeploymentSpec, errors) in
                         WorkloadTemplate.selector(spec.selector, spec.tree, of: "deployment", &errors)
                         WorkloadTemplate.template(spec.template, spec.selector, "ReplicaSet", &errors)
                     },
@@ -32,7 +32,9 @@ enum DeploymentRules {
                     .atLeast(
                         0, "minReadySeconds", "revisionHistoryLimit",
                         "progressDeadlineSeconds"),
-                    .rule(progress)),
+                    .when(
+                        .has("minReadySeconds") || .test("progressDeadlineSeconds") { Int($0) ?? 0 <= 0 },
+                        .rule(progress))),
                 checks(AppsV1.DeploymentStrategy.self, .rule(strategy)),
                 checks(
                     AppsV1.DeploymentStatus.self,
@@ -51,6 +53,7 @@ enum DeploymentRules {
                 WorkloadStatus.collisions(new.status.collisionCount, old.status.collisionCount, &errors)
             }
             deployment.warnings = WorkloadWarnings.deployment
+            deployment.warnsIf = WorkloadWarnings.mayApply
         }
     ]
 

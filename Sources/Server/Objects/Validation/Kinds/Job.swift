@@ -7,7 +7,7 @@ enum JobRules {
             job.traits = .orphansDependents
             job.generation = .changes()
             job.defaults = [
-                defaults(BatchV1.Job.self, then: fill),
+                defaults(BatchV1.Job.self, edits: fill),
                 defaults(BatchV1.PodFailurePolicyOnPodConditionsPattern.self, ["status": "True"]),
             ]
             job.checks = JobChecks.tables + [checks(BatchV1.Job.self, .each("spec"), .rule(selector))]
@@ -20,24 +20,24 @@ enum JobRules {
             job.checkUpdate = checkUpdate
             job.checkStatus = JobStatusChecks.check
             job.warnings = WorkloadWarnings.job
+            job.warnsIf = WorkloadWarnings.mayApply || .equals("spec.completionMode", "Indexed")
         }
     ]
 
-    @Sendable private static func fill(_ job: inout BatchV1.Job) {
-        if job.spec.completions == nil, job.spec.parallelism == nil { job.spec.completions = 1 }
-        if job.spec.parallelism == nil { job.spec.parallelism = 1 }
-        if job.spec.backoffLimit == nil {
-            job.spec.backoffLimit = job.spec.backoffLimitPerIndex == nil ? 6 : Int(Int32.max)
-        }
-        if job.spec.completionMode == nil { job.spec.completionMode = "NonIndexed" }
-        if job.spec.suspend == nil { job.spec.suspend = false }
-        if job.spec.podReplacementPolicy == nil {
-            job.spec.podReplacementPolicy =
-                job.spec.podFailurePolicy == nil ? "TerminatingOrFailed" : "Failed"
-        }
-        if job.spec.manualSelector == nil { job.spec.manualSelector = false }
-        if job.metadata.labels.isEmpty { job.metadata.labels = job.spec.template.metadata.labels }
-    }
+    private static let fill: [FieldEdit<Void>] = [
+        .within(
+            "spec",
+            [
+                .when(.lacks("parallelism"), [.fill("completions", 1), .set("parallelism", 1)]),
+                .when(.has("backoffLimitPerIndex"), [.fill("backoffLimit", .value(.int(Int64(Int32.max))))]),
+                .fill("backoffLimit", 6), .fill("completionMode", "NonIndexed"), .fill("suspend", false),
+                .when(.has("podFailurePolicy"), [.fill("podReplacementPolicy", "Failed")]),
+                .fill("podReplacementPolicy", "TerminatingOrFailed"), .fill("manualSelector", false),
+            ]),
+        .when(
+            .has("spec.template.metadata.labels") && .lacks("metadata.labels"),
+            [.view { (job: inout BatchV1.Job, _) in job.metadata.labels = job.spec.template.metadata.labels }]),
+    ]
 
     /// A job that does not choose its own selector selects by its UID. Validation rejects other values of these labels.
     @Sendable private static func create(_ job: inout BatchV1.Job, _ context: ValidationContext) {

@@ -10,9 +10,14 @@ enum JobChecks {
             .atLeast(
                 0, "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit",
                 "ttlSecondsAfterFinished", "backoffLimitPerIndex", "maxFailedIndexes"),
-            .rule(manager), .oneOf("completionMode", "NonIndexed", "Indexed"), .rule(indexed),
-            .rule(failurePolicy), .rule(successPolicy), .rule(replacement), .each("template"),
-            .rule(restartPolicy))
+            .rule(manager, if: "maxFailedIndexes", "managedBy"), .oneOf("completionMode", "NonIndexed", "Indexed"),
+            .when(
+                .equals("completionMode", "Indexed") || .has("backoffLimitPerIndex", "maxFailedIndexes"), .rule(indexed)
+            ),
+            .rule(failurePolicy, if: "podFailurePolicy"), .rule(successPolicy, if: "successPolicy"),
+            .when(
+                .has("podFailurePolicy") || !.equals("podReplacementPolicy", "TerminatingOrFailed"), .rule(replacement)),
+            .each("template"), .when(!.equals("template.spec.restartPolicy", "Never"), .rule(restartPolicy)))
     ]
 
     @Sendable private static func manager(_ spec: BatchV1.JobSpec, _ errors: inout ErrorCollector) {

@@ -8,17 +8,28 @@ enum PodRules {
             pod.traits = .deletionReturnsObject
             pod.generation = .changes()
             pod.defaults = [
-                defaults(CoreV1.Pod.self, ["spec": .empty(CoreV1.PodSpec.self)], then: PodDefaults.pod),
+                defaults(CoreV1.Pod.self, ["spec": .empty(CoreV1.PodSpec.self)], edits: PodDefaults.pod),
                 defaults(CoreV1.PodStatus.self, then: podAddresses),
             ]
-            pod.checks = [checks(CoreV1.Pod.self, .rule(enter), .each("spec"), .rule(ContainerLists.images))]
-            pod.prepareForCreate = create
+            pod.checks = [
+                checks(
+                    CoreV1.Pod.self, .context { (pod: CoreV1.Pod, errors) in errors.pod.name = pod.metadata.name },
+                    .when(PodAnnotations.mayApply, .rule(annotations)), .each("spec"), ContainerLists.images)
+            ]
+            pod.preparation = [
+                .set(
+                    "status",
+                    .computed(["spec.resources", "spec.containers.resources", "spec.initContainers.resources"], status)),
+                .when(LabelKeys.areUsed || PodAnnotations.mayApply || .has("spec.schedulingGates"), [.view(create)]),
+            ]
             pod.prepareForUpdate = update
             pod.checkCreate = checkCreate
+            pod.checksCreateIf = .has("spec.ephemeralContainers", "spec.schedulingGates") || PodAnnotations.mayApply
             pod.checkUpdate = PodUpdate.check
             pod.metadataKeptByStatus = ["deletionTimestamp"]
             pod.checkStatus = PodStatusUpdate.check
             pod.warnings = WorkloadWarnings.pod
+            pod.warnsIf = PodWarnings.ofUnusualName || PodWarnings.mayApply
             pod.statusWarnings = NetworkWarnings.podStatus
         }
     ]
@@ -35,9 +46,16 @@ enum PodRules {
         }
     }
 
+    /// - Parameter resources: Those of the pod, then those of its containers.
+    @Sendable private static func status(_ resources: [Value], _: ValidationContext) -> Value? {
+        let quality: QualityOfService = .of(pod: resources.first?.unlessNull, containers: resources.dropFirst())
+        return CoreV1.PodStatus {
+            $0.phase = "Pending"
+            $0.qosClass = quality.rawValue
+        }.value
+    }
+
     @Sendable private static func create(_ pod: inout CoreV1.Pod, _ context: ValidationContext) {
-        pod.status.phase = "Pending"
-        pod.status.qosClass = QualityOfService.of(pod.spec).rawValue
         LabelKeys.merge(into: &pod, context.optionalAPIs.features)
         PodAnnotations.copyToFields(&pod, context)
         if pod.spec.schedulingGates.isEmpty { return }
@@ -71,9 +89,7 @@ enum PodRules {
 
     // MARK: Checks
 
-    @Sendable private static func enter(_ pod: CoreV1.Pod, _ errors: inout ErrorCollector) {
-        errors.pod.name = pod.metadata.name
-        if pod.metadata.tree["annotations"] == nil { return }
+    @Sendable private static func annotations(_ pod: CoreV1.Pod, _ errors: inout ErrorCollector) {
         errors.at("metadata.annotations") { PodAnnotations.check(pod.metadata, pod.spec, &$0) }
     }
 

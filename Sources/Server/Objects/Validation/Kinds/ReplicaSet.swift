@@ -14,7 +14,7 @@ enum ReplicaSetRules {
                 checks(
                     AppsV1.ReplicaSetSpec.self,
                     .atLeast(0, "replicas", "minReadySeconds"),
-                    .rule { (spec: AppsV1.ReplicaSetSpec, errors) in
+                    WorkloadTemplate.check { (spec: AppsV1.ReplicaSetSpec, errors) in
                         WorkloadTemplate.selector(spec.selector, spec.tree, of: "deployment", &errors)
                         WorkloadTemplate.template(spec.template, spec.selector, "ReplicaSet", &errors)
                     }),
@@ -31,6 +31,7 @@ enum ReplicaSetRules {
             set.immutableFields = ["spec.selector"]
             set.checksStatus = true
             set.warnings = WorkloadWarnings.replicaSet
+            set.warnsIf = WorkloadWarnings.mayApply
         },
         KindRules(CoreV1.ReplicationController.self) { controller in
             controller.traits = .orphansDependents
@@ -44,7 +45,7 @@ enum ReplicaSetRules {
                 checks(
                     CoreV1.ReplicationControllerSpec.self,
                     .atLeast(0, "minReadySeconds"), .required("selector"), .atLeast(0, "replicas"),
-                    .rule(replicationController)),
+                    .suspect(.always), .rule(replicationController)),
                 checks(
                     CoreV1.ReplicationControllerStatus.self,
                     .atLeast(

@@ -31,10 +31,11 @@ enum StatefulSetRules {
                 checks(AppsV1.StatefulSet.self, .each("spec")),
                 checks(
                     AppsV1.StatefulSetSpec.self,
-                    .rule(policies), .each("persistentVolumeClaimRetentionPolicy"), .rule(claims),
+                    .rule(policies), .each("persistentVolumeClaimRetentionPolicy"),
+                    .rule(claims, if: "volumeClaimTemplates"),
                     .atLeast(0, "replicas", "minReadySeconds"), .each("ordinals"),
                     .form("serviceName", Syntax.dnsLabel),
-                    .rule { (spec: AppsV1.StatefulSetSpec, errors) in
+                    WorkloadTemplate.check { (spec: AppsV1.StatefulSetSpec, errors) in
                         WorkloadTemplate.selector(spec.selector, spec.tree, of: "statefulset", &errors)
                         let claims = spec.volumeClaimTemplates.map(\.metadata.name)
                         // The set gives each pod a name of its own.
@@ -70,6 +71,9 @@ enum StatefulSetRules {
                 WorkloadStatus.collisions(new.status.collisionCount, old.status.collisionCount, &errors)
             }
             set.warnings = WorkloadWarnings.statefulSet
+            set.warnsIf =
+                WorkloadWarnings.mayApply || .has("spec.volumeClaimTemplates")
+                || .test("spec.revisionHistoryLimit") { Int($0) ?? 0 < 0 }
         }
     ]
 

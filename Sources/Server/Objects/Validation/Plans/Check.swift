@@ -1,6 +1,9 @@
 internal import Wire
 
 /// Rules of a message type as data, which ``CheckPlan`` interprets. They are in the order of Kubernetes' errors.
+///
+/// The one pass derives its conditions from the same rules. It converts a message to a tree for each rule in Swift, so a
+/// rule of a large message should say when it applies.
 struct Check: Sendable {
     /// What is asked of a field that is set.
     enum Test: Sendable {
@@ -27,13 +30,22 @@ struct Check: Sendable {
         case zero
     }
 
+    typealias Body = @Sendable (Message, inout ErrorCollector) -> Void
+
     enum Rule: Sendable {
         case field(String, Test, Absence)
         /// Fields that exclude each other. The first that is set must pass the rules of its type.
         case union([UnionMember], none: String, several: String)
         case exactlyOne([String])
         /// A rule in Swift about several fields. It runs if one of `fields` is set, or always if there are none.
-        case message(MessageType?, fields: [String], @Sendable (Message, inout ErrorCollector) -> Void)
+        case message(MessageType?, fields: [String], Body)
+        case when(FieldCondition, Check)
+        /// Checks of each message in a field, at its path.
+        case inside(String, Check)
+        /// The rules that are declared for the message's type.
+        case own
+        case suspect(FieldCondition)
+        case walk(Body, over: Check)
     }
 
     let rules: [Rule]
@@ -93,6 +105,50 @@ extension Check {
     static func exactlyOne(of names: String...) -> Check { Check([.exactlyOne(names)]) }
 }
 
+// MARK: Structure
+
+extension Check {
+    /// Applies checks only to a message that meets a condition.
+    static func when(_ condition: FieldCondition, _ checks: Check...) -> Check {
+        Check([.when(condition, Check(checks.flatMap(\.rules)))])
+    }
+
+    /// Applies checks to each message in a field, for rules that depend on where a message is. ``own`` adds those of
+    /// its type.
+    static func inside(_ name: String, _ checks: Check...) -> Check {
+        Check([.inside(name, Check(checks.flatMap(\.rules)))])
+    }
+
+    static let own: Check = Check([.own])
+}
+
+// MARK: Rules between the parts of an object
+
+extension Check {
+    /// Makes the ``related(_:)`` rules run from here on if a message meets a condition. The one pass rejects such an
+    /// object, and skips these rules for all others.
+    static func suspect(_ conditions: FieldCondition...) -> Check { Check([.suspect(.any(conditions))]) }
+
+    /// A rule in Swift that compares a message with others, through ``ErrorCollector/pod``. It runs only after a
+    /// ``suspect(_:)`` condition has held, or after an error.
+    static func related<View: MessageView>(_ body: @escaping @Sendable (View, inout ErrorCollector) -> Void) -> Check {
+        context { (view: View, errors) in if errors.comparesParts { body(view, &errors) } }
+    }
+
+    /// Prepares ``ErrorCollector/pod`` for later rules, and reports nothing.
+    static func context<View: MessageView>(_ body: @escaping @Sendable (View, inout ErrorCollector) -> Void) -> Check {
+        walk(body, over: .all())
+    }
+
+    /// Swift code that applies `checks` in an order of its own. It may report more only if
+    /// ``ErrorCollector/comparesParts``. The one pass applies `checks` in its place.
+    static func walk<View: MessageView>(
+        _ body: @escaping @Sendable (View, inout ErrorCollector) -> Void, over checks: Check
+    ) -> Check {
+        Check([.walk({ body(View(unchecked: $0), &$1) }, over: checks)])
+    }
+}
+
 // MARK: Values
 
 extension Check {
@@ -105,6 +161,8 @@ extension Check {
     static func oneOf(_ name: String, _ supported: String..., isRequired: Bool = false) -> Check {
         Check([name], .oneOf(supported), isRequired ? .refused(detail: "") : .allowed)
     }
+
+    static func oneOf(_ name: String, _ supported: [String]) -> Check { Check([name], .oneOf(supported)) }
 
     /// The field must match a syntax. It may be missing unless it `isRequired`.
     static func form(_ name: String, _ syntax: @escaping Syntax.Check, isRequired: Bool = false) -> Check {
@@ -119,6 +177,11 @@ extension Check {
     /// The field must be within a range if it is set. A field that does not distinguish zero from absent is zero.
     static func within(_ name: String, _ range: ClosedRange<Int>, _ detail: String? = nil) -> Check {
         Check([name], .range(range, detail: detail ?? Syntax.rangeProblem(range)), .zero)
+    }
+
+    /// The same for a field that may be zero.
+    static func zeroOrWithin(_ name: String, _ range: ClosedRange<Int>) -> Check {
+        Check([name], .range(range, detail: Syntax.rangeProblem(range)))
     }
 
     /// The fields must not be below `minimum` if they are set.
@@ -148,7 +211,7 @@ extension Check {
 extension Check {
     /// A rule with the typed view of the message.
     ///
-    /// - Parameter fields: If there are any, the rule is skipped unless one of them is set.
+    /// - Parameter fields: Paths. If there are any, the rule is skipped unless one of them is set.
     static func rule<View: MessageView>(
         _ body: @escaping @Sendable (View, inout ErrorCollector) -> Void, if fields: String...
     ) -> Check {

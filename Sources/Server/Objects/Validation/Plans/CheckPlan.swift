@@ -4,29 +4,51 @@ internal import Wire
 ///
 /// It looks once which fields a message has, and skips the rules that absent fields cannot break.
 final class CheckPlan: @unchecked Sendable {  // written only while the table of plans is created
-    private enum Step {
+    enum Step {
         case field(Field, Check.Test, Check.Absence, CheckPlan?)
         case union([(member: UnionMember, number: Int, plan: CheckPlan?)], none: String, several: String)
         case exactlyOne([Field])
-        case message(@Sendable (Message, inout ErrorCollector) -> Void)
+        case message(Check.Body)
+        case when(ConditionPlan, CheckPlan)
+        case inside(Field, CheckPlan)
+        case own(CheckPlan)
+        case suspect(ConditionPlan)
+        case walk(Check.Body, over: CheckPlan)
     }
 
-    private var steps: [Step] = []
+    let type: MessageType
+    private(set) var steps: [Step] = []
     /// For each step, the fields of which one must be set for it to run; nil if it always runs.
-    private var triggers: [FieldNumbers?] = []
+    private(set) var triggers: [FieldNumbers?] = []
+
+    init(_ check: Check, of type: MessageType, _ plans: [MessageType: CheckPlan]) {
+        self.type = type
+        for rule in check.rules { add(rule, plans) }
+    }
 
     func run(_ message: Message, _ errors: inout ErrorCollector) {
         let (present, steps) = (message.fieldNumbers, steps)
         for (index, trigger) in triggers.enumerated() where trigger?.isDisjoint(with: present) != true {
-            switch steps[index] {
-            case .field(let field, let test, let absence, let plan):
-                guard let value = message[field.number] ?? errors.standIn(for: field, absence) else { continue }
-                errors.check(value, of: field, in: message, test, absence, plan)
-            case .union(let members, let none, let several):
-                errors.union(members.filter { present.contains($0.number) }, of: message, none, several)
-            case .exactlyOne(let fields): errors.exactlyOne(of: fields, present)
-            case .message(let rule): rule(message, &errors)
-            }
+            Self.run(steps[index], message, present, &errors)
+        }
+    }
+
+    @inline(__always)
+    static func run(_ step: Step, _ message: Message, _ present: FieldNumbers, _ errors: inout ErrorCollector) {
+        switch step {
+        case .field(let field, let test, let absence, let plan):
+            guard let value = message[field.number] ?? errors.standIn(for: field, absence) else { return }
+            errors.check(value, of: field, in: message, test, absence, plan)
+        case .union(let members, let none, let several):
+            errors.union(members.filter { present.contains($0.number) }, of: message, none, several)
+        case .exactlyOne(let fields): errors.exactlyOne(of: fields, present)
+        case .message(let rule), .walk(let rule, _): rule(message, &errors)
+        case .when(let condition, let plan): if message.meets(condition) { plan.run(message, &errors) }
+        case .inside(let field, let plan):
+            guard let value = message[field.number] else { return }
+            errors.check(value, of: field, in: message, .nested(key: nil), .allowed, plan)
+        case .own(let plan): plan.run(message, &errors)
+        case .suspect(let condition): if !errors.comparesParts, message.meets(condition) { errors.isSuspect = true }
         }
     }
 
@@ -35,15 +57,15 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         var plans: [MessageType: CheckPlan] = [:]
         for table in tables {
             precondition(plans[table.type] == nil, "two lists of rules for \(table.type.name)")
-            plans[table.type] = CheckPlan()
+            plans[table.type] = CheckPlan(.all(), of: table.type, [:])
         }
         for table in tables {
-            for rule in table.checks.flatMap(\.rules) { plans[table.type]?.add(rule, of: table.type, plans) }
+            for rule in table.checks.flatMap(\.rules) { plans[table.type]?.add(rule, plans) }
         }
         return plans
     }
 
-    private func add(_ rule: Check.Rule, of type: MessageType, _ plans: [MessageType: CheckPlan]) {
+    private func add(_ rule: Check.Rule, _ plans: [MessageType: CheckPlan]) {
         func plan(of name: String) -> CheckPlan? { type.knownField(name).type.flatMap { plans[$0] } }
         var needed: [String] = []
         switch rule {
@@ -66,8 +88,22 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         case .exactlyOne(let names): steps.append(.exactlyOne(names.map(type.knownField)))
         case .message(let meant, let fields, let body):
             precondition(meant ?? type === type, "a rule of another type for \(type.name)")
+            guard !fields.contains(where: { $0.utf8.contains(UInt8(ascii: ".")) }) else {
+                return add(.when(.any(fields.map(FieldCondition.isSet)), .message(body: body)), plans)
+            }
             steps.append(.message(body))
             needed = fields
+        case .when(let condition, let check):
+            steps.append(.when(ConditionPlan(condition, of: type), CheckPlan(check, of: type, plans)))
+        case .inside(let name, let check):
+            let field: Field = type.knownField(name)
+            steps.append(.inside(field, CheckPlan(check, of: field.type ?? type, plans)))
+            needed = [name]
+        case .own:
+            guard let plan = plans[type] else { preconditionFailure("\(type.name) has no rules of its own") }
+            steps.append(.own(plan))
+        case .suspect(let condition): steps.append(.suspect(ConditionPlan(condition, of: type)))
+        case .walk(let body, let check): steps.append(.walk(body, over: CheckPlan(check, of: type, plans)))
         }
         let numbers = needed.reduce(into: FieldNumbers()) { $0.insert(type.knownField($1).number) }
         triggers.append(needed.isEmpty ? nil : numbers)

@@ -17,28 +17,25 @@ struct Default: Sendable, ExpressibleByStringLiteral, ExpressibleByIntegerLitera
     }
 }
 
-/// The defaults of one message type: values for absent fields, then a function.
+/// The defaults of one message type: values for absent fields, then edits.
 struct TypeDefaults: Sendable {
     let type: MessageType
     let values: [(name: String, value: Value)]
-    let then: (@Sendable (inout Message) -> Void)?
+    let then: [FieldEdit<Void>]
+}
+
+/// Declares the defaults of a type: values, and edits that follow them.
+func defaults<View: MessageView>(
+    _ view: View.Type, _ values: KeyValuePairs<String, Default> = [:], edits: [FieldEdit<Void>] = []
+) -> TypeDefaults {
+    TypeDefaults(type: View.messageType, values: values.map { (name: $0.key, value: $0.value.value) }, then: edits)
 }
 
 /// Declares the defaults of a type: values, and a function that runs after them.
 func defaults<View: MessageView>(
-    _ view: View.Type, _ values: KeyValuePairs<String, Default> = [:],
-    then: (@Sendable (inout View) -> Void)? = nil
+    _ view: View.Type, _ values: KeyValuePairs<String, Default> = [:], then: @escaping @Sendable (inout View) -> Void
 ) -> TypeDefaults {
-    let pairs = values.map { (name: $0.key, value: $0.value.value) }
-    guard let then else {
-        return TypeDefaults(type: View.messageType, values: pairs, then: nil)
-    }
-    return TypeDefaults(type: View.messageType, values: pairs) { message in
-        var view = View(unchecked: message)
-        message = Message(View.messageType)
-        then(&view)
-        message = view.tree
-    }
+    defaults(view, values, edits: [.view { (view: inout View, _) in then(&view) }])
 }
 
 /// The defaults of a message type and its nested types, computed once for each type.
@@ -47,7 +44,7 @@ func defaults<View: MessageView>(
 final class DefaultPlan: @unchecked Sendable {  // written only while the table of plans is created
     private struct Content {
         var values: [(number: Int, value: Value)] = []
-        var then: [@Sendable (inout Message) -> Void] = []
+        var then: [EditPlan<Void>] = []
         /// By the number of their field.
         var children: [DefaultPlan?] = []
         /// The messages that have defaults even if they are absent.
@@ -63,12 +60,26 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
             let present = message.fieldNumbers
             for (number, value) in content.values where !present.contains(number) { message[number] = value }
         }
-        for then in content.then { then(&message) }
+        for then in content.then { message.apply(then) }
         for number in message.fieldNumbers.union(content.filled) where number < content.children.count {
             guard let plan = content.children[number], let field = message.type.field(number), field !== skipped
             else { continue }
             plan.descend(into: field, of: &message)
         }
+    }
+
+    /// Returns what ``apply(to:except:)`` does, as one list. The type must not be recursive.
+    func edits(of type: MessageType) -> [FieldEdit<Void>] {
+        var edits: [FieldEdit<Void>] = content.values.compactMap { number, value in
+            type.field(number).map { .fill($0.name, .value(value)) }
+        }
+        edits += content.then.flatMap(\.edits)
+        for (number, plan) in content.children.enumerated() {
+            guard let plan, let field = type.field(number), let inner = field.type, !field.isMap else { continue }
+            let nested: [FieldEdit<Void>] = plan.edits(of: inner)
+            edits.append(content.filled.contains(number) ? .within(field.name, nested) : .each(field.name, nested))
+        }
+        return edits
     }
 
     private func descend(into field: Field, of message: inout Message) {
@@ -87,17 +98,19 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
         for table in tables {
             let plan = plans[table.type] ?? DefaultPlan()
             plan.content.values += table.values.map { (table.type.knownField($0).number, $1) }
-            if let then = table.then { plan.content.then.append(then) }
+            if !table.then.isEmpty { plan.content.then.append(EditPlan(table.then, of: table.type)) }
             plans[table.type] = plan
         }
         for type in Schema.messageTypes {
-            let amounts = type.fields.filter { $0.isMap && $0.kind == .quantity }.map(\.number)
+            let amounts = type.fields.filter { $0.isMap && $0.kind == .quantity }
             if amounts.isEmpty { continue }
             let plan = plans[type] ?? DefaultPlan()
-            plan.content.then.append { message in
-                let present = message.fieldNumbers
-                for number in amounts where present.contains(number) { message.roundAmounts(number) }
+            let rounding: [FieldEdit<Void>] = amounts.map { field in
+                .when(
+                    .test(field.name) { $0.isFinerThanMilli },
+                    [.code { message, _ in message.roundAmounts(field.number) }])
             }
+            plan.content.then.append(EditPlan(rounding, of: type))
             plans[type] = plan
         }
         addHolders(to: &plans)
@@ -141,9 +154,7 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
 extension Message {
     /// Rounds resource amounts up to a thousandth.
     fileprivate mutating func roundAmounts(_ number: Int) {
-        guard case .map(let amounts)? = self[number],
-            amounts.entries.contains(where: { $0.value.isFinerThanMilli })
-        else { return }
+        guard case .map(let amounts)? = self[number] else { return }
         var rounded = amounts
         for entry in amounts.entries where entry.value.isFinerThanMilli {
             guard let quantity = Quantity(entry.value) else { continue }
@@ -151,41 +162,6 @@ extension Message {
                 Quantity(milli: Int(quantity.milliunits), format: quantity.format).text)
         }
         self[number] = .map(rounded)
-    }
-
-    /// Changes a nested message in place if it is set, or an empty one of a type.
-    mutating func modifyMessage(
-        _ number: Int, orEmpty type: MessageType? = nil, _ body: (inout Message) -> Void
-    ) {
-        modify(number) { value in
-            switch value {
-            case .message(var child)?:
-                value = .null
-                body(&child)
-                value = .message(child)
-            case nil:
-                guard let type else { return }
-                var child = Message(type)
-                body(&child)
-                value = .message(child)
-            default: break
-            }
-        }
-    }
-
-    /// Changes each message of a list in place.
-    mutating func modifyElements(_ number: Int, _ body: (inout Message) -> Void) {
-        modify(number) { value in
-            guard case .list(var children)? = value else { return }
-            value = .null
-            for index in children.indices {
-                guard case .message(var child) = children[index] else { continue }
-                children[index] = .null
-                body(&child)
-                children[index] = .message(child)
-            }
-            value = .list(children)
-        }
     }
 }
 
@@ -195,6 +171,7 @@ extension Value {
     fileprivate var isFinerThanMilli: Bool {
         guard case .string(let text) = self, let last = text.utf8.last else { return false }
         if last == UInt8(ascii: "n") || last == UInt8(ascii: "u") { return true }
+        guard last == UInt8(ascii: "6") || last == UInt8(ascii: "9") else { return false }
         return text.hasSuffix("e-6") || text.hasSuffix("e-9")
     }
 }

@@ -10,6 +10,31 @@ struct PodWarnings {
     private let place: String
     private var found: [String] = []
 
+    /// Holds for a pod or a template that may have warnings. Others are not looked at.
+    static let mayApply: FieldCondition =
+        PodAnnotations.mayApply
+        || .some(
+            "spec",
+            .any([
+                .has(
+                    "affinity", "topologySpreadConstraints", "hostAliases", "overhead", "dnsConfig",
+                    "ephemeralContainers"),
+                .entry("nodeSelector") { key, _ in NodeLabelWarnings.deprecated[key] != nil },
+                .some("volumes.volumeSource", VolumeWarnings.mayApply), .several(["imagePullSecrets"]),
+                .some("imagePullSecrets", .lacks("name")), .test("terminationGracePeriodSeconds") { Int($0) ?? 0 < 0 },
+                PortWarnings.mayApply,
+                .container(
+                    .entry("resources.limits", isFractionOfByte) || .entry("resources.requests", isFractionOfByte)
+                        || .several(["env"]) && .repeats("env.name")),
+            ]))
+
+    /// Holds for an object for which ``ofName(_:usedIn:)`` has a warning.
+    static let ofUnusualName: FieldCondition = .test("metadata.name") { !Syntax.dnsLabel(String($0) ?? "").isEmpty }
+
+    @Sendable private static func isFractionOfByte(_ resource: String, _ amount: Value) -> Bool {
+        byteResources.contains(resource) && Quantity(amount).map(QuantityWarnings.isFraction) == true
+    }
+
     /// - Parameter template: The path of the template, or nil for a pod.
     static func of(
         _ spec: CoreV1.PodSpec, _ metadata: MetaV1.ObjectMeta, template: String? = nil

@@ -1,5 +1,6 @@
 import APIErrors
 internal import Kubernetes
+internal import Wire
 
 /// Warnings about ports that the containers of a pod share.
 enum PortWarnings {
@@ -10,6 +11,12 @@ enum PortWarnings {
 
         var path: String { "\(container.path).ports[\(index)]" }
     }
+
+    /// Holds for a pod's spec that may have warnings about the ports of containers that are not ephemeral.
+    static let mayApply: FieldCondition =
+        .container(.has("ports.hostIP"))
+        || (.several(["containers", "initContainers"]) || .some("containers", .several(["ports"])))
+            && .any(["containerPort", "name"].map { .repeats("containers.ports.\($0)", "initContainers.ports.\($0)") })
 
     static func of(_ containers: [PlacedContainer]) -> [String] {
         let places = containers.flatMap { placed in

@@ -9,12 +9,14 @@ enum QuantityWarnings {
     /// - Parameter quantities: The value of a map of them.
     static func fraction(of resource: String, in quantities: Value?, at path: @autoclosure () -> String) -> [String] {
         guard case .map(let map)? = quantities, let quantity = map[resource].flatMap(Quantity.init),
-            quantity.milliunits % 1000 != 0
+            isFraction(quantity)
         else { return [] }
         return [
             "\(path())[\(resource)]: fractional byte value \(quantity.text.goQuoted) is invalid, must be an integer"
         ]
     }
+
+    static func isFraction(_ quantity: Quantity) -> Bool { quantity.milliunits % 1000 != 0 }
 
     static func of(_ claim: CoreV1.PersistentVolumeClaimSpec, at path: String) -> [String] {
         let resources = claim.resources.tree

@@ -4,6 +4,12 @@ internal import Wire
 
 /// Warnings about volumes: removed volume plugins, and files with overlapping paths.
 enum VolumeWarnings {
+    /// Holds for a volume's source that may have warnings.
+    static let mayApply: FieldCondition =
+        .any((removedSources.map(\.field) + ["ephemeral"]).map(FieldCondition.isSet))
+        || .any(["configMap", "secret", "downwardAPI"].map { .some($0, .several(["items"])) })
+        || .test("projected") { CoreV1.ProjectedVolumeSource($0) != PodAdmission.tokenSource.projected }
+
     static func of(_ volumes: [CoreV1.Volume], at path: @autoclosure () -> String) -> [String] {
         var (sources, files) = ([String](), [String]())
         // Most pods have the volume of their token from admission, which needs no warning.

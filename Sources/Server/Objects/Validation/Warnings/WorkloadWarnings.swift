@@ -3,6 +3,9 @@ internal import Wire
 
 /// Warnings about pods and workload kinds.
 enum WorkloadWarnings {
+    /// Holds for a workload that may have warnings about its name or its pod template.
+    static let mayApply: FieldCondition = PodWarnings.ofUnusualName || .some("spec.template", PodWarnings.mayApply)
+
     static func pod(_ pod: CoreV1.Pod, old: CoreV1.Pod?) -> [String] {
         // Pods are updated often, and rarely by users.
         guard old == nil else { return [] }

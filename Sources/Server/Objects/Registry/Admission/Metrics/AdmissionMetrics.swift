@@ -120,7 +120,10 @@ extension Registry {
         let followed: MetricFamily = MetricFamily(
             "martlet_recipe_writes_total", .counter, "Writes that have reused the checks of a similar one.",
             [.init([], .integer(Int64(recipes.followedCount)))])
-        return admission.metrics.families + resources.current.remote.families + [followed]
+        let passed: MetricFamily = MetricFamily(
+            "martlet_one_pass_creates_total", .counter, "Creates that the one pass has accepted.",
+            [.init([], .integer(Int64(onePassCount.value)))])
+        return admission.metrics.families + resources.current.remote.families + [followed, passed]
     }
 }
 

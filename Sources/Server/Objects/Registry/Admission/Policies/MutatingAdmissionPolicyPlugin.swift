@@ -5,7 +5,7 @@ import Monitoring
 import Wire
 
 /// Changes objects as each MutatingAdmissionPolicy demands, in the order of their names.
-struct MutatingAdmissionPolicyPlugin: AdmissionPlugin {
+struct MutatingAdmissionPolicyPlugin: MutatingPlugin {
     private typealias Problem = AdmissionMetrics.PolicyCheck.Problem
 
     func handles(_ type: MessageType) -> Bool { type.isSubjectToPolicies }
@@ -29,6 +29,10 @@ struct MutatingAdmissionPolicyPlugin: AdmissionPlugin {
         (error.message, error.reason) = (first.text, first.reason)
         error.details?.causes = failures.map { APIError.Cause(reason: "", message: $0.text) }
         throw error
+    }
+
+    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool {
+        request.registry.admission.mutatingPolicies.active.isEmpty
     }
 
     /// - Returns: The problem of a policy that fails. Its earlier mutations stay.
