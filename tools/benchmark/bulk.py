@@ -61,16 +61,16 @@ def run(server, asked):
     return figures
 
 
-def pods(server):
+def pods(server, path=measure.PODS):
     """How many there are."""
-    found = server.expect("GET", measure.PODS + "?limit=1")
+    found = server.expect("GET", path + "?limit=1")
     return len(found["items"]) + found["metadata"].get("remainingItemCount", 0)
 
 
-def batch():
+def batch(namespace="default"):
     """A message of Submit: `martlet.bulk.v1.Batch` with creates, and gRPC's head."""
-    create = fixtures.field(2, fixtures.field(10, fixtures.field(1, fixtures.pod_protobuf())))
-    defaults = fixtures.field(3, fixtures.strings({1: "v1", 2: "pods", 3: "default"}))
+    create = fixtures.field(2, fixtures.field(10, fixtures.field(1, fixtures.pod_protobuf(namespace))))
+    defaults = fixtures.field(3, fixtures.strings({1: "v1", 2: "pods", 3: namespace}))
     message = create * BATCH_PODS + defaults
     return struct.pack(">BI", 0, len(message)) + message
 

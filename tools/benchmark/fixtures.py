@@ -56,14 +56,14 @@ def pod_json():
     return json.dumps(POD).encode()
 
 
-def pod_protobuf():
+def pod_protobuf(namespace="default"):
     """POD as Kubernetes' protobuf; the numbers are those of proto/kubernetes."""
-    return b"k8s\0" + field(1, strings({1: "v1", 2: "Pod"})) + field(2, metadata() + spec())
+    return b"k8s\0" + field(1, strings({1: "v1", 2: "Pod"})) + field(2, metadata(namespace) + spec())
 
 
-def metadata():
+def metadata(namespace):
     said = POD["metadata"]
-    return field(1, strings({2: said["generateName"], 3: said["namespace"]})
+    return field(1, strings({2: said["generateName"], 3: namespace})
                  + string_map(11, said["labels"]) + string_map(12, said["annotations"]))
 
 

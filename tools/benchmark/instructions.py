@@ -19,8 +19,9 @@ COUNT = 400
 #: One list costs too little to outweigh the server's background work.
 LISTS = 20
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
-#: The columns of the table, and their values of --write-recipes.
-COLUMNS = {"repeated": "repeated", "general path": "never"}
+#: The columns of the table, and the server's flags for each.
+COLUMNS = {"similar objects": [], "without recipes": ["--write-recipes", "never"],
+           "general path": ["--write-recipes", "never", "--one-pass-creates", "false"]}
 
 Load = Callable[[int], object]
 
@@ -28,13 +29,13 @@ Load = Callable[[int], object]
 class CountedServer(Server):
     """The API server alone, under Callgrind."""
 
-    def __init__(self, martlet: str, work: Path, recipes: str) -> None:
+    def __init__(self, martlet: str, work: Path, flags: list[str]) -> None:
         self.port = free_port()
         self.dumps = work / "callgrind"
         self.start([
             "valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", f"--callgrind-out-file={self.dumps}",
             martlet, "serve", "--data-dir", str(work / "data"), "--listen", f"127.0.0.1:{self.port}",
-            "--disable", "controllers,scheduler", "--write-recipes", recipes], str(work))
+            "--disable", "controllers,scheduler", *flags], str(work))
 
     def tell(self, *command: str) -> None:
         vgdb = ["vgdb", f"--pid={self.process.pid}", "--max-invoke-ms=0"]
@@ -89,16 +90,16 @@ def loads(server: Server, work: Path) -> dict[str, Load]:
     }
 
 
-def run(martlet: str, work: Path, recipes: str) -> dict[str, int]:
+def run(martlet: str, work: Path, column: str) -> dict[str, int]:
     """Returns the instructions for one object, by load."""
     work.mkdir()
     figures: dict[str, int] = {}
-    with CountedServer(martlet, work, recipes) as server:
+    with CountedServer(martlet, work, COLUMNS[column]) as server:
         prepare(server, api_only=True)
         cases = loads(server, work)
         server.tell("instrumentation", "on")
         for title, load in cases.items():
-            print(f"--write-recipes {recipes}: {title}", file=sys.stderr)
+            print(f"{column}: {title}", file=sys.stderr)
             # The first round also does what is done only once.
             load(0)
             objects = COUNT * LISTS if "in a list" in title else COUNT
@@ -117,14 +118,14 @@ def main() -> None:
     subprocess.run(["strip", "--strip-debug", "-o", martlet, asked.martlet], check=True)
     os.environ["SWIFT_DETERMINISTIC_HASHING"] = "1"
     try:
-        figures = {column: run(martlet, asked.work / recipes, recipes) for column, recipes in COLUMNS.items()}
+        figures = {column: run(martlet, asked.work / str(index), column) for index, column in enumerate(COLUMNS)}
     except StartFailed as failure:
         raise SystemExit(str(failure)) from failure
     if asked.json:
         print(json.dumps(figures))
         return
     print(f"| thousand instructions | {' | '.join(figures)} |\n|---|{'---:|' * len(figures)}")
-    for title in figures["repeated"]:
+    for title in figures["general path"]:
         print(f"| {title} |", *(f"{column[title] / 1000:,.0f} |" for column in figures.values()))
 
 

@@ -7,6 +7,7 @@ import os
 import statistics
 import sys
 
+import bulk
 import fixtures
 import measure
 import yardstick
@@ -15,6 +16,8 @@ from etcd import Etcd, version
 from server import KubeAPIServer, Server, StartFailed
 
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
+MORE_PODS = "/api/v1/namespaces/more/pods"
+MORE_POD = {**fixtures.POD, "metadata": {**fixtures.POD["metadata"], "namespace": "more"}}
 JSON = "Content-Type: application/json"
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
 WRITES = 2_000
@@ -45,6 +48,19 @@ class Loads:
         cost = measure.load(self.server, path, count, [JSON], measure.write(self.work, "body.json", body))
         return cost["server_cpu_us"], count
 
+    def stream(self):
+        """kube-apiserver has no bulk service, and gets one request for each pod."""
+        if isinstance(self.server, KubeAPIServer):
+            return self.create(MORE_PODS, MORE_POD)
+        body = os.path.join(self.work, "stream.grpc")
+        with open(body, "wb") as file:
+            file.write(bulk.batch("more") * (WRITES // bulk.BATCH_PODS))
+        before = bulk.pods(self.server, MORE_PODS)
+        cost = measure.load(self.server, bulk.SUBMIT, 1, bulk.GRPC, body, connections=1, streams=1)
+        if (created := bulk.pods(self.server, MORE_PODS) - before) != WRITES:
+            raise SystemExit(f"Submit has created {created} of {WRITES} pods")
+        return cost["server_cpu_us"] / WRITES, WRITES
+
     def patch(self, paths, content_type, body):
         cost = measure.patches(self.server, self.work, paths, content_type, measure.write(self.work, "body.json", body))
         return cost["server_cpu_us"], len(paths)
@@ -64,8 +80,8 @@ class Loads:
 LOADS = {
     "get a pod": Loads.get,
     "create a ConfigMap": lambda loads: loads.create(measure.CONFIG_MAPS, fixtures.CONFIG_MAP),
-    "create a pod": lambda loads: loads.create(
-        "/api/v1/namespaces/more/pods", {**fixtures.POD, "metadata": {**fixtures.POD["metadata"], "namespace": "more"}}),
+    "create a pod": lambda loads: loads.create(MORE_PODS, MORE_POD),
+    "create a pod in a bulk stream": Loads.stream,
     "create a Deployment": lambda loads: loads.create(DEPLOYMENTS, fixtures.deployment({"generateName": "load-"})),
     "patch a pod's status": lambda loads: loads.patch(
         [path + "/status" for path in loads.pods], "application/strategic-merge-patch+json",

@@ -9,6 +9,8 @@ import time
 
 import measure
 from api import prepare
+from etcd import Etcd
+from kubernetes_plane import KubernetesPlane
 from server import Server
 
 NODES = "/api/v1/nodes"
@@ -44,7 +46,11 @@ def main():
     asked.add_argument("--nodes", type=int, default=5_000)
     asked.add_argument("--pods", type=int, default=10_000)
     asked.add_argument("--json", action="store_true")
+    for name in ("etcd", "kube-apiserver", "kube-scheduler"):
+        asked.add_argument("--" + name)
     asked = asked.parse_args()
+    if bool(asked.kube_apiserver) != bool(asked.kube_scheduler):
+        raise SystemExit("the comparison needs both --kube-apiserver and --kube-scheduler")
     if asked.pods > asked.nodes * 100:
         raise SystemExit("a node has room for 100 pods: ask for more nodes or fewer pods")
     figures = {}
@@ -55,14 +61,19 @@ def main():
         os.mkdir(work)
         with Server(asked.martlet, work, False, ["--disable", "controllers"]) as server:
             figures[name] = run(server, work, asked.nodes, count, spec)
+        if asked.kube_scheduler:
+            os.mkdir(work := os.path.join(work, "kubernetes"))
+            with (Etcd(asked.etcd, None, os.path.join(work, "etcd")) as etcd,
+                  KubernetesPlane(asked.kube_apiserver, asked.kube_scheduler, etcd, work) as plane):
+                figures[f"{name}, Kubernetes"] = run(plane, work, asked.nodes, count, spec)
     os.mkdir(work := os.path.join(asked.work, "claims"))
     figures["claims"] = run_claims(asked.martlet, work)
     if asked.json:
         print(json.dumps(figures))
         return
-    print(f"{asked.nodes:,} nodes{'pods':>15}{'pods/s':>10}{'CPU ms/pod':>12}{'memory MB':>11}")
+    print(f"{asked.nodes:,} nodes{'pods':>27}{'pods/s':>10}{'CPU ms/pod':>12}{'memory MB':>11}")
     for name, one in figures.items():
-        print(f"{name:15}{one['pods']:>11,}{one['pods_per_s']:>10,}{one['cpu_ms']:>12}{one['memory_mb']:>11}")
+        print(f"{name:27}{one['pods']:>11,}{one['pods_per_s']:>10,}{one['cpu_ms']:>12}{one['memory_mb']:>11}")
 
 
 def run(server, work, nodes, count, spec):
@@ -108,7 +119,10 @@ def pod(spec):
 
 def when_all_are_bound(server, count, cpu_before, began):
     while server.expect("GET", PODS + "?limit=1&fieldSelector=spec.nodeName%3D")["items"]:
-        time.sleep(POLL_SECONDS)
+        if isinstance(server, KubernetesPlane):
+            server.check()
+        # Rare polls cost a slow server little, and add 2 % to its time at most.
+        time.sleep(max(POLL_SECONDS, (time.monotonic() - began) / 50))
     seconds = time.monotonic() - began
     return {"pods": count, "pods_per_s": round(count / seconds),
             "cpu_ms": round((server.cpu_s - cpu_before) * 1000 / count, 2), "memory_mb": round(server.memory_mb)}
