@@ -178,8 +178,9 @@ def test_a_second_server_finds_the_objects_of_the_first(environment):
     (["--etcd-servers=http://127.0.0.1:{free}"],
      "--etcd-servers http://127.0.0.1:{free} gave no answer that can be used: Connection refused"),
 ])
-def test_a_store_that_cannot_be_used_is_told(programs, flags, said):
+def test_a_store_that_cannot_be_used_is_told(programs, tmp_path, flags, said):
     free, = free_ports(1)
-    done = subprocess.run([programs / "kube-apiserver", *(flag.format(free=free) for flag in flags)],
+    done = subprocess.run([programs / "kube-apiserver", f"--cert-dir={tmp_path}",
+                           *(flag.format(free=free) for flag in flags)],
                           capture_output=True, text=True, timeout=60)
     assert (done.returncode, done.stderr.strip()) == (64, said.format(free=free))
