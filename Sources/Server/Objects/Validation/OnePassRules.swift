@@ -18,7 +18,7 @@ public final class OnePassRules: Sendable {
     private let statusRemoval: EditPlan<Void>
     private let faults: ConditionPlan
 
-    /// Returns nil for a kind without a one pass. Takes about a millisecond.
+    /// Returns nil for a kind without a one pass.
     public init?(of type: MessageType) {
         guard Self.kinds.contains(type) else { return nil }
         let rules: KindRules = KindRules.of(type)
