@@ -455,7 +455,7 @@ targets += group(
         tests("Crashes", uses: "Crashes Posix"),
         tests("Discovery", uses: "Discovery Examples Kubernetes Wire"),
         tests("Encodings", uses: "Encodings"),
-        tests("EtcdStorage", uses: "EtcdStorage Kubernetes Wire"),
+        tests("EtcdStorage", uses: "Etcd EtcdStorage Kubernetes Store TemporaryFiles Transport Waiting Wire"),
         tests("Etcd", uses: "Etcd GRPC Kubernetes SeededRandomness Wire", data: ["Cases"]),
         tests("FlowControl", uses: "CaseFiles FlowControl Monitoring SeededRandomness Waiting", data: ["Cases"]),
         tests("Forwarding", uses: "API ClosedPorts Forwarding PKI Transport"),

@@ -20,8 +20,18 @@ extension EtcdFollower {
         let (isThere, refusal) = state.withLock { ($0.has(revision, ofConnection: connection), $0.refusal) }
         if let refusal { throw .upstream(reason: refusal) }
         guard !isThere else { return }
-        let end = ContinuousClock.now + Self.arrivalTimeout
-        await withCheckedContinuation { continuation in
+        if await wait(for: revision, ofConnection: connection, mayBeOfOthers: mayBeOfOthers) { return }
+        if let refusal = state.withLock({ $0.refusal }) { throw .upstream(reason: refusal) }
+        if problem == nil { record(problem: .unavailable("changes do not arrive in time")) }
+        await state.withLock { $0.takeEndOfSilentWatch(after: Self.arrivalTimeout) }?()
+        throw StoreError(.unavailable(problem ?? "changes do not arrive in time"))
+    }
+
+    /// Returns whether the revision arrived in time. The result holds even if the connection is replaced before the
+    /// caller runs again.
+    func wait(for revision: Int64, ofConnection connection: Int, mayBeOfOthers: Bool) async -> Bool {
+        let end: ContinuousClock.Instant = .now + Self.arrivalTimeout
+        return await withCheckedContinuation { continuation in
             let (isThere, needsAttendant) = state.withLock { state in
                 guard !state.has(revision, ofConnection: connection) else { return (true, false) }
                 state.waiters.append(
@@ -31,14 +41,9 @@ extension EtcdFollower {
                 defer { state.hasAttendant = true }
                 return (false, !state.hasAttendant)
             }
-            if isThere { continuation.resume() }
+            if isThere { continuation.resume(returning: true) }
             if needsAttendant { Task { await self.attend() } }
         }
-        guard !state.withLock({ $0.has(revision, ofConnection: connection) }) else { return }
-        if let refusal = state.withLock({ $0.refusal }) { throw .upstream(reason: refusal) }
-        if problem == nil { record(problem: .unavailable("changes do not arrive in time")) }
-        await state.withLock { $0.takeEndOfSilentWatch(after: Self.arrivalTimeout) }?()
-        throw StoreError(.unavailable(problem ?? "changes do not arrive in time"))
     }
 
     /// Wakes those for whom the copy is new enough.
@@ -50,7 +55,7 @@ extension EtcdFollower {
             defer { state.waiters.removeAll(where: isDone) }
             return state.waiters.filter(isDone)
         }
-        for waiter in woken { waiter.continuation.resume() }
+        for waiter in woken { waiter.continuation.resume(returning: true) }
     }
 
     /// Returns when the copy has everything that etcd has now. Waits as long as changes arrive.
@@ -75,12 +80,13 @@ extension EtcdFollower {
             let (late, isMarkNeeded, isDone) = state.withLock { state in
                 let isRefused = state.refusal != nil
                 let late = state.waiters.filter { isRefused || $0.end <= now }
+                    .map { (waiter: $0, hasArrived: state.has($0.revision, ofConnection: $0.connection)) }
                 state.waiters.removeAll { isRefused || $0.end <= now }
                 state.hasAttendant = !state.waiters.isEmpty
                 let isIdle = state.provenConnection > 0 && !state.isReceiving
                 return (late, isIdle && state.waiters.contains { $0.mayBeOfOthers }, state.waiters.isEmpty)
             }
-            for waiter in late { waiter.continuation.resume() }
+            for (waiter, hasArrived) in late { waiter.continuation.resume(returning: hasArrived) }
             if isDone { return }
             // One that is on its way may be enough.
             if isMarkNeeded, revision == before, revision.number >= mark.revision || now >= mark.end {

@@ -82,7 +82,8 @@ public final class EtcdFollower: UpstreamStore {
         let end: ContinuousClock.Instant
         /// Whether the revision may be one of keys that are not watched.
         let mayBeOfOthers: Bool
-        let continuation: CheckedContinuation<Void, Never>
+        /// Is resumed with whether the revision has arrived.
+        let continuation: CheckedContinuation<Bool, Never>
     }
 
     let client: EtcdClient
