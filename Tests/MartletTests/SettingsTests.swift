@@ -36,6 +36,15 @@ struct SettingsTests {
         return "\(error)"
     }
 
+    @Test("can turn the fast paths of writes off")
+    func fastPaths() throws {
+        let usual = try settings().get()
+        #expect(usual.usesOnePass && usual.recipeUse == .repeated)
+        let general = try settings("--one-pass-creates=false", "--write-recipes=never").get()
+        #expect(!general.usesOnePass && general.recipeUse == .never)
+        #expect(throws: SettingError.self) { try settings("--one-pass-creates=sometimes").get() }
+    }
+
     @Test("takes flags of Kubernetes that ask for what it does anyway")
     func redundantFlags() throws {
         let taken = try settings("--profiling=False", "--max-requests-inflight=7", "--storage-backend=etcd3").get()

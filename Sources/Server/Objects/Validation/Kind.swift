@@ -51,7 +51,7 @@ extension Kind {
     var erasedPrepareForUpdate: KindRules.UpdateStep? {
         guard let prepareForUpdate else { return nil }
         return { tree, old, subresource, context in
-            Self.change(&tree) { view in
+            View.modify(&tree) { view in
                 prepareForUpdate(&view, View(unchecked: old), subresource, context)
             }
         }
@@ -85,13 +85,5 @@ extension Kind {
     var erasedStatusWarnings: KindRules.Warnings? {
         guard let statusWarnings else { return nil }
         return { new, _ in statusWarnings(View(unchecked: new)) }
-    }
-
-    /// Changes a message through its typed view without a copy.
-    private static func change(_ tree: inout Message, _ body: (inout View) -> Void) {
-        var view = View(unchecked: tree)
-        tree = Message(View.messageType)
-        body(&view)
-        tree = view.tree
     }
 }

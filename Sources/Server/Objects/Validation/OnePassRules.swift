@@ -23,13 +23,13 @@ public final class OnePassRules: Sendable {
         guard Self.kinds.contains(type) else { return nil }
         let rules: KindRules = KindRules.of(type)
         let metadata: FieldCondition = .test("metadata") { value in
-            ErrorCollector.objects { MetadataChecks.create(MetaV1.ObjectMeta(value) ?? .zero, of: type, &$0) }
+            ErrorCollector.findsFault { MetadataChecks.create(MetaV1.ObjectMeta(value) ?? .zero, of: type, &$0) }
         }
         let creation: FieldCondition? = rules.checkCreate.map { check in
             rules.checksCreateIf
                 && .test("") { value in
                     guard case .message(let object) = value else { return true }
-                    return ErrorCollector.objects { check(object, &$0) }
+                    return ErrorCollector.findsFault { check(object, &$0) }
                 }
         }
         self.rules = rules

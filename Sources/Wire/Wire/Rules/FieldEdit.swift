@@ -33,13 +33,7 @@ public indirect enum FieldEdit<Input>: Sendable {
 extension FieldEdit {
     /// Swift code with the typed view of the message.
     public static func view<View: MessageView>(_ body: @escaping @Sendable (inout View, Input) -> Void) -> FieldEdit {
-        .code { message, input in
-            var view: View = View(unchecked: message)
-            // Now the view has the only reference, and changes the message without a copy.
-            message = Message(View.messageType)
-            body(&view, input)
-            message = view.tree
-        }
+        .code { message, input in View.modify(&message) { body(&$0, input) } }
     }
 }
 

@@ -62,11 +62,16 @@ extension Syntax {
 extension Syntax {
     /// Whether the prefix of a label's or an annotation's key is `kubernetes.io` or ends with it.
     public static func isOfKubernetes(_ key: String) -> Bool {
-        key.withBytes { bytes in
-            let domain: StaticString = "kubernetes.io"
-            let slash: Int = bytes.cursor.offset(of: UInt8(ascii: "/"), from: bytes.startIndex)
-            let start: Int = slash - domain.utf8CodeUnitCount
-            return start >= bytes.startIndex && bytes.cursor.equals(start..<slash, domain)
-        }
+        var key: String = key
+        return key.withCursor { $0.hasKeyPrefix(endingWith: "kubernetes.io") }
+    }
+}
+
+extension ByteCursor {
+    /// Whether the rest is the key of a label or an annotation whose part before the slash ends with `domain`.
+    func hasKeyPrefix(endingWith domain: StaticString) -> Bool {
+        let slash: Int = offset(of: UInt8(ascii: "/"), from: position)
+        let start: Int = slash - domain.utf8CodeUnitCount
+        return start >= position && equals(start..<slash, domain)
     }
 }

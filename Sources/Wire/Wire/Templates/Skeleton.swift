@@ -136,11 +136,7 @@ public struct Skeleton: ~Copyable {
 
     /// Whether an annotation may have rules: its prefix is a domain of Kubernetes or Martlet.
     static func hasRules(annotation key: ByteCursor) -> Bool {
-        let slash: Int = key.offset(of: UInt8(ascii: "/"), from: key.position)
-        func ends(_ domain: StaticString) -> Bool {
-            let start: Int = slash - domain.utf8CodeUnitCount
-            return start >= key.position && key.equals(start..<slash, domain)
-        }
-        return ends("kubernetes.io") || ends("k8s.io") || ends("martlet.dev")
+        key.hasKeyPrefix(endingWith: "kubernetes.io") || key.hasKeyPrefix(endingWith: "k8s.io")
+            || key.hasKeyPrefix(endingWith: "martlet.dev")
     }
 }

@@ -283,3 +283,14 @@ extension Dictionary: FieldValue where Key == String, Value: FieldValue {
     }
     public static var zero: [String: Value] { [:] }
 }
+
+extension MessageView {
+    /// Changes a message through its typed view without a copy.
+    public static func modify(_ message: inout Message, _ body: (inout Self) -> Void) {
+        var view: Self = Self(unchecked: message)
+        // Now the view has the only reference.
+        message = Message(messageType)
+        body(&view)
+        message = view.tree
+    }
+}

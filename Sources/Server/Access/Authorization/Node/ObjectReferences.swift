@@ -1,4 +1,4 @@
-public import Kubernetes
+import Kubernetes
 import Wire
 
 /// The secrets that a node needs for a volume, by namespace and name.
@@ -36,11 +36,4 @@ struct VolumeReferences {
     private mutating func insert(_ given: String, _ name: String, else namespace: String) {
         secrets.insert(Secret(namespace: given.isEmpty ? namespace : given, name: name))
     }
-}
-
-extension CoreV1.Pod {
-    /// Whether the pod shows one that a kubelet runs by itself, from a file.
-    public var isMirror: Bool { metadata.annotations[Self.mirrorAnnotation] != nil }
-
-    static let mirrorAnnotation = "kubernetes.io/config.mirror"
 }

@@ -16,7 +16,7 @@ struct AlwaysPullImages: MutatingPlugin {
 
     /// It is off by default.
     private func isEnabled(_ registry: Registry) -> Bool {
-        registry.admission.settings.enabledPlugins.contains("AlwaysPullImages")
+        registry.admission.settings.enabledPlugins.contains(name)
     }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {

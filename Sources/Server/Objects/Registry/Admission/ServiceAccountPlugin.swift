@@ -1,5 +1,4 @@
 import APIErrors
-import Authorization
 import Kubernetes
 import Validation
 import Wire
@@ -22,7 +21,7 @@ struct ServiceAccountPlugin: MutatingPlugin {
 
     func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
         let name: String = PodAdmission.serviceAccountName(of: draft)
-        guard !draft.meets(PodAdmission.isMirror),
+        guard !draft.meets(CoreV1.Pod.mirrorCondition),
             let account: CoreV1.ServiceAccount = try request.registry.find(namespace: request.namespace, name: name)
         else { return false }
         PodAdmission.applyServiceAccount(account, to: &draft, volumeSuffix: GeneratedName.suffix(request.random()))

@@ -21,9 +21,6 @@ public enum PodAdmission {
         return name.isEmpty ? "default" : name
     }
 
-    public static let isMirror: ConditionPlan = ConditionPlan(
-        .entry("metadata.annotations") { key, _ in key == PodAnnotations.mirror }, of: CoreV1.Pod.messageType)
-
     private static let accountName: FieldPaths = paths("spec.serviceAccountName")
 
     private static func paths(_ paths: String...) -> FieldPaths { FieldPaths(paths, in: CoreV1.Pod.messageType) }

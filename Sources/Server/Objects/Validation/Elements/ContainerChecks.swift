@@ -27,7 +27,7 @@ enum ContainerChecks {
     // MARK: Ports
 
     private static let ports: Check = .when(
-        .has("ports"), .suspect(.several(["ports"]) && .repeats("ports.name")),
+        .has("ports"), .enableRelated(.several(["ports"]) && .repeats("ports.name")),
         .context { (_: CoreV1.Container, errors) in errors.pod.portNames = [] },
         .inside(
             "ports", .form("name", Syntax.portName), .related(portName), .required("containerPort"),

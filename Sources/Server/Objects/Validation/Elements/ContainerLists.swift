@@ -5,7 +5,7 @@ internal import Wire
 enum ContainerLists {
     /// The checks of a pod's spec.
     static let all: Check = .all(
-        .suspect(.repeats("containers.name", "initContainers.name")),
+        .enableRelated(.repeats("containers.name", "initContainers.name")),
         .required("containers"),
         .inside(
             "containers", .own,

@@ -11,7 +11,7 @@ enum MountChecks {
 
     static let mounts: Check = .when(
         .has("volumeMounts"),
-        .suspect(
+        .enableRelated(
             .has("volumeDevices"), .several(["volumeMounts"]) && .repeats("volumeMounts.mountPath"),
             .some("volumeMounts", .lacks("mountPath") || .several(["subPath", "subPathExpr"]))),
         .context { (container: CoreV1.Container, errors) in

@@ -25,7 +25,7 @@ enum PodAnnotations {
                 ])
         ])
 
-    static let mirror = "kubernetes.io/config.mirror"
+    private static let mirror = CoreV1.Pod.mirrorAnnotation
     private static let deletionCost = "controller.kubernetes.io/pod-deletion-cost"
     private static let seccompOfPod = "seccomp.security.alpha.kubernetes.io/pod"
     private static let seccompPrefix = "container.seccomp.security.alpha.kubernetes.io/"

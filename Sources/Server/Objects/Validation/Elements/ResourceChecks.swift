@@ -23,8 +23,13 @@ enum ResourceChecks {
             guard let limit = limits[request.key].flatMap(Quantity.init), let amount = Quantity(request.value) else {
                 return false
             }
-            return amount != limit && amount.compare(limit) > 0
+            return order(amount, limit) > 0
         }
+    }
+
+    /// Compares two amounts. Equal texts are common, and need no parsing.
+    private static func order(_ request: Quantity, _ limit: Quantity) -> Int {
+        request.text == limit.text ? 0 : request.compare(limit)
     }
 
     private static let standard: Set<String> = [
@@ -182,8 +187,7 @@ enum ResourceChecks {
             }
             return
         }
-        if request.text == limit.text { return }
-        let order = request.compare(limit)
+        let order = order(request, limit)
         if isExact, order != 0 {
             errors.invalid(
                 "requests", request.text,

@@ -73,7 +73,7 @@ enum VolumeChecks {
 
     /// Checks the sources and the unique names of a pod's volumes. Mounts cannot refer to an invalid volume.
     static let volumes: Check = .all(
-        .suspect(
+        .enableRelated(
             .several(["volumes"]) && .repeats("volumes.name"), MountChecks.unknownVolume,
             .some("volumes.volumeSource", .has("iscsi", "ephemeral"))),
         .walk(eachVolume, over: .inside("volumes", .each("volumeSource"), .own)))

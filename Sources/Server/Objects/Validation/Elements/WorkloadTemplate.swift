@@ -7,7 +7,7 @@ enum WorkloadTemplate {
     /// ``template(_:_:_:claims:_:)``.
     static func check<Spec: MessageView>(_ body: @escaping @Sendable (Spec, inout ErrorCollector) -> Void) -> Check {
         .all(
-            .suspect(
+            .enableRelated(
                 mayNotSelect, .has("template.spec.activeDeadlineSeconds"),
                 !.equals("template.spec.restartPolicy", "Always")), .walk(body, over: .each("selector", "template")))
     }

@@ -8,8 +8,8 @@ struct ErrorCollector {
     }
 
     private(set) var all: [FieldError] = []
-    /// Whether a condition of ``Check/suspect(_:)`` has held.
-    var isSuspect: Bool = false
+    /// Whether a condition of ``Check/enableRelated(_:)`` has held.
+    var isRelatedEnabled: Bool = false
     /// Whether the validation is in a preferred node affinity, which allows any values.
     var isInPreference: Bool = false
     private var steps: [Step] = []
@@ -26,7 +26,7 @@ struct ErrorCollector {
     private init() { request = nil }
 
     /// Runs a rule apart from its object and its request. Returns whether it finds an error, or needs either of them.
-    static func objects(_ rule: (inout ErrorCollector) -> Void) -> Bool {
+    static func findsFault(_ rule: (inout ErrorCollector) -> Void) -> Bool {
         var errors: ErrorCollector = ErrorCollector()
         rule(&errors)
         return errors.isContextUsed || errors.comparesParts
@@ -52,7 +52,7 @@ struct ErrorCollector {
     }
 
     /// Whether rules that compare the parts of an object have to run.
-    var comparesParts: Bool { isSuspect || !all.isEmpty }
+    var comparesParts: Bool { isRelatedEnabled || !all.isEmpty }
 
     // MARK: Paths
 

@@ -22,7 +22,7 @@ enum PodResize {
     }
 
     static func check(_ new: CoreV1.Pod, _ old: CoreV1.Pod, _ errors: inout ErrorCollector) {
-        if old.metadata.annotations[PodAnnotations.mirror] != nil {
+        if old.isMirror {
             return errors.forbidden("", "static pods cannot be resized")
         }
         if old.spec.os?.name == "windows" { return errors.forbidden("", "windows pods cannot be resized") }

@@ -134,7 +134,7 @@ enum PodUpdate {
     private static func ephemeralContainers(
         _ pod: CoreV1.Pod, _ oldPod: CoreV1.Pod, _ errors: inout ErrorCollector
     ) {
-        if oldPod.metadata.annotations[PodAnnotations.mirror] != nil {
+        if oldPod.isMirror {
             return errors.forbidden("", "static pods do not support ephemeral containers")
         }
         let (new, old) = (pod.spec, oldPod.spec)

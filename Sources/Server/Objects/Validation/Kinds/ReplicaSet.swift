@@ -45,7 +45,7 @@ enum ReplicaSetRules {
                 checks(
                     CoreV1.ReplicationControllerSpec.self,
                     .atLeast(0, "minReadySeconds"), .required("selector"), .atLeast(0, "replicas"),
-                    .suspect(.always), .rule(replicationController)),
+                    .enableRelated(.always), .rule(replicationController)),
                 checks(
                     CoreV1.ReplicationControllerStatus.self,
                     .atLeast(

@@ -44,7 +44,7 @@ struct Check: Sendable {
         case inside(String, Check)
         /// The rules that are declared for the message's type.
         case own
-        case suspect(FieldCondition)
+        case enableRelated(FieldCondition)
         case walk(Body, over: Check)
     }
 
@@ -125,12 +125,12 @@ extension Check {
 // MARK: Rules between the parts of an object
 
 extension Check {
-    /// Makes the ``related(_:)`` rules run from here on if a message meets a condition. The one pass rejects such an
-    /// object, and skips these rules for all others.
-    static func suspect(_ conditions: FieldCondition...) -> Check { Check([.suspect(.any(conditions))]) }
+    /// Makes the ``related(_:)`` rules run from here on if a message meets a condition. The one pass leaves such an
+    /// object to the general path, and skips these rules for all others.
+    static func enableRelated(_ conditions: FieldCondition...) -> Check { Check([.enableRelated(.any(conditions))]) }
 
     /// A rule in Swift that compares a message with others, through ``ErrorCollector/pod``. It runs only after a
-    /// ``suspect(_:)`` condition has held, or after an error.
+    /// ``enableRelated(_:)`` condition has held, or after an error.
     static func related<View: MessageView>(_ body: @escaping @Sendable (View, inout ErrorCollector) -> Void) -> Check {
         context { (view: View, errors) in if errors.comparesParts { body(view, &errors) } }
     }

@@ -18,10 +18,10 @@ extension CheckPlan {
             .message:
             return .test("") { value in
                 guard case .message(let message) = value else { return true }
-                return ErrorCollector.objects { Self.run(step, message, message.fieldNumbers, &$0) }
+                return ErrorCollector.findsFault { Self.run(step, message, message.fieldNumbers, &$0) }
             }
         case .field(let field, let test, _, let plan):
-            let isNeeded: Bool = ErrorCollector.objects { Self.run(step, Message(type), FieldNumbers(), &$0) }
+            let isNeeded: Bool = ErrorCollector.findsFault { Self.run(step, Message(type), FieldNumbers(), &$0) }
             return (isNeeded ? .lacks(field.name) : .never) || Self.faults(of: field, test, plan)
         case .union(let members, _, _):
             let names: [String] = members.map(\.member.name)
@@ -32,7 +32,7 @@ extension CheckPlan {
         case .when(let condition, let plan): return condition.condition && plan.faults
         case .inside(let field, let plan): return .some(field.name, plan.faults)
         case .own(let plan), .walk(_, let plan): return plan.faults
-        case .suspect(let condition): return condition.condition
+        case .enableRelated(let condition): return condition.condition
         }
     }
 
@@ -48,7 +48,7 @@ extension CheckPlan {
         case .value(let rule):
             return .isSet(name)
                 && .compares([name], []) { values, _ in
-                    ErrorCollector.objects { errors in for value in values { rule(value, &errors) } }
+                    ErrorCollector.findsFault { errors in for value in values { rule(value, &errors) } }
                 }
         }
     }

@@ -12,7 +12,7 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         case when(ConditionPlan, CheckPlan)
         case inside(Field, CheckPlan)
         case own(CheckPlan)
-        case suspect(ConditionPlan)
+        case enableRelated(ConditionPlan)
         case walk(Check.Body, over: CheckPlan)
     }
 
@@ -48,7 +48,8 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
             guard let value = message[field.number] else { return }
             errors.check(value, of: field, in: message, .nested(key: nil), .allowed, plan)
         case .own(let plan): plan.run(message, &errors)
-        case .suspect(let condition): if !errors.comparesParts, message.meets(condition) { errors.isSuspect = true }
+        case .enableRelated(let condition):
+            if !errors.comparesParts, message.meets(condition) { errors.isRelatedEnabled = true }
         }
     }
 
@@ -102,7 +103,7 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         case .own:
             guard let plan = plans[type] else { preconditionFailure("\(type.name) has no rules of its own") }
             steps.append(.own(plan))
-        case .suspect(let condition): steps.append(.suspect(ConditionPlan(condition, of: type)))
+        case .enableRelated(let condition): steps.append(.enableRelated(ConditionPlan(condition, of: type)))
         case .walk(let body, let check): steps.append(.walk(body, over: CheckPlan(check, of: type, plans)))
         }
         let numbers = needed.reduce(into: FieldNumbers()) { $0.insert(type.knownField($1).number) }

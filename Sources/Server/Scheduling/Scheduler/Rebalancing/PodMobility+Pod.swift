@@ -24,7 +24,7 @@ extension PodMobility {
         let annotations: [String: String] = pod.metadata.annotations
         if ownerKind == "DaemonSet" {
             anchor = .daemonSet
-        } else if ownerKind == "Node" || annotations["kubernetes.io/config.mirror"] != nil {
+        } else if ownerKind == "Node" || annotations[CoreV1.Pod.mirrorAnnotation] != nil {
             anchor = .staticPod
         } else if Self.isOptedOut(annotations) {
             anchor = .optedOut
