@@ -1,5 +1,6 @@
 import Store
 import Testing
+import Wire
 
 @Suite("Lists")
 struct ListTests {
@@ -115,5 +116,20 @@ struct ListTests {
             .get(maps).with("accept", "application/vnd.kubernetes.protobuf"))
         #expect(protobuf.bytes.starts(with: Array("k8s\u{0}".utf8)))
         #expect(try await world.ask(.get(maps).with("accept", "text/html")).status == 406)
+    }
+
+    @Test(
+        "have the same objects in protobuf as in JSON, however they fall into pages and parts",
+        arguments: [[], [1], [70_000], [200_000, 1, 200_000], [300_000] + Array(repeating: 500, count: 300)])
+    func protobufParts(sizes: [Int]) async throws {
+        let world = try await World()
+        for (number, size) in sizes.enumerated() {
+            try await world.configMap("m\(number)", v: String(repeating: "v", count: size))
+        }
+        let json = try await world.must(.get(maps))
+        let protobuf = try await world.must(.get(maps).with("accept", "application/vnd.kubernetes.protobuf"))
+        #expect(json.each("metadata.name") == sizes.indices.map { "m\($0)" }.sorted())
+        #expect(
+            try ObjectCodec.decode(protobuf.bytes, .protobuf).object == ObjectCodec.decode(json.bytes, .json).object)
     }
 }

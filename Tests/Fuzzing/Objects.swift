@@ -33,7 +33,7 @@ func feedStored(_ input: [UInt8]) {
     _ = Inspection.read(bytes, 0..<bytes.count, as: type)
     var writer = ByteWriter()
     _ = try? bytes.withRawSpan { (span) throws(ProtobufError) in
-        try writer.appendListItem(span, resourceVersion: 7)
+        writer.append(span.extracting(droppingFirst: try writer.appendHead(ofListItem: span, resourceVersion: 7)))
     }
     guard type.form == .fields, let read = try? ObjectCodec.message(bytes, as: type) else { return }
     let listed = bytes.withRawSpan { span in (try? ObjectCodec.message(span, as: type)).map(ObjectCodec.bytes) }

@@ -50,7 +50,7 @@ struct MutationTests {
         _ = Inspection.read(bytes, 0..<bytes.count, as: type)
         var writer = ByteWriter()
         _ = try? bytes.withRawSpan { (span) throws(ProtobufError) in
-            try writer.appendListItem(span, resourceVersion: 7)
+            writer.append(span.extracting(droppingFirst: try writer.appendHead(ofListItem: span, resourceVersion: 7)))
         }
     }
 

@@ -106,7 +106,10 @@ struct TranscodeTests {
         writer.beginProtobufList(
             apiVersion: "v1", kind: "PodList", metadata, itemBytes: 2 * size)
         for _ in 0..<2 {
-            try bytes.withRawSpan { try writer.appendListItem($0, resourceVersion: 3) }
+            try bytes.withRawSpan { span in
+                writer.append(
+                    span.extracting(droppingFirst: try writer.appendHead(ofListItem: span, resourceVersion: 3)))
+            }
         }
         writer.endProtobufList()
         let list = try ObjectCodec.decode(writer.array(), .protobuf)

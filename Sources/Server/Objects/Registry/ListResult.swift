@@ -122,6 +122,8 @@ public struct ListResult: Sendable {
         fileprivate var rest: KeyRange?
         /// Whether the caller has objects converted by a webhook.
         fileprivate let needsConversion: Bool
+        /// How many keys to look up for the next page. Follows the page before, since large objects end a page early.
+        fileprivate var limit: Int = ListResult.pageObjects
 
         /// The revision at which all pages are read.
         var revision: Revision { list.revision }
@@ -131,7 +133,7 @@ public struct ListResult: Sendable {
             _ visit: (RawSpan, Revision) throws(APIError) -> Void
         ) throws(APIError) -> Bool {
             guard let page = rest else { return false }
-            rest = try list.visitPage(page, needsConversion: needsConversion, visit)
+            rest = try list.visitPage(page, limit: &limit, needsConversion: needsConversion, visit)
             return true
         }
 
@@ -179,16 +181,18 @@ public struct ListResult: Sendable {
 
     /// Returns the range after the page, nil at the end.
     fileprivate func visitPage(
-        _ page: KeyRange, needsConversion: Bool, _ visit: (RawSpan, Revision) throws(APIError) -> Void
+        _ page: KeyRange, limit: inout Int, needsConversion: Bool,
+        _ visit: (RawSpan, Revision) throws(APIError) -> Void
     ) throws(APIError) -> KeyRange? {
         var lastKey: [UInt8] = []
         var (visited, bytes) = (0, 0)
         var failure: APIError?
         let hasMore: Bool
+        let objectsMax: Int = limit
         do throws(StoreError) {
-            hasMore = try source.page(of: page, at: revision, limit: Self.pageObjects) { key, value, revision in
+            hasMore = try source.page(of: page, at: revision, limit: objectsMax) { key, value, revision in
                 (visited, bytes) = (visited + 1, bytes + value.byteCount)
-                let isLast = visited == Self.pageObjects || bytes >= Self.pageBytes
+                let isLast = visited == objectsMax || bytes >= Self.pageBytes
                 if isLast { lastKey = key.array }
                 do throws(APIError) {
                     if let problem = readability.problem(of: value, as: storedType, revision) {
@@ -203,6 +207,7 @@ public struct ListResult: Sendable {
             }
         } catch { throw APIError(store: error) }
         if let failure { throw failure }
+        limit = min(visited * Self.pageBytes / max(bytes, 1) + 1, Self.pageObjects)
         return hasMore ? KeyRange(from: lastKey + [0], to: page.end) : nil
     }
 

@@ -154,12 +154,6 @@ extension ByteWriter {
         head.withBytes { append($0) }
     }
 
-    public mutating func appendListItem(_ bytes: RawSpan, resourceVersion: Int64)
-        throws(ProtobufError)
-    {
-        append(bytes.extracting(droppingFirst: try appendHead(ofListItem: bytes, resourceVersion: resourceVersion)))
-    }
-
     /// Writes an item up to its resourceVersion, and returns the offset of the bytes that must follow unchanged.
     public mutating func appendHead(ofListItem bytes: RawSpan, resourceVersion: Int64) throws(ProtobufError) -> Int {
         let size = try ByteWriter.objectSize(bytes, resourceVersion: resourceVersion)

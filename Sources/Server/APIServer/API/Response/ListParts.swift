@@ -1,0 +1,171 @@
+import APIErrors
+import Kubernetes
+import Registry
+import StoreCore
+import Tables
+import Wire
+
+/// A list that is encoded part by part.
+protocol ListParts: Sendable {
+    var isComplete: Bool { get }
+
+    /// Returns the next part: ``ResponseEncoder/chunkBytes`` and up to a page more, or the rest.
+    mutating func next() throws(APIError) -> [UInt8]
+}
+
+/// Copies the objects from the store's log straight into the parts, since they need no conversion.
+struct ProtobufListParts: ListParts {
+    private static let partBytesMax: Int = ResponseEncoder.chunkBytes + ListResult.pageBytes + 16 * 1024
+
+    private let list: ListResult
+    private var pages: ListResult.Pages
+    private var hasBegun: Bool = false
+    private(set) var isComplete: Bool = false
+
+    init(_ list: ListResult) {
+        self.list = list
+        pages = list.pages
+    }
+
+    mutating func next() throws(APIError) -> [UInt8] {
+        var part: [UInt8] = []
+        var writer: ByteWriter = ByteWriter(capacity: 256)
+        // Most lists are short.
+        part.reserveCapacity(hasBegun ? Self.partBytesMax : 16 * 1024)
+        try appendItems(to: &part, &writer)
+        if !hasBegun {
+            // The length precedes the items, so the pages after the first part are read twice.
+            writer.beginProtobufList(
+                apiVersion: list.type.apiVersion, kind: list.listKind, list.metadata,
+                itemBytes: try part.count + bytesLeft())
+            part.insert(contentsOf: writer.array(), at: 0)
+            writer.removeAll()
+            hasBegun = true
+        }
+        if isComplete { writer.endProtobufList() }
+        writer.withBytes { part.append(bytes: $0) }
+        return part
+    }
+
+    /// - Parameter writer: Is empty before and after the call.
+    private mutating func appendItems(to part: inout [UInt8], _ writer: inout ByteWriter) throws(APIError) {
+        let type: MessageType = list.type
+        while part.count < ResponseEncoder.chunkBytes, !isComplete {
+            isComplete = try !pages.next { (bytes, revision) throws(APIError) in
+                let rest: Int
+                do throws(ProtobufError) {
+                    rest = try writer.appendHead(ofListItem: bytes, resourceVersion: revision.number)
+                } catch { throw .damaged(type, error) }
+                if part.count + writer.count + bytes.byteCount > part.capacity, part.capacity < Self.partBytesMax {
+                    part.reserveCapacity(Self.partBytesMax)
+                }
+                writer.withBytes { part.append(bytes: $0) }
+                writer.removeAll()
+                part.append(bytes: bytes.extracting(droppingFirst: rest))
+            }
+        }
+    }
+
+    /// The encoded size of the items that are not in a part yet.
+    private func bytesLeft() throws(APIError) -> Int {
+        var count: Int = 0
+        var pages: ListResult.Pages = pages
+        while try pages.next({ (bytes, revision) throws(APIError) in
+            do throws(ProtobufError) {
+                count += try ByteWriter.listItemSize(bytes, resourceVersion: revision.number)
+            } catch { throw .damaged(list.type, error) }
+        }) {}
+        return count
+    }
+}
+
+extension [UInt8] {
+    fileprivate mutating func append(bytes: RawSpan) { unsafe bytes.withUnsafeBytes { unsafe append(contentsOf: $0) } }
+}
+
+struct JSONListParts: ListParts {
+    enum Format: Sendable {
+        case objects
+        /// Unlike in other lists, each item has its kind.
+        case metadata(apiVersion: String)
+        case table
+    }
+
+    private let list: ListResult
+    private let format: Format
+    /// For the format ``Format/table``.
+    private var table: TableWriter?
+    private var pages: ListResult.Pages
+    private var hasBegun = false
+    private var hasItems = false
+    private(set) var isComplete = false
+
+    init(_ list: ListResult, _ format: Format, _ table: TableWriter? = nil) {
+        (self.list, self.format, self.table) = (list, format, table)
+        pages = list.pages
+    }
+
+    mutating func next() throws(APIError) -> [UInt8] {
+        // Most lists are short. A writer that grows copies what it has.
+        var writer = ByteWriter(capacity: hasBegun ? 4 * ResponseEncoder.chunkBytes : 16 * 1024)
+        var transcoder = Transcoder()
+        if !hasBegun { begin(&writer) }
+        hasBegun = true
+        var pages = pages
+        while writer.count < ResponseEncoder.chunkBytes, !isComplete {
+            let isPage = try pages.next { (bytes, revision) throws(APIError) in
+                try add(bytes, revision, &transcoder, &writer)
+            }
+            guard !isPage else { continue }
+            end(&writer)
+            isComplete = true
+        }
+        self.pages = pages
+        return writer.array()
+    }
+
+    private func begin(_ writer: inout ByteWriter) {
+        switch format {
+        case .objects:
+            writer.beginJSONList(apiVersion: list.type.apiVersion, kind: list.listKind, list.metadata)
+        case .metadata(let apiVersion):
+            var metadata = list.metadata
+            metadata.showsEnd = false
+            writer.beginJSONList(apiVersion: apiVersion, kind: "PartialObjectMetadataList", metadata)
+        case .table: table?.begin(list: MetaV1.ListMeta(list), into: &writer)
+        }
+    }
+
+    private mutating func add(
+        _ bytes: RawSpan, _ revision: Revision, _ transcoder: inout Transcoder, _ writer: inout ByteWriter
+    ) throws(APIError) {
+        switch format {
+        case .objects, .metadata:
+            if hasItems { writer.append(UInt8(ascii: ",")) }
+            hasItems = true
+        case .table: break
+        }
+        do throws(ProtobufError) {
+            switch format {
+            case .objects:
+                return try transcoder.transcode(
+                    protobuf: bytes, as: list.type, resourceVersion: revision.number, withKind: false, into: &writer)
+            case .metadata, .table: break
+            }
+        } catch { throw .damaged(list.type, error) }
+        let object = list.object(bytes, revision)
+        if case .metadata(let apiVersion) = format {
+            ObjectCodec.encode(try PartialMetadata.of(object), .json, apiVersion: apiVersion, into: &writer)
+        } else {
+            table?.write(try object.tree(), into: &writer)
+        }
+    }
+
+    private func end(_ writer: inout ByteWriter) {
+        switch format {
+        case .objects, .metadata: writer.endJSONList()
+        case .table: table?.end(into: &writer)
+        }
+        writer.append(UInt8(ascii: "\n"))
+    }
+}
