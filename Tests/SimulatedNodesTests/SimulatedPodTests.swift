@@ -14,6 +14,23 @@ struct SimulatedPodTests {
         #expect(script.play(example.script) == example.expected)
     }
 
+    @Test("is settled while it is ready, until it changes or its next step is due")
+    func settled() throws {
+        let now = Timestamp(seconds: 100)
+        var pod = CoreV1.Pod { $0.metadata.resourceVersion = "7" }
+        func settled() -> SettledPod? {
+            let written = SimulatedPod(pod: pod, place: NodeLocation(0, NodeTemplate()), podIP: "10.0.0.1", now: now)
+            return SettledPod(written, resourceVersion: "7", pause: .seconds(5))
+        }
+        #expect(settled() == nil)
+        pod.status.conditions = [CoreV1.PodCondition { ($0.type, $0.status) = ("ContainersReady", "True") }]
+        let ready = try #require(settled())
+        #expect(ready.step(of: pod, now: now + .seconds(2)) == .rest(.seconds(3)))
+        #expect(ready.step(of: pod, now: now + .seconds(5)) == nil)
+        pod.metadata.resourceVersion = "8"
+        #expect(ready.step(of: pod, now: now) == nil)
+    }
+
     @Test("says as a kubelet why it is not ready")
     func reasons() {
         var pod = CoreV1.Pod {
@@ -225,6 +242,11 @@ private struct PodScript {
         case .report(let status, let pause):
             write(status)
             due = pause.map { now + $0 }
+            // The node skips a settled pod, so a second look must find the same.
+            let next = SimulatedPod(pod: pod, place: place, podIP: simulated.podIP, now: now)
+            if let settled = SettledPod(next, resourceVersion: "", pause: pause) {
+                #expect(settled.step(of: pod, now: now) == next.step())
+            }
         case .remove(let status):
             if status != pod.status { write(status) }
             lines.append("\(time) removed")

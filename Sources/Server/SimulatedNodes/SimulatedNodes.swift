@@ -45,6 +45,8 @@ public final class SimulatedNodes: Sendable {
     private struct State {
         var pools: [AddressPool]
         var beats: [Heartbeat?]
+        /// Each entry lasts until the pod is processed again, which the node's own write causes.
+        var settled: [IndexedKey: SettledPod] = [:]
     }
 
     /// - Parameters:
@@ -151,8 +153,12 @@ public final class SimulatedNodes: Sendable {
     private func work(on podKey: IndexedKey) async -> Workers<IndexedKey>.Outcome {
         let index = podKey.index
         let key = podKey.subject
+        let settled: SettledPod? = state.withLock { $0.settled.removeValue(forKey: podKey) }
         guard let pod = pods(of: index).view(CoreV1.Pod.self, key), pod.spec.nodeName == places[index].name
         else { return .done }
+        if case .rest(let pause)? = settled?.step(of: pod, now: time.now) {
+            return pause.map { .requeue(after: $0) } ?? .done
+        }
         guard let address = address(of: pod, index) else {
             logger.warning("\(key): no address left on \(places[index].name)")
             return .failed
@@ -164,7 +170,7 @@ public final class SimulatedNodes: Sendable {
             let result = try await examiner.examine(pod, client: clients[index], pods: pods(of: index))
             simulated.lacksVolumes = result.lacksVolumes
             simulated.problems = result.problems
-            return try await perform(simulated.step(), pod, index)
+            return try await performStep(of: simulated, podKey)
         } catch {
             if error.isNotFound { return .done }
             if !error.isConflict, !Task.isCancelled { failures.warn("\(key)", error, logger) }
@@ -203,17 +209,26 @@ public final class SimulatedNodes: Sendable {
         return number.map(place.network.address)
     }
 
-    private func perform(
-        _ step: SimulatedPod.Step, _ pod: CoreV1.Pod, _ index: Int
+    private func performStep(
+        of simulated: SimulatedPod, _ podKey: IndexedKey
     ) async throws(APIError) -> Workers<IndexedKey>.Outcome {
-        switch step {
+        let pod = simulated.pod
+        let index = podKey.index
+        switch simulated.step() {
         case .rest(let pause):
             return pause.map { .requeue(after: $0) } ?? .done
         case .report(let status, let pause):
-            try await report(status, of: pod, index)
+            let written = try await report(status, of: pod, index)
+            let next = SimulatedPod(
+                pod: written.pod, place: simulated.place, podIP: simulated.podIP, now: simulated.now)
+            if written.resourceVersion != pod.metadata.resourceVersion,
+                let settled = SettledPod(next, resourceVersion: written.resourceVersion, pause: pause)
+            {
+                state.withLock { $0.settled[podKey] = settled }
+            }
             return pause.map { .requeue(after: $0) } ?? .done
         case .remove(let status):
-            if status != pod.status { try await report(status, of: pod, index) }
+            if status != pod.status { _ = try await report(status, of: pod, index) }
             let options = DeleteOptions(uid: pod.metadata.uid, gracePeriodSeconds: 0)
             try await clients[index].delete(
                 CoreV1.Pod.self, namespace: pod.metadata.namespace, name: pod.metadata.name,
@@ -222,9 +237,10 @@ public final class SimulatedNodes: Sendable {
         }
     }
 
+    /// Returns the pod as it was written, when the informer has it.
     private func report(
         _ status: CoreV1.PodStatus, of pod: CoreV1.Pod, _ index: Int
-    ) async throws(APIError) {
+    ) async throws(APIError) -> (pod: CoreV1.Pod, resourceVersion: String) {
         var changed = pod
         changed.status = status
         let written = try await clients[index].update(
@@ -233,9 +249,9 @@ public final class SimulatedNodes: Sendable {
         if shape.recordsEvents {
             for note in PodEvents(before: pod, after: changed).notes { events.record(note) }
         }
-        if let revision = ResourceVersion(written.objectMeta.resourceVersion) {
-            await pods(of: index).waitUntil(revision)
-        }
+        let resourceVersion: String = written.objectMeta.resourceVersion
+        if let revision = ResourceVersion(resourceVersion) { await pods(of: index).waitUntil(revision) }
+        return (changed, resourceVersion)
     }
 
     // MARK: Nodes
