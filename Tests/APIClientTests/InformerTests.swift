@@ -102,6 +102,30 @@ struct InformerTests {
         #expect(told.withLock { $0 } == ["- to ", " to Running", "Running to -"])
     }
 
+    @Test("tells a handler with a filter of the objects that pass it, and of those that cease to")
+    func filteredHandlers() async throws {
+        let filter = ObjectFilter("owned", reading: .ownerReferences) { !$0.objectMeta.ownerReferences.isEmpty }
+        let told = Mutex<[String]>([])
+        var a = try await api.create(pod("a", owner: "o"))
+        var b = try await api.create(pod("b"))
+        try await running {
+            informer.onChange(only: filter) { change in told.withLock { $0.append(change.key.name) } }
+            for phase in ["Running", "Failed"] {
+                a.status.phase = phase
+                b.status.phase = phase
+                a = try await api.updateStatus(a)
+                b = try await api.updateStatus(b)
+                a.metadata.ownerReferences = []
+                a = try await api.update(a)
+            }
+            _ = try await api.create(pod("c", owner: "o"))
+            try await api.delete(CoreV1.Pod.self, namespace: "default", name: "b")
+            try await api.delete(CoreV1.Pod.self, namespace: "default", name: "c")
+            #expect(await eventually { told.withLock { $0.count } >= 5 })
+        }
+        #expect(told.withLock { $0 } == ["a", "a", "a", "c", "c"])
+    }
+
     @Test("lists again when its revision is gone, and tells what it missed")
     func compaction() async throws {
         _ = try await api.create(pod("a"))

@@ -36,6 +36,27 @@ struct ObjectCacheTests {
         #expect(names(cache, "web").isEmpty)
     }
 
+    @Test("indexes the objects that pass a filter, also one that came later, and reuses their slots")
+    func filters() throws {
+        let isWeb = ObjectFilter("web", reading: .labels) { $0.objectMeta.labels["app"] == "web" }
+        let index = ObjectIndex("web", reading: ObjectFields(), only: isWeb) { _ in [""] }
+        var cache = ObjectCache()
+        func indexed() -> [String] { cache.objects(index, "").map(\.knownTree.objectMeta.name).sorted() }
+        _ = try cache.put(pod("a", at: 1))
+        _ = try cache.put(pod("b", at: 2, label: "db"))
+        cache.add(index)
+        #expect(indexed() == ["a"])
+        _ = try cache.put(pod("a", at: 3, label: "db"))
+        _ = try cache.put(pod("b", at: 4))
+        #expect(indexed() == ["b"])
+        // The final state of a deleted object can differ from the cached one.
+        let member = cache.add(isWeb)
+        #expect(try cache.remove(pod("a", at: 5))?.filters.contains(member) == true)
+        #expect(try cache.remove(pod("b", at: 6, label: "db"))?.filters.contains(member) == true)
+        #expect(try cache.put(pod("c", at: 7, label: "db"))?.filters == .unfiltered)
+        #expect(indexed().isEmpty)
+    }
+
     @Test("shows no revision of a list before the list is complete")
     func listRevision() throws {
         var cache = ObjectCache()

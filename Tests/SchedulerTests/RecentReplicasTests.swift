@@ -46,4 +46,13 @@ struct RecentReplicasTests {
         }
         #expect(pods[0].containerDevices != nil && pods[0].containerDevices === pods[1].containerDevices)
     }
+
+    @Test("are not kept if they are large")
+    func large() throws {
+        let known = RecentReplicas()
+        let json = Self.first.replacing(#""cpu":"1""#, with: #""a.example/gpu":"1""#)
+            .replacing("t1", with: String(repeating: "t", count: RecentReplicas.podBytesMax))
+        let pods = try [json, json].map { PodDescription(try pod($0, isEncoded: true), known: known) }
+        #expect(pods[0].containerDevices != nil && pods[0].containerDevices !== pods[1].containerDevices)
+    }
 }

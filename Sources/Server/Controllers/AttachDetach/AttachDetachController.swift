@@ -23,14 +23,14 @@ public struct AttachDetachController: Controller {
     private let memory = Memory()
 
     /// Pods that use volumes of drivers, by their node.
-    private static let podNode = ObjectIndex("node-of-volumes") { object in
-        guard let pod = CoreV1.Pod(object), pod.usesDrivers, pod.holdsVolumes else { return [] }
+    private static let podNode = ObjectIndex("node-of-volumes", only: .podsWithStorage) { object in
+        guard let pod = CoreV1.Pod(object), pod.holdsVolumes else { return [] }
         return [pod.spec.nodeName]
     }
 
     /// Pods on nodes, by the claims and the disks that they use.
-    private static let podVolume = ObjectIndex("volume-on-node") { object in
-        guard let pod = CoreV1.Pod(object), pod.usesDrivers, pod.holdsVolumes else { return [] }
+    private static let podVolume = ObjectIndex("volume-on-node", only: .podsWithStorage) { object in
+        guard let pod = CoreV1.Pod(object), pod.holdsVolumes else { return [] }
         return pod.claimKeys.map(\.description) + pod.disks.compactMap(\.nameOnNode)
     }
 
@@ -60,10 +60,9 @@ public struct AttachDetachController: Controller {
     }
 
     private func follow() {
-        loop.watches(pods) { change in
+        loop.watches(pods, only: .podsWithStorage) { change in
             let pods = [change.old, change.new].compactMap { $0.flatMap { CoreV1.Pod($0) } }
-            return pods.filter { !$0.spec.nodeName.isEmpty && $0.usesDrivers }
-                .map { ObjectKey(name: $0.spec.nodeName) }
+            return pods.filter { !$0.spec.nodeName.isEmpty }.map { ObjectKey(name: $0.spec.nodeName) }
         }
         loop.watches(nodes) { change in
             let states = [change.old, change.new].map { $0.flatMap { CoreV1.Node($0) }.map(AttachmentState.init) }
@@ -219,12 +218,6 @@ extension CoreV1.Pod {
     /// Disks that the pod names itself.
     fileprivate var disks: [CoreV1.PersistentVolume] {
         spec.volumes.compactMap { $0.volumeSource.migrated(name: $0.name, inNamespace: metadata.namespace) }
-    }
-
-    /// Whether drivers may have to attach volumes for the pod.
-    fileprivate var usesDrivers: Bool {
-        // Most pods have only the projected volume with their token, and this is asked at each of their changes.
-        spec.volumes.contains { $0.volumeSource.projected == nil } && (!claimKeys.isEmpty || !disks.isEmpty)
     }
 
     /// Whether the pod is on a node and may still use its volumes.

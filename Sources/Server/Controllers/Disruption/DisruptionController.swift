@@ -154,7 +154,7 @@ extension Informer {
 extension CoreV1.Pod {
     /// Returns whether the two states of a pod are equal for all budgets.
     fileprivate func countsLike(_ other: CoreV1.Pod) -> Bool {
-        metadata.uid == other.metadata.uid && MetadataField.labels.isSame(in: tree, other.tree)
+        metadata.uid == other.metadata.uid && ObjectFields.labels.isSame(in: tree, other.tree)
             && isReady == other.isReady
             && metadata.isBeingDeleted == other.metadata.isBeingDeleted
             && metadata.controllerReference == other.metadata.controllerReference

@@ -56,7 +56,7 @@ struct ServiceWatch: Sendable {
 extension CoreV1.Pod {
     /// Returns whether the two states of a pod are equal for all services.
     fileprivate func looksAlike(_ other: CoreV1.Pod) -> Bool {
-        MetadataField.labels.isSame(in: tree, other.tree) && isReady == other.isReady
+        ObjectFields.labels.isSame(in: tree, other.tree) && isReady == other.isReady
             && metadata.isBeingDeleted == other.metadata.isBeingDeleted
             && status.podIPs == other.status.podIPs && status.podIP == other.status.podIP
             && spec.nodeName == other.spec.nodeName && hasEnded == other.hasEnded

@@ -13,7 +13,7 @@ struct JobPodUntracking: Sendable {
         loop = ControllerLoop(context, queue: "job-orphan-pod", workersMin: 128)
         writer = Writer(context)
         self.pods = pods
-        loop.watches(pods.objects) { change in
+        loop.watches(pods.objects, only: .trackedPods) { change in
             guard let pod = change.new.flatMap(CoreV1.Pod.init), pod.isTracked else { return [] }
             let job = pod.tree.controller(of: BatchV1.Job.messageType)
             return job.map(pods.owners.contains) == true ? [] : [change.key]

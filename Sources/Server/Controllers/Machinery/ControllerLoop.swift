@@ -10,6 +10,7 @@ import Wire
 final class ControllerLoop: Sendable {
     private struct Feed {
         let informer: Informer
+        var filter: ObjectFilter?
         let keys: @Sendable (ObjectChange) -> [ObjectKey]
         /// How long the keys of a change wait, so that further changes are handled with it.
         var delay: @Sendable (ObjectChange) -> Duration = { _ in .zero }
@@ -43,14 +44,14 @@ final class ControllerLoop: Sendable {
     /// Enqueues the owner of an object when the object changes, and an owner that may adopt it.
     @discardableResult
     func owns<Owner, Object>(_ objects: ControlledObjects<Owner, Object>) -> ControllerLoop {
-        watches(objects.objects, keys: objects.owners(of:))
+        watches(objects.objects, only: objects.filter, keys: objects.owners(of:))
     }
 
     /// As ``owns(_:)``, for controllers that look at all of an owner's objects each time. Owners of many objects wait a
     /// little, so that the cost of a change does not grow with their number.
     @discardableResult
     func ownsMany<Owner, Object>(_ objects: ControlledObjects<Owner, Object>) -> ControllerLoop {
-        let feed = Feed(informer: objects.objects, keys: objects.owners(of:)) {
+        let feed = Feed(informer: objects.objects, filter: objects.filter, keys: objects.owners(of:)) {
             Self.delay(objectCount: objects.countControlled(with: $0.object))
         }
         feeds.withLock { $0.append(feed) }
@@ -80,11 +81,13 @@ final class ControllerLoop: Sendable {
     ///
     /// `keys` may read other informers before their first list is complete, and miss objects. These objects must
     /// enqueue the same keys when they arrive.
+    ///
+    /// - Parameter filter: Skips a change unless the object's old or new state passes it.
     @discardableResult
     func watches(
-        _ informer: Informer, keys: @escaping @Sendable (ObjectChange) -> [ObjectKey]
+        _ informer: Informer, only filter: ObjectFilter? = nil, keys: @escaping @Sendable (ObjectChange) -> [ObjectKey]
     ) -> ControllerLoop {
-        feeds.withLock { $0.append(Feed(informer: informer, keys: keys)) }
+        feeds.withLock { $0.append(Feed(informer: informer, filter: filter, keys: keys)) }
         return self
     }
 
@@ -101,7 +104,7 @@ final class ControllerLoop: Sendable {
         let feeds = self.feeds.withLock { $0 }
         // Handlers are added before the first list, so that all loops share its decoded objects.
         let handlers = feeds.map { feed in
-            let id = feed.informer.onChange { [workers] change in
+            let id = feed.informer.onChange(only: feed.filter) { [workers] change in
                 for key in feed.keys(change) { workers.add(key, after: feed.delay(change)) }
             }
             return (feed.informer, id)
@@ -134,6 +137,7 @@ final class ControllerLoop: Sendable {
     private func addAll(_ feeds: [Feed]) {
         for feed in feeds {
             feed.informer.forEachObject { object in
+                guard feed.filter?.passes(object) ?? true else { return }
                 for key in feed.keys(ObjectChange(old: nil, new: object)) { workers.add(key) }
             }
         }

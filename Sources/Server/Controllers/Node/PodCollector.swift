@@ -21,8 +21,8 @@ public final class PodCollector: Controller {
     /// Stands for all pods that have ended. No node has this name.
     private static let endedPods = ObjectKey(name: "*")
     private static let endedPeriod = Duration.seconds(20)
-    private static let ended = ObjectIndex("ended") { object in
-        CoreV1.Pod(object)?.hasEnded == true ? [""] : []
+    private static let ended = ObjectIndex("ended", reading: ObjectFields("status.phase", of: CoreV1.Pod.messageType)) {
+        CoreV1.Pod($0)?.hasEnded == true ? [""] : []
     }
 
     /// Nodes that are not ready, and of which an operator has said that their pods no longer run.

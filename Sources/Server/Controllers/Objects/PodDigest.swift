@@ -62,10 +62,19 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
     let isReady: Bool
     let isBound: Bool
 
-    init(_ object: Message, _ stored: StoredObject) {
+    static let keptFields: ObjectFields = .labels
+
+    init(_ object: Message, _ stored: StoredObject) { self.init(object, stored, labels: object.objectMeta.labels) }
+
+    mutating func update(_ object: Message, _ stored: StoredObject, changed: ObjectFields) {
+        self = PodDigest(object, stored, labels: changed.isDisjoint(with: .labels) ? labels : object.objectMeta.labels)
+    }
+
+    private init(_ object: Message, _ stored: StoredObject, labels: [String: String]) {
         let pod = CoreV1.Pod(object) ?? CoreV1.Pod()
         let (metadata, status) = (pod.metadata, pod.status)
-        (details, labels) = (Details(pod, stored), metadata.labels)
+        details = Details(pod, stored)
+        self.labels = labels
         (phase, isBeingDeleted) = (status.phase, metadata.isBeingDeleted)
         created = metadata.creationTimestamp ?? Timestamp(seconds: 0)
         isBound = !pod.spec.nodeName.isEmpty

@@ -35,7 +35,8 @@ extension ObjectIndex {
     static let label = ObjectIndex("label", reading: .labels) { object in SelectorKey.all(of: object).map(\.text) }
 
     /// Objects without a controller, by each of their labels.
-    static let uncontrolledLabel = ObjectIndex("uncontrolled-label", reading: .labels, .ownerReferences) { object in
+    static let uncontrolledLabel = ObjectIndex("uncontrolled-label", reading: .labels.union(.ownerReferences)) {
+        object in
         let isControlled = object.objectMeta.controllerReference != nil
         return isControlled ? [] : SelectorKey.all(of: object).map(\.text)
     }

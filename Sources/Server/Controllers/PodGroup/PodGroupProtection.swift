@@ -19,7 +19,7 @@ public struct PodGroupProtection: Controller {
         loop.watches(groups) { change in
             change.new?.objectMeta.isBeingDeleted == true ? [change.key] : []
         }
-        loop.watches(pods) { change in
+        loop.watches(pods, only: .podsInGroups) { change in
             let left = Set(change.old.map(ObjectIndex.podGroup.values) ?? [])
                 .subtracting(change.new.map(ObjectIndex.podGroup.values) ?? [])
             return left.isEmpty ? [] : Self.group(of: change.old)
@@ -47,7 +47,7 @@ public struct PodGroupProtection: Controller {
 
 extension ObjectIndex {
     /// The pods that have not ended, by their group.
-    static let podGroup = ObjectIndex("pod-group") { object in
+    static let podGroup = ObjectIndex("pod-group", only: .podsInGroups) { object in
         guard let pod = CoreV1.Pod(object), let group = pod.spec.schedulingGroup?.podGroupName, !pod.hasEnded else {
             return []
         }

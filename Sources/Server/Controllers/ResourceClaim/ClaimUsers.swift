@@ -6,7 +6,7 @@ import Wire
 
 extension ObjectIndex {
     /// Pods on nodes by the claims that they use.
-    static let placedByClaim = ObjectIndex("claim-of-placed-pod") { object in
+    static let placedByClaim = ObjectIndex("claim-of-placed-pod", only: .podsWithDevices) { object in
         guard let pod = CoreV1.Pod(object), case let names = pod.claimNames, !names.isEmpty,
             !pod.spec.nodeName.isEmpty, pod.needsClaims
         else { return [] }

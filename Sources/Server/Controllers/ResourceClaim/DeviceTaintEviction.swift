@@ -37,7 +37,7 @@ public struct DeviceTaintEviction: Controller {
             return claims.objects(Self.pool, slice.poolKey).map { ObjectKey(of: $0) }
         }
         // A claim is reserved for a pod before the pod has its node.
-        loop.watches(pods) { change in
+        loop.watches(pods, only: .podsWithDevices) { change in
             guard let pod = change.new.flatMap(CoreV1.Pod.init), !pod.spec.nodeName.isEmpty else { return [] }
             return pod.claimNames.map { ObjectKey(namespace: change.key.namespace, name: $0) }
         }

@@ -8,7 +8,7 @@ import Wire
 public struct ResourceClaimController: Controller {
     public static let name = "resource-claim-controller"
     /// Pods by the templates that they name.
-    private static let template = ObjectIndex("claim-template") { object in
+    private static let template = ObjectIndex("claim-template", only: .podsWithDevices) { object in
         guard let pod = CoreV1.Pod(object) else { return [] }
         let names = Set(pod.spec.resourceClaims.compactMap(\.resourceClaimTemplateName))
         return names.map { ObjectKey(namespace: pod.metadata.namespace, name: $0).description }
@@ -37,7 +37,7 @@ public struct ResourceClaimController: Controller {
         let hasGroups = context.settings.optionalAPIs.features.has(.draWorkloadResourceClaims)
         groups = hasGroups ? context.informers.informer(SchedulingV1alpha2.PodGroup.messageType) : nil
         makingForGroups = ControllerLoop(context, queue: "resource-claim-podgroup")
-        making.watches(pods) { change in
+        making.watches(pods, only: .podsWithDevices) { change in
             let needsWork = change.new.map {
                 !Self.template.values($0).isEmpty || !ObjectIndex.placedByClaim.values($0).isEmpty
             }
@@ -56,7 +56,7 @@ public struct ResourceClaimController: Controller {
         // The pod's status names the claim once it exists.
         making.watches(claims) { Self.owner(of: $0, kind: "Pod") }
         releasing.watches(claims) { $0.new == nil ? [] : [$0.key] }
-        releasing.watches(pods) { change in
+        releasing.watches(pods, only: .podsWithDevices) { change in
             guard let pod = CoreV1.Pod(change.object), change.new == nil || !pod.needsClaims else { return [] }
             return pod.claimNames.map { ObjectKey(namespace: change.key.namespace, name: $0) }
         }

@@ -38,7 +38,7 @@ public struct ResourceQuotaController: Controller {
             let states = [change.old, change.new].compactMap { $0.flatMap(CoreV1.ResourceQuota.init) }
             return states.count == 2 && states[0].spec == states[1].spec ? [] : [change.key]
         }
-        loop.watches(pods) { change in
+        loop.watches(pods, only: .podsBeingDeleted) { change in
             guard change.new == nil, let pod = change.old.flatMap(CoreV1.Pod.init),
                 pod.timeInQuotas(at: time.now).map({ $0 < .zero }) == true
             else { return [] }
@@ -49,7 +49,7 @@ public struct ResourceQuotaController: Controller {
                 change.new == nil && change.old.flatMap(ResourceV1.ResourceClaim.init)?.podOfResources != nil
             return wasForPod ? quotas.keys(in: change.key.namespace) : []
         }
-        podLoop.watches(pods) { change in
+        podLoop.watches(pods, only: .podsBeingDeleted) { change in
             let isEnding = change.new?.objectMeta.deletionTimestamp != nil
             return isEnding && !quotas.keys(in: change.key.namespace).isEmpty ? [change.key] : []
         }

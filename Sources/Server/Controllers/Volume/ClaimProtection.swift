@@ -27,7 +27,7 @@ public struct ClaimProtection: Controller {
             let isUnsettled = change.new.map(Protection.claim.needsReconcile) == true
             return isUnsettled ? [ObjectKey(name: change.key.namespace)] : []
         }
-        loop.watches(context.informers.informer(CoreV1.Pod.messageType)) { change in
+        loop.watches(context.informers.informer(CoreV1.Pod.messageType), only: .podsWithStorage) { change in
             let isReplaced = change.old?.objectMeta.uid != change.new?.objectMeta.uid
             guard isReplaced || change.object.objectMeta.isBeingDeleted else { return [] }
             let pods = [change.old, change.new].compactMap { $0.flatMap(CoreV1.Pod.init) }

@@ -17,7 +17,7 @@ public struct EphemeralVolumes: Controller {
         writer = Writer(context)
         pods = context.informers.informer(CoreV1.Pod.messageType)
         claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType)
-        loop.watches(pods) { change in
+        loop.watches(pods, only: .podsWithStorage) { change in
             guard change.old == nil, let pod = change.new.flatMap({ CoreV1.Pod($0) }) else { return [] }
             return pod.spec.volumes.contains { $0.volumeSource.ephemeral != nil } ? [change.key] : []
         }

@@ -60,7 +60,7 @@ public struct VolumeBinder: Controller {
             return [change.key] + waiting.map { ObjectKey(of: $0) }
         }
         loop.watches(pods) { change in VolumeRecycler.volume(of: change.key).map { [$0] } ?? [] }
-        loop.watches(pods) { change in
+        loop.watches(pods, only: .podsWithStorage) { change in
             // A claim's event names the pods that it waits for.
             guard change.old == nil, let pod = CoreV1.Pod(change.object), pod.spec.nodeName.isEmpty else { return [] }
             return pod.spec.volumes.compactMap { $0.claimName(inPod: pod.metadata.name) }

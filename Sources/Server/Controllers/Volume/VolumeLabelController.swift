@@ -18,7 +18,7 @@ public final class VolumeLabelController: Controller {
     private let labels = Mutex(VolumeLabels())
 
     /// Pods by the names of their claims.
-    private static let byClaim = ObjectIndex("selinux-warning-claim") { object in
+    private static let byClaim = ObjectIndex("selinux-warning-claim", only: .podsWithStorage) { object in
         CoreV1.Pod(object).map { pod in claimNames(pod).values.map { "\(pod.metadata.namespace)/\($0)" } } ?? []
     }
 

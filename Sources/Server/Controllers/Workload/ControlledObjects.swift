@@ -14,9 +14,16 @@ struct ControlledObjects<Owner: SelectingKind, Object: MessageView>: Sendable {
         objects = informers.informer(Object.messageType, .controller, .uncontrolledLabel)
     }
 
+    /// Excludes the objects that a controller of another kind has.
+    var filter: ObjectFilter {
+        ObjectFilter("claimable-by-\(Owner.messageType.kind)", reading: .ownerReferences) { object in
+            (object.objectMeta.controllerReference?.kind ?? Owner.messageType.kind) == Owner.messageType.kind
+        }
+    }
+
     /// The owners to reconcile after a change of an object: its controller, or those that may adopt it.
     func owners(of change: ObjectChange) -> [ObjectKey] {
-        if let old = change.old, let new = change.new, MetadataField.ownerReferences.isSame(in: old, new) {
+        if let old = change.old, let new = change.new, ObjectFields.ownerReferences.isSame(in: old, new) {
             return new.controller(of: Owner.messageType).map { [$0] } ?? keys(selecting: new)
         }
         let controllers = [change.old, change.new].compactMap { $0?.controller(of: Owner.messageType) }

@@ -24,6 +24,8 @@ final class RecentReplicas: Sendable {
     private static let ownersMax: Int = 256
     /// A binding adds the labels of the node's zone, so the pods of one owner have several sets of labels.
     private static let entriesOfOwnerMax: Int = 4
+    /// An entry holds its pod, also after the pod's deletion. All entries together take at most 32 MB.
+    static let podBytesMax: Int = 32 * 1024
 
     /// The fields in which replicas differ, and that no trait depends on.
     private static let ofSpec: FieldNumbers = numbers(
@@ -38,6 +40,7 @@ final class RecentReplicas: Sendable {
         let known: [Entry] = entries.withLock { $0[owner] } ?? []
         if let entry = known.last(where: { Self.haveSameTraits($0.pod, pod) }) { return entry.traits }
         let entry: Entry = Entry(pod: pod, traits: ReplicaTraits(pod))
+        guard ObjectCodec.bytes(pod.tree).count <= Self.podBytesMax else { return entry.traits }
         entries.withLock { entries in
             if known.isEmpty, entries.count >= Self.ownersMax { entries = [:] }
             entries[owner] = known.suffix(Self.entriesOfOwnerMax - 1) + [entry]
@@ -49,7 +52,7 @@ final class RecentReplicas: Sendable {
         func areSame(_ containers: [CoreV1.Container], _ others: [CoreV1.Container]) -> Bool {
             containers.elementsEqual(others) { $0.tree.equals($1.tree, except: ofContainer) }
         }
-        guard MetadataField.labels.isSame(in: one.tree, other.tree), one.metadata.namespace == other.metadata.namespace
+        guard ObjectFields.labels.isSame(in: one.tree, other.tree), one.metadata.namespace == other.metadata.namespace
         else { return false }
         let spec: CoreV1.PodSpec = one.spec
         let others: CoreV1.PodSpec = other.spec

@@ -189,6 +189,19 @@ extension ByteCursor {
         return equals(one.position..<one.end, other, other.position..<other.end)
     }
 
+    /// Returns those of some fields whose bytes differ in another canonical message.
+    func fields(_ numbers: FieldNumbers, differingFrom other: ByteCursor) -> FieldNumbers {
+        var one: ByteCursor = self
+        var other: ByteCursor = other
+        var differing: FieldNumbers = FieldNumbers()
+        for number in numbers {
+            _ = one.seek(number)
+            _ = other.seek(number)
+            if !equals(one.skip(upTo: number + 1), other, other.skip(upTo: number + 1)) { differing.insert(number) }
+        }
+        return differing
+    }
+
     /// Moves past the fields with lower numbers, and returns their range.
     private mutating func skip(upTo number: Int) -> Range<Int> {
         let start: Int = position

@@ -16,9 +16,15 @@ public final class Informer: Sendable {
     /// Identifies a handler for ``remove(_:)``.
     public struct HandlerID: Hashable, Sendable { let number: UInt64 }
 
+    fileprivate struct Subscriber {
+        let id: HandlerID
+        let filter: FilterSet
+        let handler: Handler
+    }
+
     fileprivate struct State {
         var cache = ObjectCache()
-        var handlers: [HandlerID: Handler] = [:]
+        var handlers: [Subscriber] = []
         var handlerCount: UInt64 = 0
         var isSynced = false
         var waiting = WaitingTasks()
@@ -57,14 +63,17 @@ public final class Informer: Sendable {
     ///
     /// If the handler is added while the copy is updated, it may receive a change and the resulting object in either
     /// order.
+    ///
+    /// - Parameter filter: Skips a change unless the object's old or new state passes it.
     @discardableResult
-    public func onChange(_ handler: @escaping Handler) -> HandlerID {
+    public func onChange(only filter: ObjectFilter? = nil, _ handler: @escaping Handler) -> HandlerID {
         let handler = guarded(handler)
         let (id, known) = state.withLock { state in
             state.handlerCount += 1
             let id = HandlerID(number: state.handlerCount)
-            state.handlers[id] = handler
-            return (id, state.cache.objects())
+            let member: FilterSet = state.cache.add(filter)
+            state.handlers.append(Subscriber(id: id, filter: member, handler: handler))
+            return (id, state.cache.objects(passing: member))
         }
         for object in known { handler(ObjectChange(old: nil, new: object.knownTree)) }
         return id
@@ -82,7 +91,7 @@ public final class Informer: Sendable {
     }
 
     /// Removes a handler.
-    public func remove(_ id: HandlerID) { state.withLock { $0.handlers[id] = nil } }
+    public func remove(_ id: HandlerID) { state.withLock { $0.handlers.removeAll { $0.id == id } } }
 
     /// Adds `index`, which ``objects(_:_:)`` needs.
     public func addIndex(_ index: ObjectIndex) { state.withLock { $0.cache.add(index) } }
@@ -129,7 +138,7 @@ public final class Informer: Sendable {
             (try body(&state.cache), state.handlers)
         }
         guard let change else { return nil }
-        for handler in handlers.values { handler(change) }
+        for subscriber in handlers where change.filters.contains(subscriber.filter) { subscriber.handler(change) }
         return change.key
     }
 }

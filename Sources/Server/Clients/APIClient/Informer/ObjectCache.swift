@@ -9,24 +9,39 @@ public import Wire
 struct ObjectCache: Sendable {
     private typealias Slot = Int32
 
+    /// A state of an object, and the filters that it passes.
+    private struct Version {
+        let tree: Message
+        let filters: FilterSet
+    }
+
     /// The slots of the objects with each index value.
     private struct IndexEntries: Sendable {
         let index: ObjectIndex
+        let filter: FilterSet
         var slots: [String: Set<Slot>] = [:]
 
-        mutating func insert(_ tree: Message, _ slot: Slot) {
-            for value in index.values(tree) { slots[value, default: []].insert(slot) }
+        private func values(_ version: Version) -> [String] {
+            version.filters.contains(filter) ? index.values(version.tree) : []
         }
 
-        mutating func move(_ slot: Slot, from old: Message, to new: Message) {
-            if index.isUnchanged(from: old, to: new) { return }
-            let (before, after) = (index.values(old), index.values(new))
+        mutating func insert(_ version: Version, _ slot: Slot) {
+            for value in values(version) { slots[value, default: []].insert(slot) }
+        }
+
+        mutating func move(_ slot: Slot, from old: Version, to new: Version, changed: ObjectFields) {
+            let passes: Bool = new.filters.contains(filter)
+            if passes == old.filters.contains(filter), !passes || index.inputs?.isDisjoint(with: changed) == true {
+                assert(Set(values(old)) == Set(values(new)), "\(index.name) lacks an input")
+                return
+            }
+            let (before, after) = (values(old), values(new))
             guard before != after else { return }
             remove(before, slot)
             for value in after { slots[value, default: []].insert(slot) }
         }
 
-        mutating func remove(_ tree: Message, _ slot: Slot) { remove(index.values(tree), slot) }
+        mutating func remove(_ version: Version, _ slot: Slot) { remove(values(version), slot) }
 
         private mutating func remove(_ values: [String], _ slot: Slot) {
             for value in values {
@@ -41,6 +56,9 @@ struct ObjectCache: Sendable {
     private var byKey: [ObjectKey: Slot] = [:]
     private var indexes: [IndexEntries] = []
     private var digests: [any DigestColumn] = []
+    private var filters: FilterResults = FilterResults()
+    /// The fields that filters, indexes and digests read. Each change is compared in them once.
+    private var inputs: ObjectFields = ObjectFields()
     private var recent = RecentObjects()
     /// Known objects that the current list has not returned yet.
     private var unlisted: Set<ObjectKey> = []
@@ -53,11 +71,25 @@ struct ObjectCache: Sendable {
     /// Adds `index`, and fills it with the existing objects.
     mutating func add(_ index: ObjectIndex) {
         guard !indexes.contains(where: { $0.index == index }) else { return }
-        var entries = IndexEntries(index: index)
+        var entries = IndexEntries(index: index, filter: add(index.filter))
         for slot in byKey.values {
-            if let object = slots[Int(slot)] { entries.insert(object.knownTree, slot) }
+            guard let object = slots[Int(slot)] else { continue }
+            entries.insert(Version(tree: object.knownTree, filters: filters[slot]), slot)
         }
         indexes.append(entries)
+        inputs = inputs.union(index.inputs ?? ObjectFields())
+    }
+
+    /// Adds `filter`, and applies it to the existing objects. Returns its member of ``ObjectChange/filters``.
+    mutating func add(_ filter: ObjectFilter?) -> FilterSet {
+        guard let filter else { return .unfiltered }
+        if let known = filters.member(filter) { return known }
+        let member: FilterSet = filters.add(filter)
+        for slot in byKey.values {
+            if let object = slots[Int(slot)], filter.passes(object.knownTree) { filters[slot].insert(member) }
+        }
+        inputs = inputs.union(filter.inputs)
+        return member
     }
 
     /// Adds digests of a type, also of the existing objects.
@@ -65,9 +97,10 @@ struct ObjectCache: Sendable {
         guard !digests.contains(where: { $0 is Digests<Digest> }) else { return }
         var column = Digests<Digest>()
         for slot in byKey.values {
-            if let object = slots[Int(slot)] { column.set(slot, object.knownTree, object) }
+            if let object = slots[Int(slot)] { column.insert(slot, object.knownTree, object) }
         }
         digests.append(column)
+        inputs = inputs.union(Digest.keptFields)
     }
 
     func contains(_ key: ObjectKey) -> Bool { byKey[key] != nil }
@@ -75,6 +108,10 @@ struct ObjectCache: Sendable {
     func object(_ key: ObjectKey) -> StoredObject? { byKey[key].flatMap { slots[Int($0)] } }
 
     func objects() -> [StoredObject] { slots.compactMap { $0 } }
+
+    func objects(passing filter: FilterSet) -> [StoredObject] {
+        slots.indices.compactMap { filters[Slot($0)].contains(filter) ? slots[$0] : nil }
+    }
 
     /// The number of objects with `value`.
     func count(_ index: ObjectIndex, _ value: String) -> Int {
@@ -125,7 +162,9 @@ struct ObjectCache: Sendable {
     mutating func remove(_ last: StoredObject) throws(APIError) -> ObjectChange? {
         let tree = try last.tree()
         revision = max(revision, last.resourceVersion)
-        return remove(ObjectKey(of: tree)).map { _ in ObjectChange(old: tree, new: nil) }
+        return remove(ObjectKey(of: tree)).map {
+            ObjectChange(old: tree, new: nil, filters: $0.filters.union(filters.passed(by: tree)))
+        }
     }
 
     /// Records that the watch has sent all changes up to `bookmark`.
@@ -146,7 +185,7 @@ extension ObjectCache {
     /// Removes one object that the completed list did not return, and returns the change; nil if there is none left.
     mutating func removeUnlisted() -> ObjectChange? {
         while let key = unlisted.popFirst() {
-            if let old = remove(key) { return ObjectChange(old: old, new: nil) }
+            if let old = remove(key) { return ObjectChange(old: old.tree, new: nil, filters: old.filters) }
         }
         return nil
     }
@@ -163,31 +202,36 @@ extension ObjectCache {
             let slot = free.popLast() ?? Slot(slots.count)
             if Int(slot) == slots.count { slots.append(nil) }
             byKey[key] = slot
-            for place in indexes.indices { indexes[place].insert(tree, slot) }
-            set(slot, object, tree, byteCount)
-            return ObjectChange(old: nil, new: tree)
+            let new = Version(tree: tree, filters: filters.passed(by: tree))
+            for place in indexes.indices { indexes[place].insert(new, slot) }
+            for place in digests.indices { digests[place].insert(slot, tree, object) }
+            set(slot, object, new.filters, byteCount)
+            return ObjectChange(old: nil, new: tree, filters: new.filters)
         }
         guard stored.resourceVersion < object.resourceVersion else { return nil }
-        let old = stored.knownTree
-        for place in indexes.indices { indexes[place].move(slot, from: old, to: tree) }
-        set(slot, object, tree, byteCount)
-        return ObjectChange(old: old, new: tree)
+        let old = Version(tree: stored.knownTree, filters: filters[slot])
+        let changed: ObjectFields = inputs.differing(in: old.tree, tree)
+        let new = Version(tree: tree, filters: filters.passed(by: tree, replacing: slot, changed: changed))
+        for place in indexes.indices { indexes[place].move(slot, from: old, to: new, changed: changed) }
+        for place in digests.indices { digests[place].update(slot, tree, object, changed: changed) }
+        set(slot, object, new.filters, byteCount)
+        return ObjectChange(old: old.tree, new: tree, filters: old.filters.union(new.filters))
     }
 
-    private mutating func set(_ slot: Slot, _ object: StoredObject, _ tree: Message, _ byteCount: Int) {
+    private mutating func set(_ slot: Slot, _ object: StoredObject, _ passed: FilterSet, _ byteCount: Int) {
         slots[Int(slot)] = object
-        for place in digests.indices { digests[place].set(slot, tree, object) }
+        filters[slot] = passed
         guard byteCount > 0 else { return }
         for outdated in recent.record(slot, bytes: byteCount) {
             slots[Int(outdated)] = slots[Int(outdated)]?.packed
         }
     }
 
-    private mutating func remove(_ key: ObjectKey) -> Message? {
+    private mutating func remove(_ key: ObjectKey) -> Version? {
         guard let slot = byKey.removeValue(forKey: key), let stored = slots[Int(slot)] else {
             return nil
         }
-        let old = stored.knownTree
+        let old = Version(tree: stored.knownTree, filters: filters[slot])
         for place in indexes.indices { indexes[place].remove(old, slot) }
         for place in digests.indices { digests[place].remove(slot) }
         slots[Int(slot)] = nil

@@ -7,17 +7,32 @@ public protocol ObjectDigest: Sendable {
     /// - Parameter stored: The same object as bytes, from which rarely used fields can be read.
     init(_ object: Message, _ stored: StoredObject)
 
+    /// The fields whose values ``update(_:_:changed:)`` can keep.
+    static var keptFields: ObjectFields { get }
+
+    /// Becomes the digest of the object's next version.
+    ///
+    /// - Parameter changed: Includes the ``keptFields`` that differ in that version.
+    mutating func update(_ object: Message, _ stored: StoredObject, changed: ObjectFields)
+
     /// Replaces values that another digest has too by those of the other, so that they are in memory only once.
     mutating func share(with other: Self)
 }
 
 extension ObjectDigest {
+    public static var keptFields: ObjectFields { ObjectFields() }
+
+    public mutating func update(_ object: Message, _ stored: StoredObject, changed: ObjectFields) {
+        self = Self(object, stored)
+    }
+
     public mutating func share(with other: Self) {}
 }
 
 /// The digests of one type, by slot.
 protocol DigestColumn: Sendable {
-    mutating func set(_ slot: Int32, _ object: Message, _ stored: StoredObject)
+    mutating func insert(_ slot: Int32, _ object: Message, _ stored: StoredObject)
+    mutating func update(_ slot: Int32, _ object: Message, _ stored: StoredObject, changed: ObjectFields)
     mutating func remove(_ slot: Int32)
 }
 
@@ -28,18 +43,18 @@ struct Digests<Digest: ObjectDigest>: DigestColumn {
     private var newest: [Int: Int32] = [:]
     private static var ownersMax: Int { 1024 }
 
-    mutating func set(_ slot: Int32, _ object: Message, _ stored: StoredObject) {
+    mutating func insert(_ slot: Int32, _ object: Message, _ stored: StoredObject) {
         while values.count <= slot { values.append(nil) }
         var digest = Digest(object, stored.packed)
-        if let before = values[Int(slot)] {
-            digest.share(with: before)
-        } else {
-            let owner = object.objectMeta.ownerReferences.first?.uid.hashValue ?? 0
-            if let sibling = newest[owner].flatMap({ self[$0] }) { digest.share(with: sibling) }
-            if newest.count >= Self.ownersMax { newest = [:] }
-            newest[owner] = slot
-        }
+        let owner = object.objectMeta.ownerReferences.first?.uid.hashValue ?? 0
+        if let sibling = newest[owner].flatMap({ self[$0] }) { digest.share(with: sibling) }
+        if newest.count >= Self.ownersMax { newest = [:] }
+        newest[owner] = slot
         values[Int(slot)] = digest
+    }
+
+    mutating func update(_ slot: Int32, _ object: Message, _ stored: StoredObject, changed: ObjectFields) {
+        values[Int(slot)]?.update(object, stored.packed, changed: changed)
     }
 
     mutating func remove(_ slot: Int32) { values[Int(slot)] = nil }

@@ -5,23 +5,27 @@ public import Wire
 public struct ObjectIndex: Hashable, Sendable {
     public let name: String
     public let values: @Sendable (Message) -> [String]
-    private let inputs: [MetadataField]
+    let inputs: ObjectFields?
+    let filter: ObjectFilter?
 
-    /// - Parameter inputs: All fields that `values` reads, except name and namespace. A change of others then needs no
-    ///   call. If there are none, every change has one.
-    public init(_ name: String, reading inputs: MetadataField..., values: @escaping @Sendable (Message) -> [String]) {
-        (self.name, self.inputs, self.values) = (name, inputs, values)
-    }
-
-    /// Whether two states of an object are known to have the same values.
-    func isUnchanged(from old: Message, to new: Message) -> Bool {
-        !inputs.isEmpty && inputs.allSatisfy { $0.isSame(in: old, new) }
+    /// - Parameters:
+    ///   - inputs: All fields that `values` reads, except name and namespace. A change of others then needs no call. If
+    ///     nil, every change has one.
+    ///   - filter: Objects that do not pass it have no values.
+    public init(
+        _ name: String, reading inputs: ObjectFields? = nil, only filter: ObjectFilter? = nil,
+        values: @escaping @Sendable (Message) -> [String]
+    ) {
+        self.name = name
+        self.inputs = inputs
+        self.filter = filter
+        self.values = values
     }
 
     public static func == (a: Self, b: Self) -> Bool { a.name == b.name }
     public func hash(into hasher: inout Hasher) { hasher.combine(name) }
 
-    public static let namespace = ObjectIndex("namespace") { [$0.objectMeta.namespace] }
+    public static let namespace = ObjectIndex("namespace", reading: ObjectFields()) { [$0.objectMeta.namespace] }
 
     /// Objects by the uid of their controller.
     public static let controller = ObjectIndex("controller", reading: .ownerReferences) { object in
@@ -36,7 +40,8 @@ public struct ObjectIndex: Hashable, Sendable {
     }
 
     /// Pods by the node they are bound to.
-    public static let node = ObjectIndex("node") { object in
+    public static let node = ObjectIndex("node", reading: ObjectFields("spec.nodeName", of: CoreV1.Pod.messageType)) {
+        object in
         let node = CoreV1.Pod(object)?.spec.nodeName ?? ""
         return node.isEmpty ? [] : [node]
     }

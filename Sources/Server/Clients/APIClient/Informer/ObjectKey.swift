@@ -35,8 +35,13 @@ public struct ObjectChange: Sendable {
     /// Nil if the object was deleted.
     public let new: Message?
     public let key: ObjectKey
+    /// The informer's filters that the old or the new state passes.
+    let filters: FilterSet
 
-    public init(old: Message?, new: Message?) {
+    public init(old: Message?, new: Message?) { self.init(old: old, new: new, filters: .unfiltered) }
+
+    init(old: Message?, new: Message?, filters: FilterSet) {
+        self.filters = filters
         guard let object = new ?? old else { preconditionFailure("a change of nothing") }
         key = ObjectKey(of: object)
         self.old = old
