@@ -79,6 +79,10 @@ class MixedCluster(Machine):
             [self.ports[name]] = free_ports(1)
             flags = self.controller_flags("10.128.0.0/9") if name == CONTROLLERS else self.scheduler_flags()
             flags += [*LEASE_FLAGS, f"--secure-port={self.ports[name]}"]
+        if (name, maker) == (CONTROLLERS, "kubernetes"):
+            # It counts a new object from a cache that lags after a restart of the API server, and corrects the
+            # quota only at the next resync, which is five minutes by default.
+            flags.append("--resource-quota-sync-period=5s")
         self.running[name] = self.launch(name, maker, *flags, *extra)
         self.until(lambda: self.is_ready() if name == SERVER else self.healthy(self.ports[name], "/healthz"))
         if name != SERVER and old:
