@@ -17,7 +17,8 @@ extension ByteWriter {
     /// Writes an object up to its resourceVersion, and returns the offset of the bytes that must follow unchanged.
     private mutating func appendHead(ofObject bytes: RawSpan, resourceVersion: Int64) throws(ProtobufError) -> Int {
         try bytes.withCursor { (cursor) throws(ProtobufError) in
-            let (part, insertion) = try ByteWriter.splice(cursor)
+            let part: Range<Int> = try ByteWriter.metadata(in: cursor)
+            let insertion: Int = try ByteWriter.resourceVersionOffset(in: cursor.subrange(part))
             let digits = ByteWriter.digits(resourceVersion)
             appendTag(ObjectMetaNumbers.metadata, WireType.lengthDelimited)
             appendVarint(UInt64(part.count + 2 + digits))
@@ -30,31 +31,35 @@ extension ByteWriter {
     }
 
     /// The size of the output of ``appendObject(_:resourceVersion:)``.
+    ///
+    /// - Complexity: O(1)
     static func objectSize(_ bytes: RawSpan, resourceVersion: Int64) throws(ProtobufError) -> Int {
         try bytes.withCursor { (cursor) throws(ProtobufError) in
-            let (part, _) = try splice(cursor)
+            let part: Range<Int> = try metadata(in: cursor)
             let inner = part.count + 2 + digits(resourceVersion)
             return 1 + varintSize(UInt64(inner)) + inner + cursor.end - part.upperBound
         }
     }
 
-    /// The range of the metadata's content, and the offset in it at which resourceVersion is inserted.
-    private static func splice(_ bytes: ByteCursor) throws(ProtobufError)
-        -> (metadata: Range<Int>, insertion: Int)
-    {
-        var cursor = bytes
-        guard !cursor.isAtEnd, case let tag = try cursor.tag(),
-            tag.number == ObjectMetaNumbers.metadata
-        else { return (bytes.position..<bytes.position, bytes.position) }
-        let part = try cursor.delimited(tag)
-        var inner = bytes.subrange(part)
-        while !inner.isAtEnd {
-            let start = inner.position
-            let tag = try inner.tag()
-            if tag.number >= ObjectMetaNumbers.resourceVersion { return (part, start) }
-            try inner.skip(tag)
+    /// The range of the metadata's content, which is empty if the object has none.
+    private static func metadata(in object: ByteCursor) throws(ProtobufError) -> Range<Int> {
+        var cursor: ByteCursor = object
+        guard !cursor.isAtEnd, case let tag = try cursor.tag(), tag.number == ObjectMetaNumbers.metadata else {
+            return object.position..<object.position
         }
-        return (part, part.upperBound)
+        return try cursor.delimited(tag)
+    }
+
+    /// The offset at which resourceVersion is inserted.
+    private static func resourceVersionOffset(in metadata: ByteCursor) throws(ProtobufError) -> Int {
+        var cursor: ByteCursor = metadata
+        while !cursor.isAtEnd {
+            let start: Int = cursor.position
+            let tag = try cursor.tag()
+            if tag.number >= ObjectMetaNumbers.resourceVersion { return start }
+            try cursor.skip(tag)
+        }
+        return cursor.end
     }
 
     private static func digits(_ number: Int64) -> Int {

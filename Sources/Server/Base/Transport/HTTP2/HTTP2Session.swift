@@ -34,6 +34,8 @@ internal import CNghttp2
 
     /// Largest frame from the client, as in kube-apiserver.
     private static let frameBytesMax = 262_144
+    /// With its header of 9 bytes, a DATA frame of this size fills one TLS record exactly.
+    private static let dataBytesMax: Int = 16_384 - 9
 
     private var raw: OpaquePointer?
     /// Set during `receive` and `send` only.
@@ -127,7 +129,7 @@ internal import CNghttp2
             else { return temporalFailure }
             let (count, isLast) = delegate.outputReady(stream)
             if count == 0 && !isLast { return Int(NGHTTP2_ERR_DEFERRED.rawValue) }
-            let taken = min(count, countMax)
+            let taken = min(count, countMax, HTTP2Session.dataBytesMax)
             unsafe flags?.pointee |= NGHTTP2_DATA_FLAG_NO_COPY.rawValue
             if isLast && taken == count {
                 unsafe flags?.pointee |= NGHTTP2_DATA_FLAG_EOF.rawValue

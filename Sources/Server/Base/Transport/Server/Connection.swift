@@ -19,7 +19,10 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     /// Plaintext bytes encrypted at a time.
     private static let fillBytesMax = 32_768
     /// Bytes written to the socket in one turn, so that other connections are served too.
-    private static let flushBytesMax = 262_144
+    private static let flushBytesMax = 196_608
+    /// The largest buffer for ciphertext that is used again. It holds a turn's bytes, which the last fill takes past
+    /// ``flushBytesMax``, so a long response needs no new buffer for each turn.
+    private static let keptBytesMax: Int = 262_144
     /// Limit for the bytes received before the handshake begins. A client sends at most one record before the
     /// server responds.
     private static let helloBytesMax = 32_768
@@ -354,7 +357,7 @@ extension Connection: DriverHost, EventLoopExecutor.Flushable {
             context.write(wrapOutboundOut(ciphertext), promise: nil)
         }
         context.flush()
-        if ciphertext.capacity <= Self.flushBytesMax {
+        if ciphertext.capacity <= Self.keptBytesMax {
             swap(&ciphertext, &executor.buffers.ciphertext)
         }
         if driver.isFinished && isDrained {
