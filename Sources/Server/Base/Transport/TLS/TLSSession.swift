@@ -9,7 +9,7 @@ import PKI
 @safe package final class TLSSession {
     /// Minimum free output capacity: for a flight of handshake messages, or the overhead of records.
     private static let outputRoomMin = 4_096
-    private static let recordBytesMax = 16_384
+    static let recordBytesMax: Int = 16_384
     /// Upper bound for the header, tag and padding of a record.
     private static let recordOverhead = 96
 
