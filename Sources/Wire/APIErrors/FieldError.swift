@@ -1,3 +1,5 @@
+import Wire
+
 /// An error in one field of an object, with Kubernetes' message.
 public struct FieldError: Error, Hashable, Sendable {
     /// The type of the error. The raw value is the reason of the cause in a Status.
@@ -46,8 +48,13 @@ public struct FieldError: Error, Hashable, Sendable {
         self.type = type
         self.field = field
         self.detail = detail
-        badValue = type.showsValue && !(value is Omitted) ? value?.rendered : nil
+        // Many errors can show the same large value.
+        badValue = type.showsValue && !(value is Omitted) && Budget.spend() ? value?.rendered : nil
+        _ = Budget.spend(steps: 20 + byteCount / 8)
     }
+
+    /// The size of its texts.
+    package var byteCount: Int { field.utf8.count + detail.utf8.count + (badValue?.utf8.count ?? 0) }
 
     /// `Invalid value: "x": must be...`, without the field.
     public var message: String {

@@ -100,6 +100,7 @@ struct AppliedFields {
         _ list: [Value], _ keys: [String], _ element: MergeSchema.Element, _ field: Field?
     ) -> FieldSet {
         var set = FieldSet()
+        guard Budget.spend(steps: 40 * list.count) else { return set }
         var seen: Set<PathElement> = []
         for (index, item) in list.enumerated() {
             guard let step = step(of: item, keys, element, "element \(index): ") else { return set }
@@ -171,7 +172,7 @@ struct AppliedFields {
     /// Records an error at the current path.
     @discardableResult
     private mutating func error(_ message: String) -> PathElement? {
-        if errors.count < InputLimits.issuesMax {
+        if errors.count < InputLimits.issuesMax, Budget.spend(bytes: 8 * path.reduce(0) { $0 + $1.text.utf8.count }) {
             errors.append(AppliedFieldError(path: path.map(\.description).joined(), message: message))
         }
         return nil

@@ -57,7 +57,10 @@ public struct ApplyConflicts: Error, Equatable {
     public var all: [Conflict] {
         owners.flatMap { manager, fields in
             var conflicts: [Conflict] = []
-            fields.forEachPath { conflicts.append(Conflict(manager: manager, field: $0)) }
+            let bytes = 8 * (manager.name.utf8.count + manager.subresource.utf8.count)
+            fields.forEachPath {
+                if Budget.spend(bytes: bytes) { conflicts.append(Conflict(manager: manager, field: $0)) }
+            }
             return conflicts
         }
     }

@@ -103,6 +103,7 @@ public struct FieldChanges: Equatable, Sendable {
     private mutating func compare(
         _ old: [Value], _ new: [Value], _ keys: [String], _ element: MergeSchema.Element
     ) {
+        guard Budget.spend(steps: 10 * (old.count + new.count)) else { return }
         let (before, after) = (old.map { $0.step(keys, element) }, new.map { $0.step(keys, element) })
         let schema = element.schema
         if before == after, after.count < 2 || Set(after).count == after.count {
@@ -116,7 +117,7 @@ public struct FieldChanges: Equatable, Sendable {
     }
 
     private func grouped(_ items: [Value], _ steps: [PathElement]) -> [PathElement: [Value]] {
-        Dictionary(zip(steps, items).map { ($0, [$1]) }, uniquingKeysWith: +)
+        zip(steps, items).reduce(into: [:]) { $0[$1.0, default: []].append($1.1) }
     }
 
     /// Items without a unique identity are compared as a whole.

@@ -18,6 +18,15 @@ public struct FieldSet: Hashable, Sendable {
         for path in paths { insert(path.map(PathElement.init(field:))[...]) }
     }
 
+    /// - Complexity: O(*n* log *n*), whereas adding one set after the other is quadratic.
+    init(unionOf sets: ArraySlice<FieldSet>) {
+        guard sets.count > 1 else {
+            self = sets.first ?? FieldSet()
+            return
+        }
+        self = FieldSet(unionOf: sets.prefix(sets.count / 2)).union(FieldSet(unionOf: sets.dropFirst(sets.count / 2)))
+    }
+
     public var isEmpty: Bool { nodes.isEmpty }
 
     /// The node of a step, or nil. O(log n).
@@ -55,12 +64,12 @@ public struct FieldSet: Hashable, Sendable {
         if isSorted { return }
         let unsorted = nodes.sorted { $0.step < $1.step }
         nodes.removeAll(keepingCapacity: true)
-        for node in unsorted {
-            if let last = nodes.last, last.step == node.step {
-                nodes[nodes.count - 1] = last.union(node)
-            } else {
-                nodes.append(node)
-            }
+        var rest = unsorted[...]
+        while let first = rest.first {
+            let same = rest.prefix { $0.step == first.step }
+            let children = same.count == 1 ? first.children : FieldSet(unionOf: same.map(\.children)[...])
+            nodes.append(Node(step: first.step, isMember: same.contains(where: \.isMember), children: children))
+            rest = rest.dropFirst(same.count)
         }
     }
 
@@ -68,6 +77,7 @@ public struct FieldSet: Hashable, Sendable {
     public func forEachPath(_ body: (String) -> Void) { forEachPath(after: "", body) }
 
     private func forEachPath(after prefix: String, _ body: (String) -> Void) {
+        guard Budget.spend(steps: 20 * nodes.count, bytes: 8 * prefix.utf8.count * nodes.count) else { return }
         for node in nodes where node.isMember { body(prefix + node.step.description) }
         for node in nodes where !node.children.isEmpty {
             node.children.forEachPath(after: prefix + node.step.description, body)
@@ -103,8 +113,8 @@ extension FieldSet {
     /// Members of both.
     public func intersection(_ other: FieldSet) -> FieldSet {
         var result = FieldSet()
-        Self.forEachPair(self, other) { one, two in
-            guard let one, let two else { return }
+        for one in nodes {
+            guard let two = other[one.step] else { continue }
             result.append(
                 one.step, isMember: one.isMember && two.isMember, one.children.intersection(two.children))
         }
@@ -125,7 +135,9 @@ extension FieldSet {
     private mutating func remove(_ other: FieldSet, withChildren: Bool) -> Bool {
         var hasChanged = false
         var emptied: [Int] = []
-        for removed in other.nodes {
+        // Each of many small sets may be compared with the same large one.
+        let candidates = other.nodes.count > 8 * nodes.count ? nodes.compactMap { other[$0.step] } : other.nodes
+        for removed in candidates {
             let index = position(of: removed.step)
             guard index < nodes.count, nodes[index].step == removed.step else { continue }
             if removed.isMember, withChildren {

@@ -61,7 +61,8 @@ extension ManagedFields {
 extension [UInt8] {
     /// Whether `fieldsV1` may contain a step. Returns true if uncertain.
     fileprivate func contains(_ step: PathElement) -> Bool {
-        guard step.kind == .field, step.text.withBytes({ $0.allSatisfy(standsInJSON) }) else { return true }
+        guard step.kind == .field, step.text.utf8.count <= 512, step.text.withBytes({ $0.allSatisfy(standsInJSON) })
+        else { return true }
         var text = step.text
         return withCursor { bytes in text.withCursor { bytes.contains($0) } }
     }

@@ -22,10 +22,16 @@ extension ManagedFields {
     public init(of object: Message, isStored: Bool) throws(ManagedFieldsError) {
         guard case .list(let list)? = object.managedFields else { return }
         entries.reserveCapacity(list.count)
+        var indices: [FieldManager: Int] = [:]
         for case .message(let message) in list {
             let entry = try Self.entry(message, isStored)
             // Of a client's entries for one manager, the last one counts.
-            if !isStored, let index = index(of: entry.manager) { entries[index] = entry } else { entries.append(entry) }
+            if !isStored, let index = indices[entry.manager.identity] {
+                entries[index] = entry
+            } else {
+                if !isStored { indices[entry.manager.identity] = entries.count }
+                entries.append(entry)
+            }
         }
     }
 

@@ -18,9 +18,11 @@ public struct FieldManager: Hashable, Sendable {
     }
 
     /// Whether both are the same manager, which has one entry. A manager may apply in another version than before.
-    func isSame(as other: FieldManager) -> Bool {
-        name == other.name && operation == other.operation && subresource == other.subresource
-            && (operation == .apply || apiVersion == other.apiVersion)
+    func isSame(as other: FieldManager) -> Bool { name == other.name && identity == other.identity }
+
+    /// Equal for managers that share an entry.
+    var identity: FieldManager {
+        operation == .apply ? FieldManager(name, operation, apiVersion: "", subresource: subresource) : self
     }
 
     /// The time of its entry. As in Kubernetes, an entry for the subresource scale has none.
@@ -81,17 +83,19 @@ public struct ManagedFields: Sendable {
     @discardableResult
     mutating func takeAway(except manager: FieldManager?, _ changes: (String) -> FieldChanges?) -> Bool {
         var hasChanged = false
-        for index in entries.indices.reversed() {
+        var removed: Set<Int> = []
+        for index in entries.indices.reversed() where Budget.spend(steps: 10) {
             if let manager, entries[index].manager.isSame(as: manager) { continue }
             guard let changes = changes(entries[index].manager.apiVersion) else {
-                entries.remove(at: index)
+                removed.insert(index)
                 hasChanged = true
                 continue
             }
             guard entries[index].subtract(changes) else { continue }
             hasChanged = true
-            if entries[index].fields.isEmpty { entries.remove(at: index) }
+            if entries[index].fields.isEmpty { removed.insert(index) }
         }
+        if !removed.isEmpty { entries = entries.indices.filter { !removed.contains($0) }.map { entries[$0] } }
         return hasChanged
     }
 
@@ -110,6 +114,7 @@ public struct ManagedFields: Sendable {
         var excess = updaters.count - Self.updatersMax
         var buckets: [String: Int] = [:]
         var merged: Set<Int> = []
+        var parts: [Int: [FieldSet]] = [:]
         for index in updaters where excess > 0 {
             let version = entries[index].manager.apiVersion
             guard let bucket = buckets[version] else {
@@ -117,10 +122,13 @@ public struct ManagedFields: Sendable {
                 continue
             }
             entries[bucket].manager = FieldManager(Self.ancient, .update, apiVersion: version)
-            entries[bucket].fields = entries[bucket].fields.union(entries[index].fields)
+            parts[bucket, default: []].append(entries[index].fields)
             entries[bucket].time = entries[index].time
             merged.insert(index)
             excess -= 1
+        }
+        for (bucket, sets) in parts {
+            entries[bucket].fields = entries[bucket].fields.union(FieldSet(unionOf: sets[...]))
         }
         entries = entries.indices.filter { !merged.contains($0) }.map { entries[$0] }
     }

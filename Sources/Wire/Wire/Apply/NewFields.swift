@@ -102,6 +102,7 @@ struct NewFields: ~Copyable {
     }
 
     private mutating func write(_ list: [Value], _ keys: [String], _ element: MergeSchema.Element) {
+        guard list.count == 1 || Budget.spend(steps: 30 * list.count) else { return }
         let steps = list.map { $0.step(keys, element) }
         let order = steps.indices.sorted { steps[$0].isWritten(before: steps[$1]) }
         for (place, index) in order.enumerated() where place == 0 || steps[order[place - 1]] != steps[index] {

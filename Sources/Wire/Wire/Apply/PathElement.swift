@@ -59,16 +59,22 @@ struct PathElement: Hashable, Comparable, Sendable {
     /// Whether Kubernetes writes this step before another one: as `<`, but with numbers by their value.
     func isWritten(before other: PathElement) -> Bool {
         guard kind == .key, other.kind == .key else { return self < other }
-        let (mine, others) = (Array(text.utf8), Array(other.text.utf8))
-        let common = zip(mine, others).prefix { $0 == $1 }.count
+        return text.withBytes { mine in other.text.withBytes { Self.hasShorterNumber(mine, than: $0) } }
+            ?? (self < other)
+    }
+
+    /// Nil unless the texts first differ within numbers of different lengths.
+    private static func hasShorterNumber(_ mine: TextBytes, than others: TextBytes) -> Bool? {
+        var common = 0
+        while common < min(mine.count, others.count), mine[common] == others[common] { common += 1 }
         func isDigit(_ byte: UInt8) -> Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) }
         let start = (mine[..<common].lastIndex { !isDigit($0) } ?? -1) + 1
         // Numbers outside of strings follow a colon, after an even number of quotation marks.
         guard start > 0, mine[start - 1] == UInt8(ascii: ":"),
             mine[..<start].count(where: { $0 == UInt8(ascii: "\"") }).isMultiple(of: 2)
-        else { return self < other }
+        else { return nil }
         let lengths = (mine[start...].prefix(while: isDigit).count, others[start...].prefix(while: isDigit).count)
-        return lengths.0 == lengths.1 ? self < other : lengths.0 < lengths.1
+        return lengths.0 == lengths.1 ? nil : lengths.0 < lengths.1
     }
 }
 

@@ -34,6 +34,7 @@ enum Pruning {
     private static func prune(
         _ value: Value, _ last: FieldSet.Node, _ owners: [FieldSet], _ schema: MergeSchema, isNamed: Bool
     ) -> Value? {
+        guard Budget.spend(steps: owners.count) else { return value }
         let kept = owners.compactMap { $0[last.step] }
         let isOwned = isNamed ? !kept.isEmpty : kept.contains(where: \.isMember)
         if isNamed || last.isMember, !isOwned { return nil }

@@ -1,4 +1,4 @@
-import Synchronization
+internal import Synchronization
 
 /// What one request or one reconcile may compute from its input. ``InputLimits`` limits the input itself.
 ///
@@ -26,8 +26,17 @@ public final class Budget: Sendable {
     private let reason: Atomic<UInt8> = Atomic(0)
     /// A task that the work starts inherits the budget, and may outlive the work.
     private let isOpen: Atomic<Bool> = Atomic(false)
+    private let isCancellable: Bool
 
-    public init(steps: Int = Budget.stepsMax, bytes: Int = Budget.bytesMax) {
+    /// Shorter lists and maps are read for free.
+    private static let longCount: Int = 1024
+
+    public convenience init(steps: Int = Budget.stepsMax, bytes: Int = Budget.bytesMax) {
+        self.init(steps: steps, bytes: bytes, isCancellable: true)
+    }
+
+    private init(steps: Int, bytes: Int, isCancellable: Bool) {
+        self.isCancellable = isCancellable
         stepsLeft = Atomic(steps)
         bytesLeft = Atomic(bytes)
     }
@@ -47,7 +56,13 @@ public final class Budget: Sendable {
     ) async throws(Failure) -> Value {
         isOpen.store(true, ordering: .relaxed)
         defer { isOpen.store(false, ordering: .relaxed) }
-        let result: Result<Value, Failure> = await Self.$current.withValue(self) {
+        return try await Self.run(as: self, work)
+    }
+
+    nonisolated(nonsending) private static func run<Value, Failure: Error>(
+        as budget: Budget?, _ work: nonisolated(nonsending) () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        let result: Result<Value, Failure> = await $current.withValue(budget) {
             do throws(Failure) { return .success(try await work()) } catch { return .failure(error) }
         }
         return try result.get()
@@ -56,6 +71,48 @@ public final class Budget: Sendable {
     /// Runs `work` without a budget. For results that other requests share, which must be complete.
     public static func suspended<Value, Failure: Error>(_ work: () throws(Failure) -> Value) throws(Failure) -> Value {
         try $current.withValue(nil) { Result(catching: work) }.get()
+    }
+
+    nonisolated(nonsending) public static func suspended<Value, Failure: Error>(
+        _ work: nonisolated(nonsending) () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        guard current != nil else { return try await work() }
+        return try await run(as: nil, work)
+    }
+
+    /// Runs `work` with a new budget that ignores cancellation, so that the result does not depend on the caller and can be
+    /// cached. The current budget pays for the steps afterwards.
+    ///
+    /// - Throws: If `work` exceeds its own budget, which also ends the current budget.
+    public static func nested<Value>(steps: Int = Budget.stepsMax, _ work: () -> Value) throws(Exceeded) -> Value {
+        let budget = Budget(steps: steps, bytes: bytesMax, isCancellable: false)
+        let value = budget.run(work)
+        if let exceeded = budget.exceeded {
+            exceed(exceeded)
+            throw exceeded
+        }
+        _ = spend(steps: steps - budget.stepsLeft.load(ordering: .relaxed))
+        return value
+    }
+
+    /// Runs `work` like ``nested(steps:_:)``, but at no cost to the current budget. Returns nil if it exceeds its own.
+    public static func separate<Value>(steps: Int = Budget.stepsMax, _ work: () -> Value) -> Value? {
+        let budget = Budget(steps: steps, bytes: bytesMax, isCancellable: false)
+        let value = budget.run(work)
+        return budget.exceeded == nil ? value : nil
+    }
+
+    /// Fills the current budget for a retry that another client has caused.
+    public static func refill() {
+        current?.stepsLeft.store(stepsMax, ordering: .relaxed)
+        current?.bytesLeft.store(bytesMax, ordering: .relaxed)
+    }
+
+    /// Spends for one pass over a list or a map of the tree. The pass itself is always completed, but a loop that repeats it
+    /// ends at its next check.
+    @inline(__always)
+    static func visit(_ count: Int, perStep: Int = 4) {
+        if count >= longCount { _ = spend(steps: count / perStep) }
     }
 
     /// Spends from the current budget, and returns whether the work may continue.
@@ -81,7 +138,7 @@ public final class Budget: Sendable {
         if let exceeded { return exceeded }
         if stepsLeft.wrappingSubtract(steps, ordering: .relaxed).newValue < 0 { record(.steps) }
         if bytes > 0, bytesLeft.wrappingSubtract(bytes, ordering: .relaxed).newValue < 0 { record(.bytes) }
-        if Task.isCancelled { record(.cancelled) }
+        if isCancellable, Task.isCancelled { record(.cancelled) }
         return exceeded
     }
 

@@ -14,6 +14,7 @@ extension JSONPatch {
         var copiedBytes = 0
 
         mutating func perform(_ operation: Operation) throws(PatchError) {
+            try PatchError.charge(steps: 20)
             switch operation {
             case .add(let path, let value):
                 let missing = "add operation does not apply: doc is missing path: \"\(path)\""
@@ -61,22 +62,31 @@ extension JSONPatch {
         }
 
         private mutating func add(_ value: Value, at path: String, _ errors: PathErrors) throws(PatchError) {
+            try checkGraft(of: value, at: path)
             try change(path, errors, isAddition: true) {
                 $0[$1] = value
             } inList: {
+                Budget.visit($0.count - $1, perStep: 32)
                 $0.insert(value, at: $1)
             }
+        }
+
+        private func checkGraft(of value: Value, at path: String) throws(PatchError) {
+            let depth = path.utf8.count { $0 == UInt8(ascii: "/") }
+            do { try value.chargeGraft(atDepth: depth) } catch { throw PatchError(error) }
         }
 
         private mutating func remove(_ path: String, _ errors: PathErrors) throws(PatchError) {
             try change(path, errors, needsKey: true) {
                 $0[$1] = nil
             } inList: {
+                Budget.visit($0.count - $1, perStep: 32)
                 $0.remove(at: $1)
             }
         }
 
         private mutating func replace(_ path: String, with value: Value) throws(PatchError) {
+            try checkGraft(of: value, at: path)
             let missing = "replace operation does not apply: doc is missing"
             try change(path, PathErrors("\(missing) path: \(path)", noElement: "\(missing) key: \(path)")) {
                 $0[$1] = value

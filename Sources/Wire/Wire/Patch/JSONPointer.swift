@@ -5,10 +5,13 @@
 struct JSONPointer: Sendable {
     let tokens: [String]
 
+    /// No tree is this deep, so a longer path does not exist.
+    private static let tokensMax: Int = 16 * InputLimits.depthMax
+
     /// Nil if the text has no slash, as the whole document is not in a map or list.
     init?(_ text: String) {
         let parts = text.utf8.split(
-            separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
+            separator: UInt8(ascii: "/"), maxSplits: Self.tokensMax, omittingEmptySubsequences: false)
         guard parts.count > 1 else { return nil }
         tokens = parts.dropFirst().map { Self.unescaped(String(Substring($0))) }
     }

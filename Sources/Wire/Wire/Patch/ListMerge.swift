@@ -5,6 +5,26 @@ struct ListMerge {
     /// Nil if the elements are plain values.
     let mergeKey: String?
 
+    /// Opens the elements of the object's list, and spends for merging into them. A patch can name one list many times.
+    func opened(_ list: [Value]) throws(PatchError) -> [Value] {
+        try PatchError.charge(steps: 10 * list.count)
+        let opened = list.map(\.opened)
+        try charge(for: opened)
+        return opened
+    }
+
+    /// Spends for hashing the keys of a list several times.
+    func charge(for list: [Value]) throws(PatchError) {
+        let steps = list.reduce(0) { sum, element in
+            switch mergeKey == nil ? element : possibleKey(of: element) {
+            case .string(let text)?: sum + 10 + text.utf8.count / 16
+            case .int?, nil: sum + 10
+            case let other?: sum + 10 + other.json.count
+            }
+        }
+        try PatchError.charge(steps: steps)
+    }
+
     /// Without the plain values that the patch deletes.
     func delete(_ patch: [Value], from original: [Value]) throws(PatchError) -> [Value] {
         if original.isEmpty && patch.isEmpty { return original }

@@ -11,10 +11,12 @@ enum ListOrder {
             else { continue }
             patch[entry.key] = nil
             let order = try list(entry.value)
-            let there = try result[name].map { (value) throws(PatchError) in try list(value.opened).map(\.opened) }
+            let stored = try result[name].map { (value) throws(PatchError) in try list(value.opened) }
             let change = try patch[name].map(list)
             let (inner, strategy) = try schema.lookup(name)
             let merge = ListMerge(schema: inner, mergeKey: strategy.mergeKey)
+            let there = try stored.map(merge.opened)
+            try merge.charge(for: order + (change ?? []))
             try check(change ?? [], order, merge)
             guard let merged = try merged(change, there, merge, strategy) else { continue }
             _ = try merge.haveMaps([there ?? [], change ?? []])

@@ -13,14 +13,14 @@ public struct MergePatch: Sendable {
     private static func merge(_ patch: ValueMap, into target: Value) -> Value {
         var result = ValueMap()
         if case .map(let map) = target.opened { result = map }
-        for entry in patch.entries {
+        let changes: [(key: String, value: Value?)] = patch.entries.map { entry in
             switch entry.value {
-            case .null: result[entry.key] = nil
-            case .map(let inner):
-                result[entry.key] = merge(inner, into: result[entry.key] ?? .null)
-            default: result[entry.key] = withoutNulls(entry.value)
+            case .null: (entry.key, nil)
+            case .map(let inner): (entry.key, merge(inner, into: result[entry.key] ?? .null))
+            default: (entry.key, withoutNulls(entry.value))
             }
         }
+        result.update(changes)
         return .map(result)
     }
 

@@ -77,7 +77,10 @@ extension ObjectPatch {
         to object: Message, apiVersion: String? = nil
     ) throws(PatchError) -> PatchedObject {
         let version = apiVersion ?? object.type.clientAPIVersion
-        guard let patched = applyToFields(of: object, version) else { return try applyToJSON(of: object, version) }
+        guard let patched = applyToFields(of: object, version) else {
+            try PatchError.charge(steps: 1)
+            return try applyToJSON(of: object, version)
+        }
         return PatchedObject(object: patched, issues: []) {
             do throws(PatchError) { return try applyToJSON(of: object, version).shown } catch { return "" }
         }

@@ -24,3 +24,12 @@ extension PatchError {
         }
     }
 }
+
+extension PatchError {
+    /// Spends from the current ``Budget``, and fails the patch if it is exceeded.
+    static func charge(steps: Int) throws(PatchError) {
+        do { try Budget.charge(steps: steps) } catch { throw PatchError(error) }
+    }
+
+    init(_ exceeded: Budget.Exceeded) { self = .inapplicable("the patch \(exceeded)") }
+}

@@ -47,15 +47,24 @@ extension StrategicMergePatch {
     static func merge(
         _ patch: ValueMap, into original: ValueMap, _ schema: PatchSchema
     ) throws(PatchError) -> ValueMap {
+        try PatchError.charge(steps: 4 * patch.count + original.count)
         var (patch, result) = (patch, original)
         if let directive = patch[PatchDirective.marker] {
             return try follow(directive, patch)
         }
         try retainKeys(&patch, &result)
         try ListOrder.apply(&patch, &result, schema)
+        var changes: [(key: String, value: Value?)] = []
         for entry in patch.entries {
-            try merge(entry.key, entry.value, into: &result, schema)
+            if let list = try PatchDirective.list(PatchDirective.deleteFromPrimitiveList, in: entry.key) {
+                result[list] = try merged(list, entry.value, into: result[list], isDeletion: true, schema)
+                try PatchError.charge(steps: 1)
+            } else {
+                changes.append(
+                    (entry.key, try merged(entry.key, entry.value, into: result[entry.key], isDeletion: false, schema)))
+            }
         }
+        result.update(changes)
         return result
     }
 
@@ -93,40 +102,30 @@ extension StrategicMergePatch {
             }
             guard retained.contains(.string(entry.key)) else { throw malformedRetainKeys }
         }
-        for entry in result.entries where !retained.contains(.string(entry.key)) {
-            result[entry.key] = nil
-        }
+        result.updateEach { key, _ in retained.contains(.string(key)) }
     }
 
     private static let malformedRetainKeys =
         PatchError.malformed("invalid patch format of retainKeys")
 
-    /// Merges one member of the patch.
-    private static func merge(
-        _ name: String, _ value: Value, into result: inout ValueMap, _ schema: PatchSchema
-    ) throws(PatchError) {
-        let deleted = try PatchDirective.list(PatchDirective.deleteFromPrimitiveList, in: name)
-        let key = deleted ?? name
-        if value == .null {
-            result[key] = nil
-            return
-        }
+    /// Merges one member of the patch. Returns nil if the member is removed.
+    private static func merged(
+        _ key: String, _ value: Value, into original: Value?, isDeletion: Bool, _ schema: PatchSchema
+    ) throws(PatchError) -> Value? {
+        if value == .null { return nil }
         let isMergeable = value.asMap != nil || value.asList != nil
-        switch (isMergeable ? result[key]?.opened : nil, value) {
+        switch (isMergeable ? original?.opened : nil, value) {
         case (.map(let there)?, .map(let patch)):
             let (inner, strategy) = try schema.lookup(key)
-            result[key] = .map(strategy.replaces ? patch : try merge(patch, into: there, inner))
+            return .map(strategy.replaces ? patch : try merge(patch, into: there, inner))
         case (.list(let there)?, .list(let patch)):
             let (inner, strategy) = try schema.lookup(key)
+            guard isDeletion || strategy.merges else { return .list(patch) }
             let merge = ListMerge(schema: inner, mergeKey: strategy.mergeKey)
-            if deleted != nil {
-                result[key] = .list(try merge.delete(patch, from: there.map(\.opened)))
-            } else {
-                result[key] = .list(
-                    strategy.merges ? try merge.merge(patch, into: there.map(\.opened)) : patch)
-            }
-        default:
-            if deleted == nil { result[key] = withoutDirectives(value) }
+            try merge.charge(for: patch)
+            let opened = try merge.opened(there)
+            return .list(try isDeletion ? merge.delete(patch, from: opened) : merge.merge(patch, into: opened))
+        default: return isDeletion ? original : withoutDirectives(value)
         }
     }
 

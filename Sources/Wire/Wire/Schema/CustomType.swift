@@ -78,7 +78,7 @@ final class CustomTypeParts: Sendable {
         switch schema.withLock({ $0 }) {
         case .compiled(let structure): return structure
         case .uncompiled(let compile):
-            let made = compile()
+            let made = Budget.suspended(compile)
             return schema.withLock { schema in
                 if case .compiled(let structure) = schema { return structure }
                 schema = .compiled(made)

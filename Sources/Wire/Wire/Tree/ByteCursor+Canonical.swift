@@ -42,6 +42,8 @@ extension ByteCursor {
     /// Moves to the first tag of a field. Returns false if there is none.
     @inline(__always)
     mutating func seek(_ number: Int) -> Bool {
+        var skipped = 0
+        defer { Budget.visit(skipped, perStep: 32) }
         while !isAtEnd {
             let start = position
             let tag = knownVarint()
@@ -49,6 +51,7 @@ extension ByteCursor {
                 position = start
                 return Int(tag >> 3) == number
             }
+            skipped &+= 1
             skipKnown(tag)
         }
         return false
@@ -71,6 +74,7 @@ extension ByteCursor {
             count += 1
             cursor.skipKnown(first)
         } while !cursor.isAtEnd && cursor.knownVarint() == first
+        Budget.visit(count)
         return count
     }
 

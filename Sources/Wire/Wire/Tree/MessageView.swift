@@ -100,6 +100,7 @@ extension Message {
 
     public func get(_ number: Int) -> [String] {
         guard case .list(let list)? = self[number] else { return [] }
+        Budget.visit(list.count)
         return list.compactMap(String.init)
     }
 
@@ -134,6 +135,7 @@ extension Message {
             }
         }
         guard case .list(let list)? = self[number] else { return }
+        Budget.visit(list.count)
         for case .message(let message) in list where message.type === type { body(message, list.count) }
     }
 
@@ -258,7 +260,9 @@ extension UInt8: FieldValue {
 extension Array: FieldValue where Element: FieldValue {
     public init?(_ value: Value) {
         switch value {
-        case .list(let list): self = list.compactMap(Element.init)
+        case .list(let list):
+            Budget.visit(list.count)
+            self = list.compactMap(Element.init)
         case .bytes(let bytes):  // the only array that is no list is [UInt8]
             guard let bytes = bytes as? [Element] else { return nil }
             self = bytes
@@ -275,6 +279,7 @@ extension Array: FieldValue where Element: FieldValue {
 extension Dictionary: FieldValue where Key == String, Value: FieldValue {
     public init?(_ value: Wire.Value) {
         guard case .map(let map) = value else { return nil }
+        Budget.visit(map.count, perStep: 1)
         self.init(minimumCapacity: map.count)
         for entry in map.entries { self[entry.key] = Value(entry.value) }
     }

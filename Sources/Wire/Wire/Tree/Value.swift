@@ -106,7 +106,7 @@ public struct ValueMap: Hashable, Sendable {
 
     /// Sorts `entries`. The last of several with the same key is kept.
     public init(_ entries: some Sequence<(key: String, value: Value)>) {
-        for (key, value) in entries { self[key] = value }
+        add(entries.map { Entry(key: $0.key, value: $0.value) })
     }
 
     public var isEmpty: Bool { entries.isEmpty }
@@ -121,6 +121,7 @@ public struct ValueMap: Hashable, Sendable {
         set {
             let index = position(of: key)
             let isThere = index < entries.count && entries[index].key == key
+            if isThere == (newValue == nil) { Budget.visit(entries.count - index, perStep: 16) }
             switch (isThere, newValue) {
             case (true, let value?): entries[index].value = value
             case (true, nil): entries.remove(at: index)
@@ -128,6 +129,17 @@ public struct ValueMap: Hashable, Sendable {
             case (false, nil): break
             }
         }
+    }
+
+    /// Sets or, for nil, removes the values of distinct keys. Many changes take one pass.
+    mutating func update(_ changes: [(key: String, value: Value?)]) {
+        guard changes.count > 16 else {
+            for (key, value) in changes { self[key] = value }
+            return
+        }
+        let keys = Set(changes.map(\.key))
+        entries.removeAll { keys.contains($0.key) }
+        add(changes.compactMap { key, value in value.map { Entry(key: key, value: $0) } })
     }
 
     func mapValues(_ change: (Value) -> Value) -> ValueMap {

@@ -68,7 +68,8 @@ struct YAMLComposer: ~Copyable {
         case .alias(let name): node = try expand(name, event, depth)
         case .scalar(let text, let isImplicit):
             let scalar = try scalar(text, isImplicit, event)
-            node = YAMLNode(content: .scalar(scalar), count: 1, height: 0, line: event.line)
+            // An alias of a long text expands to as much as many short ones.
+            node = YAMLNode(content: .scalar(scalar), count: 1 + text.utf8.count / 64, height: 0, line: event.line)
         case .sequenceStart: node = try sequence(depth, event.line)
         case .mappingStart: node = try mapping(depth, event.line)
         default: throw YAMLError("did not find expected node content", line: event.line)
@@ -140,7 +141,7 @@ struct YAMLComposer: ~Copyable {
             entries += added
         }
         return YAMLNode(
-            content: .mapping(entries), count: entries.reduce(1) { $0 + 1 + $1.value.count },
+            content: .mapping(entries), count: entries.reduce(1) { $0 + 1 + $1.key.utf8.count / 64 + $1.value.count },
             height: 1 + (entries.map(\.value.height).max() ?? 0), line: line)
     }
 

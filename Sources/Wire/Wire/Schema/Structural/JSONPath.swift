@@ -30,6 +30,10 @@ public struct JSONPath: Hashable, Sendable {
     public let text: String
     let steps: [Step]
 
+    /// Unions and recursive descents multiply the values at each step.
+    private static let stepsMax: Int = 100_000
+    private static let tooManyValues: Failure = Failure(description: "the path visits more than \(stepsMax) values")
+
     public init(_ text: String) throws(Failure) {
         self.text = text
         steps = try JSONPathParser.parse(text)
@@ -37,7 +41,7 @@ public struct JSONPath: Hashable, Sendable {
 
     /// The values at the path in an object. A missing field has none.
     public func values(in object: Value) throws(Failure) -> [Value] {
-        try Self.follow(steps[...], from: [object])
+        try values(in: object, after: 0)
     }
 
     /// The names at its beginning, up to the first step that is not a name.
@@ -51,7 +55,12 @@ public struct JSONPath: Hashable, Sendable {
 
     /// The path without its first `count` steps.
     func values(in value: Value, after count: Int) throws(Failure) -> [Value] {
-        try Self.follow(steps.dropFirst(count), from: [value])
+        guard count < steps.count else { return [value] }
+        let result = Budget.separate(steps: Self.stepsMax) {
+            Result { () throws(Failure) in try Self.follow(steps.dropFirst(count), from: [value]) }
+        }
+        guard let result else { throw Self.tooManyValues }
+        return try result.get()
     }
 
     // MARK: Following
@@ -60,7 +69,11 @@ public struct JSONPath: Hashable, Sendable {
         var values = values
         for step in steps {
             var next: [Value] = []
-            for value in values { next += try take(step, from: value) }
+            for value in values {
+                let found = try take(step, from: value)
+                guard Budget.spend(steps: 1 + found.count) else { throw tooManyValues }
+                next += found
+            }
             values = next
         }
         return values
