@@ -171,7 +171,7 @@ targets += group(
         systemLibrary("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
         module("Monitoring"),
         module("PKI", uses: "COpenSSL CSodium Encodings"),
-        module("RegularExpressions"),
+        module("RegularExpressions", uses: "Wire"),
         module("CEL", uses: "Encodings RegularExpressions Wire"),
         module("SPDY"),
         module("Crashes", uses: "Encodings", onCallersExecutor + faultInjection),

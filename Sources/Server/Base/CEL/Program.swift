@@ -1,3 +1,5 @@
+internal import Wire
+
 /// The variables that an expression can use.
 public struct Environment: Sendable {
     /// The variables and their types.
@@ -29,13 +31,27 @@ public struct Program: Sendable {
     /// - Throws: All errors in the expression, with the messages of cel-go.
     public init(_ source: String, in environment: Environment) throws(CompilationError) {
         self.source = source
+        _ = Budget.spend(steps: 2 * source.utf8.count)
         do { expression = try Parser.parse(source) } catch { throw CompilationError([error.issue], in: source) }
-        try Checker.check(expression, environment, source: source)
+        try Self.check(expression, environment, source: source)
         var used: Set<String> = []
         Self.collect(expression, &used)
         usedVariables = used.intersection(environment.variables.keys)
         var estimator = CostEstimator(environment.shape)
         estimatedCost = estimator.estimate(expression).cost
+    }
+
+    /// Programs are cached, so checking has its own budget.
+    private static func check(_ expression: Expression, _ environment: Environment, source: String)
+        throws(CompilationError)
+    {
+        let result: Result<Void, CompilationError>
+        do {
+            result = try Budget.nested {
+                Result { () throws(CompilationError) in try Checker.check(expression, environment, source: source) }
+            }
+        } catch { throw CompilationError(pattern: "type checking \(error)") }
+        try result.get()
     }
 
     private static func collect(_ expression: Expression, _ names: inout Set<String>) {
@@ -69,6 +85,12 @@ public struct Program: Sendable {
     {
         var evaluator = Evaluator(variables, costMax: costMax)
         defer { cost += evaluator.cost }
-        return try evaluator.value(of: expression)
+        try EvaluationError.charge(steps: 10)
+        // Not every caller has a budget.
+        let result: Result<CELValue, EvaluationError>
+        do {
+            result = try Budget.nested { Result { () throws(EvaluationError) in try evaluator.value(of: expression) } }
+        } catch { throw EvaluationError(error) }
+        return try result.get()
     }
 }

@@ -1,3 +1,5 @@
+import Wire
+
 /// Searches a text for matches. It follows all possible states at once, in the order of preference of a backtracking
 /// search.
 ///
@@ -40,12 +42,19 @@ struct RegexMatcher {
     mutating func search(from start: Int, isAnswerEnough: Bool) -> Range<Int>? {
         var found: Range<Int>?
         var position = start
+        var visits = start == 0 ? program.instructions.count / 32 : 0
+        defer { _ = Budget.spend(steps: visits / 8) }
         current.removeAll()
         while true {
             if found == nil, !program.isAnchored || position == 0 {
                 Self.follow(0, start: position, at: position, program, text, &current, &pending)
             }
             if current.states.isEmpty, found != nil || program.isAnchored { return found }
+            visits += 1 + current.states.count
+            if visits > 4096 {
+                guard Budget.spend(steps: visits / 8) else { return nil }
+                visits = 0
+            }
             let next = text.scalar(at: position)
             following.removeAll()
             for (state, start) in current.states {

@@ -1,3 +1,5 @@
+import Wire
+
 /// A regular expression, compiled to instructions for ``RegexMatcher``.
 struct RegexProgram: Sendable {
     enum Instruction: Sendable {
@@ -14,6 +16,9 @@ struct RegexProgram: Sendable {
 
     /// Maximum number of instructions. It limits the cost for each byte of the text.
     private static let countMax = 50_000
+    /// Empty groups have no instructions, but can be repeated too.
+    private static let visitsMax: Int = 1_000_000
+    private var visits: Int = 0
 
     private(set) var instructions: [Instruction] = []
     private(set) var sets: [ScalarSet] = []
@@ -23,6 +28,7 @@ struct RegexProgram: Sendable {
     init(_ pattern: String) throws(RegularExpressionError) {
         let node = try RegexParser.parse(pattern)
         isAnchored = Self.isAnchored(node)
+        defer { _ = Budget.spend(steps: pattern.utf8.count + max(instructions.count, visits / 4)) }
         try add(node, pattern, repeats: 1)
         instructions.append(.match)
     }
@@ -40,7 +46,10 @@ struct RegexProgram: Sendable {
     private mutating func add(_ node: RegexNode, _ pattern: String, repeats: Int)
         throws(RegularExpressionError)
     {
-        guard instructions.count < Self.countMax else { throw RegularExpressionError(.tooLarge, pattern) }
+        visits += 1
+        guard instructions.count < Self.countMax, visits < Self.visitsMax else {
+            throw RegularExpressionError(.tooLarge, pattern)
+        }
         switch node {
         case .empty: break
         case .scalar(let set): add(set)

@@ -22,7 +22,7 @@ struct Checker {
         var checker = Checker(environment)
         checker.check(expression)
         if !checker.issues.isEmpty { throw CompilationError(checker.issues, in: source) }
-        for expression in checker.checked {
+        for expression in checker.checked where Budget.spend() {
             if let why = wrongPattern(in: expression) { throw CompilationError(pattern: why) }
         }
         for expression in checker.checked {
@@ -41,7 +41,7 @@ struct Checker {
     }
 
     private mutating func report(_ message: String, at offset: Int) {
-        guard issues.count < Self.issuesMax else { return }
+        guard Budget.spend(steps: message.utf8.count), issues.count < Self.issuesMax else { return }
         issues.append(CompilationError.Issue(message: message, offset: offset))
     }
 
@@ -62,6 +62,7 @@ struct Checker {
 
     @discardableResult
     private mutating func check(_ expression: Expression) -> CELType {
+        guard Budget.spend(steps: 4) else { return .error }
         let type: CELType
         switch expression.kind {
         case .literal(let value): type = value.type
@@ -78,7 +79,9 @@ struct Checker {
         }
         expression.set(type: type)
         checked.append(expression)
-        return type
+        // Spends for the size of the type, before anything compares or prints it.
+        _ = types.resolved(type)
+        return Budget.spend() ? type : .error
     }
 
     private mutating func identifier(_ name: String, _ expression: Expression) -> CELType {
@@ -157,6 +160,7 @@ struct Checker {
         expression.set(function: function)
         checkLiteral(function.name, arguments)
         if function.name == "_&&_" || function.name == "_||_" { return logical(arguments, given) }
+        guard Budget.spend(steps: 2 * function.overloads.count) else { return .error }
         var result: CELType?
         for overload in function.overloads where overload.isMember == isMember {
             var parameters: [String: CELType] = [:]

@@ -1,3 +1,5 @@
+internal import Wire
+
 /// The cost of calls, computed as in cel-go and Kubernetes' libraries.
 enum CallCost {
     /// A fraction of a text's length, rounded up.
@@ -91,4 +93,22 @@ extension CELValue {
         default: false
         }
     }
+}
+
+extension CallCost {
+    /// The steps of a call that its cost leaves out, for the ``Budget``.
+    static func steps(_ name: String, _ values: [CELValue]) -> Int {
+        switch values.first {
+        case .string(let text)?:
+            guard text.utf8.count > 64, scanning.contains(name) else { return 1 }
+            return text.utf8.count * (32 + (values.count > 1 ? values[1].textBytes : 0)) / 256
+        case .list(let list)? where name != "size":
+            // A list that an expression has built can contain the same long string many times.
+            return list.created?.reduce(list.count / 8) { $0 + $1.textBytes / 64 } ?? 1
+        default: return 1
+        }
+    }
+
+    /// These decode the whole string, and may compare their argument with it at each position.
+    private static let scanning: Set<String> = ["charAt", "indexOf", "lastIndexOf", "replace", "split", "substring"]
 }

@@ -1,3 +1,5 @@
+internal import Wire
+
 /// Evaluates an expression once, and measures its cost.
 struct Evaluator {
     private var variables: [(name: String, value: CELValue)]
@@ -16,6 +18,13 @@ struct Evaluator {
     }
 
     mutating func value(of expression: Expression) throws(EvaluationError) -> CELValue {
+        let value = try evaluate(expression)
+        if value.depth > InputLimits.depthMax { Budget.exceed(.depth) }
+        try EvaluationError.charge(steps: 1 + value.textBytes / 64)
+        return value
+    }
+
+    private mutating func evaluate(_ expression: Expression) throws(EvaluationError) -> CELValue {
         switch expression.kind {
         case .literal(let value): return value
         case .identifier(let name):
@@ -107,6 +116,7 @@ struct Evaluator {
         if let target { values.append(try value(of: target)) }
         for argument in arguments { values.append(try value(of: argument)) }
         // Costs that grow with the size of the result are charged before the call.
+        try EvaluationError.charge(steps: CallCost.steps(name, values))
         try spend(CallCost.before(name, values))
         var result = try function.evaluate(values)
         // The sum of an empty list has the type of its items.
@@ -168,6 +178,7 @@ struct Evaluator {
         var object = CELObject(type: name)
         for field in fields {
             let value = try value(of: field.value)
+            object.depth = max(object.depth, value.depth + 1)
             if field.isOptional, case .optional(let inner) = value {
                 object.fields[field.name] = inner
             } else {

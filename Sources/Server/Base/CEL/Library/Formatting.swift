@@ -39,6 +39,7 @@ extension Library {
         throws(EvaluationError) -> String
     {
         let digits = min(precision ?? 6, precisionMax)
+        try EvaluationError.charge(steps: 4, bytes: 4 * (digits + value.textBytes))
         switch (clause, value) {
         case ("s", _): return try shown(value)
         case ("d", .int(let int)): return String(int)
@@ -113,6 +114,12 @@ extension Library {
 
     /// The clause `%s`.
     private static func shown(_ value: CELValue) throws(EvaluationError) -> String {
+        let text = try written(value)
+        try EvaluationError.charge(steps: 4, bytes: 4 * text.utf8.count)
+        return text
+    }
+
+    private static func written(_ value: CELValue) throws(EvaluationError) -> String {
         switch value {
         case .string(let text): return text
         case .null: return "null"

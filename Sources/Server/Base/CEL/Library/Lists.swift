@@ -138,6 +138,7 @@ extension Library {
     }
 
     private static func flattened(_ items: [CELValue], _ depth: Int) throws(EvaluationError) -> [CELValue] {
+        try EvaluationError.charge(steps: 1, bytes: 32 * items.count)
         var flat: [CELValue] = []
         for item in items {
             if depth > 0, case .list(let list) = item {

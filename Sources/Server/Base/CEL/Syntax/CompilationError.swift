@@ -1,3 +1,5 @@
+internal import Wire
+
 /// Why an expression cannot be compiled.
 public struct CompilationError: Error, Hashable, Sendable, CustomStringConvertible {
     /// An error and its position.
@@ -24,6 +26,7 @@ public struct CompilationError: Error, Hashable, Sendable, CustomStringConvertib
     }
 
     private static func text(of issue: Issue, _ source: String) -> String {
+        _ = Budget.spend(steps: source.utf8.count / 4)
         let scalars = Array(source.unicodeScalars)
         let before = scalars.prefix(issue.offset)
         let line = before.count { $0 == "\n" } + 1

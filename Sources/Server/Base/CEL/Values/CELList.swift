@@ -9,8 +9,12 @@ public struct CELList: Sendable {
     }
 
     private let storage: Storage
+    private(set) var depth: Int = 1
 
-    init(_ values: [CELValue], merged node: SchemaNode? = nil) { storage = .values(values, merged: node) }
+    init(_ values: [CELValue], merged node: SchemaNode? = nil) {
+        storage = .values(values, merged: node)
+        depth = 1 + values.reduce(0) { max($0, $1.depth) }
+    }
     init(_ data: [Value], _ node: SchemaNode?) { storage = .data(data, node) }
 
     /// The items of a list that an expression created; nil for other lists.
@@ -32,6 +36,7 @@ public struct CELList: Sendable {
     }
 
     func items() throws(EvaluationError) -> [CELValue] {
+        try EvaluationError.charge(steps: 1 + count)
         if case .values(let values, _) = storage { return values }
         var items: [CELValue] = []
         items.reserveCapacity(count)
@@ -69,17 +74,10 @@ public struct CELList: Sendable {
             for index in 0..<count where try !item(index).equals(try other.item(index)) { return false }
             return true
         }
-        if node.listType == .set {
-            for item in try items() where try !other.contains(item) { return false }
-            return true
-        }
-        let others = try other.items()
+        let others = try KeyedItems(other.items(), node)
         for item in try items() {
-            let key = try Self.key(of: item, node)
             var isThere = false
-            for other in others where try Self.key(of: other, node).equals(key) {
-                if try item.equals(other) { isThere = true }
-            }
+            for index in try others.indices(like: item) where !isThere { isThere = try item.equals(others.all[index]) }
             if !isThere { return false }
         }
         return true
@@ -87,16 +85,55 @@ public struct CELList: Sendable {
 
     /// Concatenates two lists. For a set, duplicates are omitted. For a map, items with the same key are replaced.
     func adding(_ other: CELList) throws(EvaluationError) -> CELList {
-        var all = try items()
-        guard let node = merged else { return CELList(all + (try other.items())) }
+        let own = try items()
+        guard let node = merged else { return CELList(own + (try other.items())) }
+        var items = try KeyedItems(own, node)
         for item in try other.items() {
-            let key = try Self.key(of: item, node)
-            var place: Int?
-            for (index, present) in all.enumerated() where try Self.key(of: present, node).equals(key) {
-                place = index
+            if let place = try items.indices(like: item).last {
+                items.all[place] = item
+            } else {
+                try items.append(item)
             }
-            if let place { all[place] = item } else { all.append(item) }
         }
-        return CELList(all, merged: node)
+        return CELList(items.all, merged: node)
+    }
+
+    /// The items of a set or a map list, indexed by key.
+    private struct KeyedItems {
+        var all: [CELValue] = []
+        private var byHash: [Int: [Int]] = [:]
+        private let node: SchemaNode
+
+        init(_ items: [CELValue], _ node: SchemaNode) throws(EvaluationError) {
+            self.node = node
+            for item in items { try append(item) }
+        }
+
+        mutating func append(_ item: CELValue) throws(EvaluationError) {
+            byHash[try hash(CELList.key(of: item, node)), default: []].append(all.count)
+            all.append(item)
+        }
+
+        /// The items with the same key as `item`, in ascending order.
+        func indices(like item: CELValue) throws(EvaluationError) -> [Int] {
+            let key = try CELList.key(of: item, node)
+            var found: [Int] = []
+            for index in byHash[try hash(key)] ?? [] where try CELList.key(of: all[index], node).equals(key) {
+                found.append(index)
+            }
+            return found
+        }
+
+        /// Equal for equal keys. Only strings and numbers contribute.
+        private func hash(_ key: CELValue) throws(EvaluationError) -> Int {
+            var parts = [key]
+            if node.listType == .map, case .list(let list) = key { parts = try list.items() }
+            var hasher = Hasher()
+            for part in parts {
+                try EvaluationError.charge(steps: 4 + part.textBytes / 64)
+                if case .string(let text) = part { hasher.combine(text) } else { hasher.combine(part.asDouble) }
+            }
+            return hasher.finalize()
+        }
     }
 }

@@ -42,6 +42,7 @@ public struct CELMap: Sendable {
     }
 
     private var storage: Storage
+    private(set) var depth: Int = 1
 
     init() { storage = .values([:], []) }
 
@@ -76,6 +77,7 @@ public struct CELMap: Sendable {
         let place = try Key(key)
         guard index[place] == nil else { return false }
         storage = .values([:], [])  // so that both are changed in place
+        depth = max(depth, value.depth + 1)
         index[place] = entries.count
         entries.append((key, value))
         storage = .values(index, entries)
@@ -107,7 +109,8 @@ public struct CELMap: Sendable {
     }
 
     func keys() -> [CELValue] {
-        switch storage {
+        _ = Budget.spend(steps: count)
+        return switch storage {
         case .values(_, let entries): entries.map(\.key)
         case .data(let map, _, _): map.entries.map { .string($0.key) }
         case .lazy(let fields): fields.names.map(CELValue.string)
@@ -115,6 +118,7 @@ public struct CELMap: Sendable {
     }
 
     func entries() throws(EvaluationError) -> [(key: CELValue, value: CELValue)] {
+        try EvaluationError.charge(steps: count)
         switch storage {
         case .values(_, let entries): return entries
         case .data(let map, let node, let hasFields):

@@ -1,8 +1,11 @@
+internal import Wire
+
 /// An object that an expression creates, such as `Object.spec{replicas: 1}` or a `JSONPatch`.
 public struct CELObject: Sendable {
     /// `Object.spec`
     public let type: String
     public var fields: [String: CELValue] = [:]
+    var depth: Int = 1
 
     var celType: CELType { ObjectType(ofPatch: type).map(CELType.object) ?? .dyn }
 
@@ -21,6 +24,7 @@ public struct CELObject: Sendable {
 extension CELValue {
     /// - Parameter path: The type that an object should have here.
     fileprivate func misplacedTypes(_ path: String) -> [String] {
+        guard Budget.spend(steps: 4, bytes: path.utf8.count) else { return [] }
         switch self {
         case .object(let object):
             let own =

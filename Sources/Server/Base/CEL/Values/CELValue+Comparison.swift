@@ -3,6 +3,7 @@ public import Wire
 extension CELValue {
     /// CEL's `==`. Numbers of different types can be equal; other values of different types are not.
     func equals(_ other: CELValue) throws(EvaluationError) -> Bool {
+        try EvaluationError.charge(steps: 1 + min(textBytes, other.textBytes) / 32)
         switch (self, other) {
         case (.null, .null): return true
         case (.bool(let one), .bool(let other)): return one == other
@@ -33,7 +34,7 @@ extension CELValue {
         }
     }
 
-    private var asDouble: Double? {
+    var asDouble: Double? {
         switch self {
         case .int(let int): Double(int)
         case .uint(let uint): Double(uint)
@@ -82,6 +83,7 @@ extension CELValue {
 
     /// The value as free-form JSON; nil if it has no JSON form.
     public var freeForm: Value? {
+        guard Budget.spend(steps: 2, bytes: 64 + 4 * textBytes) else { return nil }
         switch self {
         case .null: return .null
         case .bool(let bool): return .bool(bool)

@@ -157,3 +157,25 @@ extension String {
     /// The text in the format of Go's `%q`.
     var quotedForCEL: String { goQuoted(self) }
 }
+
+extension CELValue {
+    /// The levels of containers that expressions have built. The data below them has its own limit.
+    var depth: Int {
+        switch self {
+        case .list(let list): list.depth
+        case .map(let map): map.depth
+        case .object(let object): object.depth
+        case .optional(let value?): value.depth + 1
+        default: 0
+        }
+    }
+
+    /// The size of a string or of bytes, in constant time; 0 for other values.
+    var textBytes: Int {
+        switch self {
+        case .string(let text): text.utf8.count
+        case .bytes(let bytes): bytes.count
+        default: 0
+        }
+    }
+}
