@@ -38,7 +38,7 @@ public struct EscalationCheck: Sendable {
         let resource = GroupResource(RbacV1.ClusterRole.messageType)
         if role.aggregationRule != nil, old?.aggregationRule != role.aggregationRule {
             let held = policy.rules(of: user, in: "").rules
-            guard RuleCover.missing(from: held, of: PolicyRule.everything).isEmpty else {
+            guard try RuleCover.missing(from: held, of: PolicyRule.everything).isEmpty else {
                 throw .forbidden(
                     resource, role.metadata.name,
                     because:
@@ -97,7 +97,7 @@ public struct EscalationCheck: Sendable {
         _ name: String
     ) throws(APIError) {
         let held = policy.rules(of: user, in: namespace)
-        let missing = RuleCover.missing(from: held.rules, of: rules)
+        let missing = try RuleCover.missing(from: held.rules, of: rules)
         guard !missing.isEmpty else { return }
         let lines = Set(RuleCover.compact(missing).map(\.description)).sorted()
         var message =

@@ -1,11 +1,60 @@
+import APIErrors
 import Authentication
+import Wire
 
 /// Computes whether rules contain others, which decides who may grant them.
 enum RuleCover {
     /// Returns the parts of `wanted` that no rule of `held` contains, each with one verb and one resource.
-    static func missing(from held: [PolicyRule], of wanted: [PolicyRule]) -> [PolicyRule] {
-        wanted.flatMap(\.atoms).filter { atom in !held.contains { $0.covers(atom) } }
+    ///
+    /// - Throws: 413 if the rules have too many combinations.
+    static func missing(from held: [PolicyRule], of wanted: [PolicyRule]) throws(APIError) -> [PolicyRule] {
+        var missing: [PolicyRule] = []
+        for rule in wanted {
+            for group in rule.apiGroups {
+                let ofGroup = try held.narrowed(by: \.apiGroups, group) { $0.apiGroups.holds(group) }
+                for resource in rule.resources {
+                    let rules = try ofGroup.narrowed(by: \.resources, resource) { $0.covers(resource: resource) }
+                    let subject = PolicyRule(verbs: [], apiGroups: [group], resources: [resource])
+                    try addMissing(rule.verbs, rule.resourceNames, on: subject, from: rules, to: &missing)
+                }
+            }
+            for path in rule.nonResourceURLs {
+                let rules = try held.narrowed(by: \.nonResourceURLs, path) { $0.covers(path: path) }
+                try addMissing(
+                    rule.verbs, [], on: PolicyRule(verbs: [], nonResourceURLs: [path]), from: rules, to: &missing)
+            }
+        }
+        return missing
     }
+
+    /// Whether `held` contains a built-in rule. False if that takes more than the current budget.
+    static func covers(_ held: [PolicyRule], _ wanted: PolicyRule) -> Bool {
+        (try? missing(from: held, of: [wanted]))?.isEmpty ?? false
+    }
+
+    /// - Parameter held: The rules that cover the resource or the path of `subject`.
+    private static func addMissing(
+        _ verbs: [String], _ names: [String], on subject: PolicyRule, from held: [PolicyRule],
+        to missing: inout [PolicyRule]
+    ) throws(APIError) {
+        for verb in verbs {
+            let rules = try held.narrowed(by: \.verbs, verb) { $0.verbs.holds(verb) }
+            if rules.contains(where: \.resourceNames.isEmpty) { continue }
+            try Budget.chargeRequest(steps: rules.reduce(steps(for: names)) { $0 + steps(for: $1.resourceNames) })
+            let covered = Set(rules.flatMap(\.resourceNames))
+            var atom = subject
+            atom.verbs = [verb]
+            for part in names.isEmpty ? [[]] : names.filter({ !covered.contains($0) }).map({ [$0] }) {
+                atom.resourceNames = part
+                // The response has a line for each.
+                let texts = atom.verbs + atom.apiGroups + atom.resources + atom.nonResourceURLs + part
+                try Budget.chargeRequest(steps: texts.reduce(100) { $0 + $1.utf8.count })
+                missing.append(atom)
+            }
+        }
+    }
+
+    private static func steps(for names: [String]) -> Int { names.reduce(0) { $0 + 1 + $1.utf8.count / 64 } }
 
     /// Joins the verbs of rules that are otherwise equal and have one resource.
     static func compact(_ rules: [PolicyRule]) -> [PolicyRule] {
@@ -32,43 +81,13 @@ extension PolicyRule {
             && apiGroups.count == 1 && resources.count == 1
     }
 
-    /// The rule split into several, each with one verb, one resource or path and at most one name.
-    fileprivate var atoms: [PolicyRule] {
-        var atoms: [PolicyRule] = []
-        for group in apiGroups {
-            for resource in resources {
-                for verb in verbs {
-                    let names = resourceNames.isEmpty ? [[]] : resourceNames.map { [$0] }
-                    atoms += names.map {
-                        PolicyRule(
-                            verbs: [verb], apiGroups: [group], resources: [resource],
-                            resourceNames: $0)
-                    }
-                }
-            }
-        }
-        for path in nonResourceURLs {
-            atoms += verbs.map { PolicyRule(verbs: [$0], nonResourceURLs: [path]) }
-        }
-        return atoms
-    }
-
-    fileprivate func covers(_ atom: PolicyRule) -> Bool {
-        verbs.holds(all: atom.verbs) && apiGroups.holds(all: atom.apiGroups)
-            && (resources.contains("*") || atom.resources.allSatisfy(covers(resource:)))
-            && atom.nonResourceURLs.allSatisfy(covers(path:))
-            && (resourceNames.isEmpty
-                || (!atom.resourceNames.isEmpty
-                    && atom.resourceNames.allSatisfy(resourceNames.contains)))
-    }
-
-    private func covers(resource: String) -> Bool {
-        if resources.contains(resource) { return true }
+    fileprivate func covers(resource: String) -> Bool {
+        if resources.holds(resource) { return true }
         guard let slash = resource.firstIndex(of: "/") else { return false }
         return resources.contains("*\(resource[slash...])")
     }
 
-    private func covers(path: String) -> Bool {
+    fileprivate func covers(path: String) -> Bool {
         nonResourceURLs.contains { own in
             if own == path { return true }
             guard own.hasSuffix("*") else { return false }
@@ -89,7 +108,15 @@ extension PolicyRule {
 }
 
 extension [String] {
-    fileprivate func holds(all wanted: [String]) -> Bool {
-        contains("*") || wanted.allSatisfy(contains)
+    fileprivate func holds(_ wanted: String) -> Bool { contains("*") || contains(wanted) }
+}
+
+extension [PolicyRule] {
+    /// Returns the rules that cover a text, and spends for comparing it with one list of each rule.
+    fileprivate func narrowed(
+        by list: (PolicyRule) -> [String], _ text: String, _ covers: (PolicyRule) -> Bool
+    ) throws(APIError) -> [PolicyRule] {
+        try Budget.chargeRequest(steps: 1 + reduce(0) { $0 + 1 + list($1).count } * (1 + text.utf8.count / 32) / 2)
+        return filter(covers)
     }
 }

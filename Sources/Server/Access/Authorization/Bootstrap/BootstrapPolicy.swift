@@ -83,7 +83,7 @@ public enum BootstrapPolicy {
             corrected.aggregation = nil
             let held = old.rules.map(PolicyRule.init)
             corrected.rules += new.rules.filter {
-                !RuleCover.missing(from: held, of: [PolicyRule($0)]).isEmpty
+                !RuleCover.covers(held, PolicyRule($0))
             }
         }
         let tree = corrected.tree
