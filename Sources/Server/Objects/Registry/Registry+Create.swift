@@ -68,6 +68,7 @@ extension Registry {
         let errors =
             try (hooks?.errors(in: tree, replacing: old, operation, self) ?? [])
             + ObjectRules.validate(seen, old: seenBefore, subresource: subresource, context)
+        try Budget.chargeRequest()
         guard errors.isEmpty else {
             let (kind, group) = ObjectRules.qualifiedKind(of: seen.type)
             throw .invalid(

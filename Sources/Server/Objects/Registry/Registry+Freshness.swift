@@ -13,20 +13,20 @@ extension Registry {
     /// an object compares revisions, so an outdated read causes a conflict. A result that depends only on reads is
     /// discarded, and the operation is repeated on the newest state.
     func executeOnNewest(_ action: Action, _ operation: Operation) async throws(APIError) -> Outcome {
-        guard storage.mayBeBehind else { return try await executeHere(action, operation) }
+        guard storage.mayBeBehind else { return try await executeWithinBudget(action, operation) }
         guard isContent(operation) else {
             try await confirmNewest()
-            return try await executeHere(action, operation)
+            return try await executeWithinBudget(action, operation)
         }
-        guard operation.verb.isChange else { return try await executeHere(action, operation) }
+        guard operation.verb.isChange else { return try await executeWithinBudget(action, operation) }
         let known = storage.revision
         let answer: Result<Outcome, APIError>
-        do throws(APIError) { answer = .success(try await executeHere(action, operation)) } catch {
+        do throws(APIError) { answer = .success(try await executeWithinBudget(action, operation)) } catch {
             answer = .failure(error)
         }
         guard answer.isOfReading(known) else { return try answer.get() }
         try await confirmNewest()
-        return try await executeHere(action, operation)
+        return try await executeWithinBudget(action, operation)
     }
 
     /// - Throws: 504 if `resourceVersion` is newer than this member's state.
@@ -70,7 +70,7 @@ extension Result<Outcome, APIError> {
         case .success(.object(let object, _)): object.revision <= known
         case .success: false
         // Errors of the store have other codes.
-        case .failure(let error): (400..<500).contains(error.code) && error.code != 429
+        case .failure(let error): (400..<500).contains(error.code) && error.code != 413 && error.code != 429
         }
     }
 }

@@ -16,6 +16,7 @@ extension Registry {
     func store(
         _ object: Message, over current: CurrentObject?, _ operation: Operation
     ) async throws(APIError) -> EncodedObject {
+        try Budget.chargeRequest()
         let name = object.metadata.name
         // Kubernetes checks this when it writes, so that the client reads first what validation and admission say.
         if current == nil, !operation.write.isDryRun, !object.metadata.namesNoVersion {
@@ -27,6 +28,7 @@ extension Registry {
             if let current, object.isSame(as: current.tree), try !isOutdated(name, operation) { return current.stored }
             object = try await storageForm(of: object, operation)
         }
+        try Budget.chargeRequest()
         if current == nil, operation.write.isDryRun { try checkIsFree(name, operation) }
         let hooks = object.type.hooks
         for _ in 0...Self.retriesMax {

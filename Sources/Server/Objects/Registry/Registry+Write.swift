@@ -38,6 +38,7 @@ extension Registry {
             } catch {
                 let isOfOthers = error == .conflict(operation.qualified, name)
                 guard retries, isOfOthers, ContinuousClock.now < deadline else { throw error }
+                Budget.refill()
                 try await confirmNewest()
             }
         }
@@ -85,6 +86,7 @@ extension Registry {
         var admitted = proposal
         if old == nil { admitted.removeDeletion() }
         ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
+        try Budget.chargeRequest()
         await recordOwners(of: &admitted, replacing: old, operation)
         try await mutate(&admitted, replacing: old, operation)
         removeRepeatedOwners(from: &admitted, operation)
@@ -99,6 +101,7 @@ extension Registry {
         var context = rulesContext(operation)
         context.isSentWithoutLabels = isSentWithoutLabels
         prepare(&object, replacing: old, operation, context)
+        try Budget.chargeRequest()
         try validate(object, replacing: old, operation, context)
     }
 

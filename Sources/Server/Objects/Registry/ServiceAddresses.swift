@@ -216,18 +216,20 @@ package final class ServiceAddresses: Sendable {
         let isForAll = service.spec.allocateLoadBalancerNodePorts != false || service.spec.type == "NodePort"
         var own = Set(before.map(Self.ports) ?? [])
         var ports = service.spec.ports
+        var byPort = Dictionary(ports.filter { $0.nodePort != 0 }.map { ($0.port, $0.nodePort) }) { first, _ in first }
         for index in ports.indices {
             var asked = ports[index].nodePort
             if asked == 0, !isForAll { continue }
             if asked == 0, before == nil {
                 // One port for several protocols, such as DNS, has one node port in a new service.
-                asked = ports.first { $0.port == ports[index].port && $0.nodePort != 0 }?.nodePort ?? 0
+                asked = byPort[ports[index].port] ?? 0
                 ports[index].nodePort = asked
             }
             if asked != 0, own.contains(asked) { continue }
             ports[index].nodePort = asked == 0 ? try freePort() : try reserve(port: asked, service, index)
             allocation.ports.insert(ports[index].nodePort)
             own.insert(ports[index].nodePort)
+            if asked == 0 { byPort[ports[index].port] = ports[index].nodePort }
         }
         service.spec.ports = ports
         guard service.spec.type == "LoadBalancer", service.spec.externalTrafficPolicy == "Local" else { return }

@@ -9,8 +9,9 @@ internal import Kubernetes
 /// ``validate(_:old:subresource:_:)``. Mutating admission runs after the defaults. All functions are pure.
 /// ``KindRules`` has the differences between kinds.
 public enum ObjectRules {
-    static let defaultPlans = DefaultPlan.plans(
-        PodDefaults.tables + KindRules.all.flatMap(\.defaults))
+    static let defaultPlans = Budget.suspended {
+        DefaultPlan.plans(PodDefaults.tables + KindRules.all.flatMap(\.defaults))
+    }
 
     static let checkPlans = CheckPlan.plans(
         shared.flatMap { $0 } + KindRules.all.flatMap(\.checks))
@@ -79,6 +80,31 @@ public enum ObjectRules {
         errors.at("metadata") {
             MetadataChecks.changed(metadata(of: new), metadata(of: old), of: new.type, &$0)
         }
+        guard isRelease(new, of: old) else { return adding(to: errors, new, old, subresource, context) }
+        return Budget.separate { adding(to: errors, new, old, subresource, context) } ?? errors.all
+    }
+
+    /// Whether an update changes nothing but finalizers and owners. A deletion needs such updates, so they succeed even if
+    /// the stored object is too expensive to validate again.
+    private static func isRelease(_ new: Message, of old: Message) -> Bool {
+        let now = metadata(of: new).tree
+        let before = metadata(of: old).tree
+        guard !now.hasSame("finalizers", as: before) || !now.hasSame("ownerReferences", as: before) else {
+            return false
+        }
+        var restored = new
+        restored.modify("metadata") { (metadata: inout MetaV1.ObjectMeta) in
+            for name in ["finalizers", "ownerReferences", "managedFields"] { metadata.tree[name] = before[name] }
+        }
+        return restored == old
+    }
+
+    /// Adds the errors of an update that the rules of its kind find.
+    private static func adding(
+        to errors: ErrorCollector, _ new: Message, _ old: Message, _ subresource: String?, _ context: ValidationContext
+    ) -> [FieldError] {
+        var errors = errors
+        let rules = KindRules.of(new.type)
         errors.custom(new, old: old, subresource: subresource)
         if subresource == "status" {
             if rules.checksStatus, case .message(let status)? = new["status"] {
@@ -118,6 +144,7 @@ public enum ObjectRules {
         let rules = KindRules.of(new.type)
         if subresource == "status" { return rules.statusWarnings?(new, old) ?? [] }
         guard let warnings = rules.warnings, new.meets(rules.warnsIf) else { return [] }
+        if let old, isRelease(new, of: old) { return Budget.separate { warnings(new, old) } ?? [] }
         return warnings(new, old)
     }
 

@@ -93,6 +93,14 @@ extension APIServer {
 
     /// Evaluates a review, which is not stored.
     func evaluateReview(_ operation: Operation) async throws(APIError) -> Outcome {
+        try await Budget.request { () async throws(APIError) in
+            let outcome = try await outcome(ofReview: operation)
+            try Budget.chargeRequest()
+            return outcome
+        }
+    }
+
+    private func outcome(ofReview operation: Operation) async throws(APIError) -> Outcome {
         guard operation.verb == .create else { throw .methodNotAllowed }
         let registry = operation.batch.map(registry.over) ?? registry
         var sent = try registry.decode(operation)

@@ -49,11 +49,27 @@ extension Registry {
         }
         if operation.type.isCustom || admission.hasExpressions { return true }
         if case .encoded(let body, _) = operation.body, body.count >= LongRequests.bytesMin { return true }
+        if operation.mayExpand { return true }
         guard let name = operation.name else { return false }
         let stored = Conversion(of: operation.type)?.stored(operation) ?? operation
         // An error is reported by the operation itself.
         let current = try? storage.get(key(stored, name: name))
         return (current?.valueBytes ?? 0) >= LongRequests.bytesMin
+    }
+}
+
+extension Operation {
+    /// Kinds with expressions, schemas or rules that are combined.
+    private static let expandingGroups: Set<String> = [
+        "admissionregistration.k8s.io", "apiextensions.k8s.io", "rbac.authorization.k8s.io", "resource.k8s.io",
+    ]
+
+    /// Whether a short body can use a whole ``Budget``.
+    fileprivate var mayExpand: Bool {
+        if write.patch == .json || Self.expandingGroups.contains(type.group) { return true }
+        // A YAML alias.
+        guard case .encoded(let body, let mediaType) = body, mediaType.hasSuffix("yaml") else { return false }
+        return body.contains(UInt8(ascii: "*"))
     }
 }
 

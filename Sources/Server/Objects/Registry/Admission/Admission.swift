@@ -62,11 +62,20 @@ enum Admission {
 
     private static func runMutating(_ request: inout AdmissionRequest) async throws(APIError) {
         let plugins = request.registry.admission.mutatingPlugins(for: request.object.type)
-        for plugin in plugins { try await plugin.mutate(&request) }
+        try await run(plugins, on: &request)
         guard request.policyReinvocation.isNeeded || request.webhookReinvocation.isNeeded else { return }
         request.policyReinvocation.isRunning = true
         request.webhookReinvocation.isRunning = true
-        for plugin in plugins { try await plugin.mutate(&request) }
+        try await run(plugins, on: &request)
+    }
+
+    private static func run(_ plugins: [any MutatingPlugin], on request: inout AdmissionRequest) async throws(APIError)
+    {
+        for plugin in plugins {
+            // No webhook may see an incomplete object.
+            try Budget.chargeRequest()
+            try await plugin.mutate(&request)
+        }
     }
 
     /// Runs the validating phase on a complete and valid object, or on a deletion.
@@ -77,6 +86,7 @@ enum Admission {
         do throws(APIError) {
             for plugin in request.registry.admission.plugins(for: request.object.type) {
                 try await plugin.validate(request)
+                try Budget.chargeRequest()
             }
         } catch {
             request.recordPhase(isMutating: false, isRejected: true, since: start)

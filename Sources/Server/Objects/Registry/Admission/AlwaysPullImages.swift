@@ -1,3 +1,4 @@
+import Validation
 import APIErrors
 import Kubernetes
 import Wire
@@ -33,11 +34,9 @@ struct AlwaysPullImages: MutatingPlugin {
             Set((pod.spec.initContainers + pod.spec.containers).map(\.image))
         }
         if let old = request.old.flatMap(CoreV1.Pod.init), images(pod).isSubset(of: images(old)) { return nil }
-        for index in pod.spec.initContainers.indices { pod.spec.initContainers[index].imagePullPolicy = "Always" }
-        for index in pod.spec.containers.indices { pod.spec.containers[index].imagePullPolicy = "Always" }
-        for index in pod.spec.volumes.indices where pod.spec.volumes[index].volumeSource.image != nil {
-            pod.spec.volumes[index].volumeSource.image?.pullPolicy = "Always"
-        }
+        pod.spec.initContainers.updateEach { $0.imagePullPolicy = "Always" }
+        pod.spec.containers.updateEach { $0.imagePullPolicy = "Always" }
+        pod.spec.volumes.updateEach { $0.volumeSource.image?.pullPolicy = "Always" }
         return pod
     }
 }

@@ -26,6 +26,9 @@ extension CoreV1.LimitRangeItem {
     }
 
     private func violations(_ requests: [String: Quantity], _ limits: [String: Quantity]) -> [String] {
+        guard Budget.spend(steps: 10 + requests.count + limits.count),
+            Budget.spend(steps: 40 * (min.count + max.count + maxLimitRequestRatio.count))
+        else { return [] }
         let bounds = { (bound: (key: String, value: Quantity)) in
             Bounds(bound, type, request: requests[bound.key], limit: limits[bound.key])
         }

@@ -14,7 +14,7 @@ struct LimitRanger: MutatingPlugin {
         guard request.object.type === CoreV1.Pod.messageType else { return }
         let ranges = ranges(for: request)
         guard !ranges.isEmpty, var pod = CoreV1.Pod(request.object) else { return }
-        for range in ranges { Self.applyDefaults(of: range, to: &pod) }
+        for range in ranges where Budget.spend(steps: 10) { Self.applyDefaults(of: range, to: &pod) }
         request.object = pod.tree
     }
 
@@ -26,6 +26,7 @@ struct LimitRanger: MutatingPlugin {
         for range in ranges(for: request) {
             var violations: [String] = []
             for item in range.spec.limits {
+                try Budget.chargeRequest(steps: 10)
                 if let pod = CoreV1.Pod(request.object) {
                     violations += item.violations(by: pod)
                 } else if let claim = CoreV1.PersistentVolumeClaim(request.object) {
@@ -82,6 +83,8 @@ extension LimitRanger {
         to containers: inout [CoreV1.Container], _ kind: String
     ) -> [String] {
         var changes: [String] = []
+        let bytes = (Array(requests.keys) + limits.keys).reduce(0) { $0 + 256 + 8 * $1.utf8.count }
+        guard Budget.spend(bytes: bytes * containers.count) else { return [] }
         for index in containers.indices {
             let name = containers[index].name
             if let added = add(requests, to: &containers[index].resources.requests) {

@@ -51,27 +51,32 @@ struct RuntimeClassPlugin: MutatingPlugin {
     private func apply(
         _ scheduling: NodeV1.Scheduling, to pod: inout CoreV1.Pod, _ request: AdmissionRequest
     ) throws(APIError) {
+        var selector = pod.spec.nodeSelector
         for (key, value) in scheduling.nodeSelector.sorted(by: { $0.key < $1.key }) {
-            if let own = pod.spec.nodeSelector[key], own != value {
+            if let own = selector[key], own != value {
                 throw request.refusal(
                     "conflict: runtimeClass.scheduling.nodeSelector[\(key)] = \(value); "
                         + "pod.spec.nodeSelector[\(key)] = \(own)")
             }
-            pod.spec.nodeSelector[key] = value
+            selector[key] = value
         }
+        pod.spec.nodeSelector = selector
         pod.spec.tolerations = Self.merge(pod.spec.tolerations + scheduling.tolerations)
     }
 
     /// Leaves out each toleration that another one includes. Of equal ones, the first stays.
     private static func merge(_ all: [CoreV1.Toleration]) -> [CoreV1.Toleration] {
-        var merged: [CoreV1.Toleration] = []
+        // Only a toleration with the same key, or without one, can include another.
+        let byKey = Dictionary(grouping: all.indices) { all[$0].key }
+        var isKept = [Bool](repeating: false, count: all.count)
         for (index, toleration) in all.enumerated() {
-            let isIncluded =
-                merged.contains { $0.includes(toleration) }
-                || all[(index + 1)...].contains { $0 != toleration && $0.includes(toleration) }
-            if !isIncluded { merged.append(toleration) }
+            let others = [byKey[toleration.key] ?? [], byKey[""] ?? []].joined()
+            isKept[index] = !others.contains { other in
+                guard Budget.spend(steps: 4) else { return true }
+                return (other < index ? isKept[other] : all[other] != toleration) && all[other].includes(toleration)
+            }
         }
-        return merged
+        return all.indices.filter { isKept[$0] }.map { all[$0] }
     }
 }
 

@@ -47,7 +47,7 @@ final class CustomKind: Sendable {
             var object = try ObjectCodec.message(bytes, as: type)
             if form.schema != type.schemaFingerprint {
                 fit(&object)
-                fitOwners(of: &object)
+                Budget.suspended { fitOwners(of: &object) }
             }
             return object
         } catch { throw .damaged(storage, error) }
@@ -72,8 +72,14 @@ final class CustomKind: Sendable {
     /// Removes unknown fields from an object and adds defaults.
     private func fit(_ object: inout Message) {
         prune(&object)
-        let structure = object.type.structure
-        structure?.applyDefaults(to: &object.content)
+        applyDefaults(to: &object)
+    }
+
+    /// Adds the defaults of the object's version, unless they exceed a budget: it has to stay readable and deletable.
+    func applyDefaults(to object: inout Message) {
+        var content = object.content
+        guard Budget.separate({ object.type.structure?.applyDefaults(to: &content) }) != nil else { return }
+        object.content = content
     }
 
     private func prune(_ object: inout Message) {

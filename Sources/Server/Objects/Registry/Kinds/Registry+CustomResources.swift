@@ -54,7 +54,7 @@ extension Registry {
     func storageForm(of tree: Message, _ operation: Operation) async throws(APIError) -> Message {
         guard let kind = operation.definition?.custom, tree.type !== kind.storage else { return tree }
         var stored = try await convert(tree, to: kind.storage, of: kind)
-        kind.storage.structure?.applyDefaults(to: &stored.content)
+        kind.applyDefaults(to: &stored)
         return stored
     }
 

@@ -30,8 +30,9 @@ extension Registry {
         #endif
         let request: DraftRequest = DraftRequest(operation, self)
         guard let completed = complete(request, kind) else { return nil }
+        try Budget.chargeRequest()
         #if DEBUG
-            await compare(completed, withGeneralPath: request, generation: generation)
+            await Budget.suspended { await compare(completed, withGeneralPath: request, generation: generation) }
         #endif
         onePassCount.increment()
         if let sent = completed.sent { operation.audit?.record(request: sent) }

@@ -26,7 +26,7 @@ extension Registry {
         var object: EncodedObject = EncodedObject(type: operation.type, bytes: bytes, revision: revision)
         object.isCanonical = true
         #if DEBUG
-            await compare(object, withGeneralPath: write, operation, choices)
+            await Budget.suspended { await compare(object, withGeneralPath: write, operation, choices) }
         #endif
         do throws(StoreError) {
             let key: [UInt8] = key(operation, name: name)

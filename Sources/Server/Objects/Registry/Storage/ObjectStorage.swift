@@ -1,3 +1,4 @@
+import Wire
 import Store
 import StoreCore
 
@@ -183,6 +184,8 @@ extension ObjectStorage {
     func put(
         _ key: [UInt8], _ value: [UInt8], expecting expected: Revision, with companions: Companions = Companions()
     ) async throws(StoreError) -> WriteResult {
+        // The object or its quota usage may be incomplete. The client gets the reason from the budget.
+        guard Budget.spend() else { throw .tooLarge }
         switch self {
         case .store(let store):
             guard !companions.isEmpty else { return .written(try await store.put(key, value, expecting: expected)) }
@@ -199,6 +202,7 @@ extension ObjectStorage {
     func delete(
         _ key: [UInt8], expecting expected: Revision, with companions: Companions = Companions()
     ) async throws(StoreError) -> Revision {
+        guard Budget.spend() else { throw .tooLarge }
         switch self {
         case .store(let store):
             guard !companions.isEmpty else { return try await store.delete(key, expecting: expected) }

@@ -105,7 +105,8 @@ struct PodSummary {
     var readinessGates: String {
         let gates = pod.spec.readinessGates
         guard !gates.isEmpty else { return nothing }
-        let open = gates.count { gate in pod.status.has(gate.conditionType) }
+        let met = Set(pod.status.conditions.filter { $0.status == "True" }.map(\.type))
+        let open = gates.count { met.contains($0.conditionType) }
         return "\(open)/\(gates.count)"
     }
 }

@@ -52,7 +52,8 @@ public enum PodAdmission {
         }
         let name: String = present ?? volumePrefix + volumeSuffix
         if present == nil { pod.apply(tokenVolume, name) }
-        pod.apply(tokenMounts, name)
+        // Each container gets a copy of the name, which is not validated yet.
+        if name.utf8.count <= 253 { pod.apply(tokenMounts, name) }
     }
 
     private static let automount: FieldPaths = paths("spec.automountServiceAccountToken")

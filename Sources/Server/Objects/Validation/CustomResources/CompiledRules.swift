@@ -59,8 +59,10 @@ final class CompiledRules: Sendable {
         if sources.isEmpty { return [] }
         let key = Key(node: node, isResource: isResource)
         if let rules = known.withLock({ $0[key] }) { return rules }
-        let rules = sources.filter { !$0.rule.trimmed.isEmpty }.map { source in
-            CompiledRule(source, Self.environment(node, isResource: isResource, source), node)
+        var rules: [CompiledRule] = []
+        for source in sources where !source.rule.trimmed.isEmpty {
+            guard Budget.spend(steps: 100) else { return [] }
+            rules.append(CompiledRule(source, Self.environment(node, isResource: isResource, source), node))
         }
         known.withLock { $0[key] = rules }
         return rules

@@ -39,8 +39,9 @@ struct CustomExpressions {
     }
 
     private mutating func check(_ value: Value, old: Value?, _ node: SchemaNode, _ place: Place) {
+        if !Budget.spend(steps: 3 + place.path.utf8.count / 256) { costLeft = -1 }
         guard costLeft >= 0, value != .null, rules.stand(in: node) else { return }
-        for rule in rules.rules(of: node, isResource: place.isResource) where costLeft >= 0 {
+        for rule in rules.rules(of: node, isResource: place.isResource) where costLeft >= 0 && Budget.spend(steps: 2) {
             check(rule, value, old: old, node, place)
         }
         switch value {

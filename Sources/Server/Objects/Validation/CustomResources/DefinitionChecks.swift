@@ -37,7 +37,7 @@ struct DefinitionChecks {
             errors.oneOf(["Cluster", "Namespaced"], "scope", spec.scope)
         }
         checkSchemasAreThere(&errors)
-        for (index, version) in versions.enumerated() {
+        for (index, version) in versions.enumerated() where Budget.spend(steps: 100) {
             let problems = Syntax.dns1035Label(version.name)
             if !problems.isEmpty {
                 errors.invalid("versions[\(index)].name", version.name, problems.joined(separator: ","))
@@ -181,6 +181,7 @@ extension Unicode.Scalar {
 /// The checks of new definitions that an update may skip, because the old definition already fails them.
 struct DefinitionOptions {
     private let old: Definition?
+    private let oldVersions: [String: DefinitionVersion]
     /// Whether each version must have a schema.
     let requiresSchema: Bool
     let requiresKnownTypes: Bool
@@ -190,6 +191,7 @@ struct DefinitionOptions {
 
     init(old: Definition?) {
         self.old = old
+        oldVersions = old?.spec.versions.indexed(by: \.name) ?? [:]
         let schemas = old?.spec.versions.map { $0.schema?.openAPIV3Schema } ?? []
         requiresSchema = schemas.allSatisfy { $0 != nil }
         let present = schemas.compactMap { $0 }
@@ -221,10 +223,10 @@ struct DefinitionOptions {
 
     /// Whether an update leaves the schema of a version as it is. Then each of its rules may cost more than the limit.
     func hasSameSchema(_ version: DefinitionVersion) -> Bool {
-        old?.spec.versions.first { $0.name == version.name }.map { $0.schema == version.schema } ?? false
+        oldVersions[version.name].map { $0.schema == version.schema } ?? false
     }
 
     func hasTooManySelectableFields(_ version: String, _ fields: [ApiextensionsV1.SelectableField]) -> Bool {
-        old?.spec.versions.first { $0.name == version }?.selectableFields == fields
+        oldVersions[version]?.selectableFields == fields
     }
 }

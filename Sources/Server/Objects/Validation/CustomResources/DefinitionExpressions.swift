@@ -62,9 +62,10 @@ extension DefinitionExpressions {
 
         /// Whether a schema or one within it has other errors. Then its rules are not checked.
         func isWrong(_ path: String) -> Bool {
-            wrongFields.contains { field in
-                field == path || field.hasPrefix(path + ".") || field.hasPrefix(path + "[")
-            }
+            !Budget.spend(steps: 4 * wrongFields.count)
+                || wrongFields.contains { field in
+                    field == path || field.hasPrefix(path + ".") || field.hasPrefix(path + "[")
+                }
         }
     }
 
@@ -130,7 +131,7 @@ extension DefinitionExpressions {
                         + reason))
             return
         }
-        for (index, (view, source)) in zip(rules, node.rules).enumerated() {
+        for (index, (view, source)) in zip(rules, node.rules).enumerated() where Budget.spend(steps: 100) {
             let environment = CompiledRules.environment(node, isResource: place.isResource, source)
             let rule = CompiledRule(source, environment, node)
             errors.at("x-kubernetes-validations[\(index)]") { errors in

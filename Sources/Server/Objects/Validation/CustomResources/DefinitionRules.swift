@@ -86,7 +86,8 @@ enum DefinitionRules {
             return errors.invalid("status.storedVersions", JSONValue(nil), "must have at least one stored version")
         }
         let names = Set(new.spec.versions.map(\.name))
-        for version in new.spec.versions where version.storage && !stored.contains(version.name) {
+        for version in new.spec.versions
+        where version.storage && Budget.spend(steps: stored.count) && !stored.contains(version.name) {
             errors.invalid(
                 "status.storedVersions", JSONValue(stored.value),
                 "must have the storage version \(version.name)")

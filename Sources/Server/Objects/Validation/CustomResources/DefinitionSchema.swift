@@ -246,10 +246,11 @@ struct DefinitionSchema {
             errors.forbidden("items.nullable", "cannot be nullable when x-kubernetes-list-type is \(type)")
         }
         guard type == "map" else { return }
-        for key in schema.xKubernetesListMapKeys {
+        let required = Set(items.required)
+        for key in schema.xKubernetesListMapKeys where Budget.spend(steps: 10) {
             guard let property = items.property(key) else { continue }
             let field = "items.properties[\(key)]"
-            if !items.required.contains(key), property.default == nil {
+            if !required.contains(key), property.default == nil {
                 errors.required(
                     "\(field).default",
                     "this property is in x-kubernetes-list-map-keys, "

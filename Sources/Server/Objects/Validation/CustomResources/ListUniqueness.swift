@@ -7,10 +7,12 @@ struct ListUniqueness {
 
     mutating func check(_ map: ValueMap, _ node: SchemaNode, _ path: String = "") {
         if let others = node.additionalProperties {
-            for entry in map.entries { check(entry.value, others, "\(path)[\(entry.key)]") }
+            for entry in map.entries where Budget.spend(steps: 1 + path.utf8.count / 256) {
+                check(entry.value, others, "\(path)[\(entry.key)]")
+            }
         }
         guard node.hasProperties else { return }
-        for entry in map.entries {
+        for entry in map.entries where Budget.spend(steps: 1 + path.utf8.count / 256) {
             guard let property = node.property(entry.key) else { continue }
             check(entry.value, property, path.isEmpty ? entry.key : "\(path).\(entry.key)")
         }
@@ -26,12 +28,15 @@ struct ListUniqueness {
             case .unset, .atomic: break
             }
             guard let items = node.items, items.kind == .object || items.kind == .array else { return }
-            for (index, item) in list.enumerated() { check(item, items, "\(path)[\(index)]") }
+            for (index, item) in list.enumerated() where Budget.spend(steps: 2 + path.utf8.count / 256) {
+                check(item, items, "\(path)[\(index)]")
+            }
         default: break
         }
     }
 
     private mutating func checkKeys(_ list: [Value], _ names: [String], _ path: String) {
+        guard Budget.spend(steps: list.count * (5 + names.count)) else { return }
         var keys: [Value] = []
         for (index, item) in list.enumerated() {
             switch item {
@@ -53,7 +58,7 @@ struct ListUniqueness {
         var times: [Value: Int] = [:]
         for (index, value) in values.enumerated() {
             times[value, default: 0] += 1
-            guard times[value] == 2 else { continue }
+            guard times[value] == 2, Budget.spend() else { continue }
             errors.append(FieldError(.duplicate, field: "\(path)[\(index)]", value: JSONValue(value)))
         }
     }

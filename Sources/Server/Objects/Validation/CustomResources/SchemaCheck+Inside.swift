@@ -23,7 +23,7 @@ extension SchemaCheck {
                 descend(.field(entry.key)) { $0.check(entry.value, others, old: former?[entry.key]) }
             }
         } else if node.forbidsAdditionalProperties {
-            for entry in map.entries where node.property(entry.key) == nil {
+            for entry in map.entries where node.property(entry.key) == nil && !report.isFull {
                 report.forbidden(entry.key)
             }
         }
@@ -56,6 +56,7 @@ struct FormerItems {
     init?(_ old: Value?, _ node: SchemaNode) {
         guard case .list(let list)? = old, node.listType == .map else { return nil }
         keys = node.listMapKeys
+        guard Budget.spend(steps: list.count * (5 + keys.count)) else { return nil }
         for item in list { items[key(of: item)] = item }
     }
 
@@ -126,6 +127,16 @@ extension SchemaKeyword {
 }
 
 extension Value {
+    /// The steps of one pass over the value, without the values inside it.
+    var passSteps: Int {
+        switch self {
+        case .string(let text): text.utf8.count / 32
+        case .list(let list): list.count
+        case .map(let map): map.count
+        default: 0
+        }
+    }
+
     var isInt: Bool {
         if case .int = self { true } else { false }
     }

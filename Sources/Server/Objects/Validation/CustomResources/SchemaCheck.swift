@@ -18,7 +18,7 @@ struct SchemaCheck {
 
     /// - Parameter old: The previous value at the same position; nil if there is none.
     mutating func check(_ value: Value, _ node: SchemaNode, old: Value? = nil) {
-        guard !report.isFull else { return }
+        guard !report.isFull, Budget.spend(steps: 4 + value.passSteps) else { return }
         let count = report.errors.count
         if value == .null {
             checkType(of: value, node)
@@ -191,13 +191,15 @@ struct SchemaCheck {
             report.invalid(map.count, "should have at least \(countMin) properties")
         case .maxProperties(let countMax) where map.count > countMax: report.tooMany(map.count, countMax)
         case .required(let names):
-            for name in names where map[name] == nil { report.required(name) }
+            guard Budget.spend(steps: names.count) else { return }
+            for name in names where map[name] == nil && !report.isFull { report.required(name) }
         default: break
         }
     }
 
     private mutating func check(_ value: Value, isIn values: [Value]) {
         // Null is never one of the values, not even if null is among them.
+        guard Budget.spend(steps: values.count / 4) else { return }
         let isIn = values.contains { $0 == value || $0.isNumber && Double($0) == Double(value) }
         if isIn, value != .null { return }
         report.notSupported(value, values)
@@ -209,6 +211,7 @@ struct SchemaCheck {
         _ keyword: SchemaKeyword, _ value: Value, _ node: SchemaNode, _ old: Value?
     ) {
         let path = report.path.goQuoted
+        _ = Budget.spend(steps: path.utf8.count / 8)
         switch keyword {
         case .anyOf(let indices):
             let results = results(of: indices, value, node, old, stopsAtFirst: true)
@@ -243,7 +246,7 @@ struct SchemaCheck {
         of indices: [SchemaNode.Index], _ value: Value, _ node: SchemaNode, _ old: Value?, stopsAtFirst: Bool
     ) -> [SchemaReport] {
         var results: [SchemaReport] = []
-        for index in indices {
+        for index in indices where Budget.spend(steps: 4) {
             var other = self
             other.report = report.emptied
             other.check(value, node[index], old: old)

@@ -51,6 +51,7 @@ extension ApiextensionsV1.JSONSchemaProps {
 extension ErrorCollector {
     /// Runs `body` at the path of a property's schema.
     mutating func at(property name: String, _ body: (inout ErrorCollector) -> Void) {
+        guard Budget.spend(steps: 20) else { return }
         at("properties") { errors in errors.at(key: name, body) }
     }
 }

@@ -44,6 +44,7 @@ struct SchemaReport {
 
     /// The path in messages.
     var path: String {
+        guard Budget.spend(steps: steps.count) else { return "" }
         var text = ""
         for step in steps {
             switch step {

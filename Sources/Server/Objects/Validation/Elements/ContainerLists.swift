@@ -65,8 +65,8 @@ enum ContainerLists {
     ]
 
     @Sendable private static func ephemeralContainers(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
-        let others = names(in: spec.tree[PodField.containers]) + names(in: spec.tree[PodField.initContainers])
-        var names = Set(others)
+        let others = Set(names(in: spec.tree[PodField.containers]) + names(in: spec.tree[PodField.initContainers]))
+        var names = others
         let detail = "cannot be set for an Ephemeral Container"
         errors.each("ephemeralContainers", of: spec.ephemeralContainers) { errors, container in
             let common = container.ephemeralContainerCommon

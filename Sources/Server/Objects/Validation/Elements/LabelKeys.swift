@@ -25,10 +25,8 @@ enum LabelKeys {
         guard hasSpreading || pod.spec.tree[PodField.affinity] != nil else { return }
         let labels = pod.metadata.labels
         if hasSpreading {
-            for index in pod.spec.topologySpreadConstraints.indices {
-                let keys = pod.spec.topologySpreadConstraints[index].matchLabelKeys
-                if keys.isEmpty { continue }
-                add(keys, "In", labels, to: &pod.spec.topologySpreadConstraints[index].labelSelector)
+            pod.spec.topologySpreadConstraints.updateEach { constraint in
+                add(constraint.matchLabelKeys, "In", labels, to: &constraint.labelSelector)
             }
         }
         guard var affinity = pod.spec.affinity else { return }
@@ -68,15 +66,17 @@ enum LabelKeys {
         _ keys: [String], _ relation: String, _ labels: [String: String],
         to selector: inout MetaV1.LabelSelector?
     ) {
-        for key in keys {
-            guard let value = labels[key] else { continue }
-            selector?.matchExpressions.append(
-                MetaV1.LabelSelectorRequirement {
-                    $0.key = key
-                    $0.operator = relation
-                    $0.values = [value]
-                })
+        let added: [MetaV1.LabelSelectorRequirement] = keys.compactMap { key in
+            guard let value = labels[key], Budget.spend(steps: 10, bytes: 512 + 4 * value.utf8.count) else {
+                return nil
+            }
+            return MetaV1.LabelSelectorRequirement {
+                $0.key = key
+                $0.operator = relation
+                $0.values = [value]
+            }
         }
+        if !added.isEmpty { selector?.matchExpressions += added }
     }
 
     /// Checks keys against the selector in the same object.
@@ -93,12 +93,14 @@ enum LabelKeys {
         }
         // One requirement for a key is valid, since the server adds it.
         var known = Set((selector?.matchLabels ?? [:]).keys)
+        let indices = Dictionary(zip(same, same.indices)) { $1 }
         for requirement in selector?.matchExpressions ?? [] {
-            if let index = same.lastIndex(of: requirement.key), known.contains(requirement.key) {
+            if let index = indices[requirement.key], known.contains(requirement.key) {
                 errors.invalid("[\(index)]", requirement.key, "exists in both matchLabelKeys and labelSelector")
             }
             known.insert(requirement.key)
         }
+        let other = Set(other)
         errors.each("matchLabelKeys", of: same) { errors, key in
             if other.contains(key) {
                 errors.invalid(nil, key, "exists in both matchLabelKeys and mismatchLabelKeys")

@@ -58,8 +58,9 @@ enum MetadataChecks {
         }
     }
 
-    private static func finalizers(_ finalizers: [String], except known: [String] = [], _ errors: inout ErrorCollector)
-    {
+    private static func finalizers(
+        _ finalizers: [String], except known: Set<String> = [], _ errors: inout ErrorCollector
+    ) {
         guard !finalizers.isEmpty else { return }
         for finalizer in finalizers where !known.contains(finalizer) {
             errors.invalid("finalizers", finalizer, Syntax.qualifiedName(finalizer))
@@ -88,12 +89,13 @@ enum MetadataChecks {
             errors.invalid("generateName", new.generateName, KindRules.of(type).names(masked(new.generateName)))
         }
         guard !new.tree.hasSame("finalizers", as: old.tree) else { return }
-        finalizers(new.finalizers, except: old.finalizers, &errors)
-        if !takesAnyFinalizer(type) { qualified(new.finalizers, except: old.finalizers, &errors) }
+        let known = Set(old.finalizers)
+        finalizers(new.finalizers, except: known, &errors)
+        if !takesAnyFinalizer(type) { qualified(new.finalizers, except: known, &errors) }
     }
 
     private static func qualified(
-        _ finalizers: [String], except known: [String] = [], _ errors: inout ErrorCollector
+        _ finalizers: [String], except known: Set<String> = [], _ errors: inout ErrorCollector
     ) {
         errors.each("finalizers", of: finalizers) { errors, finalizer in
             if !finalizer.contains("/"), !kubernetesFinalizers.contains(finalizer), !known.contains(finalizer) {
@@ -127,7 +129,7 @@ enum MetadataChecks {
     private static func owners(_ owners: [MetaV1.OwnerReference], _ errors: inout ErrorCollector) {
         var controller: MetaV1.OwnerReference?
         errors.at("ownerReferences") { errors in
-            for owner in owners {
+            for owner in owners where Budget.spend(steps: 5) {
                 self.owner(owner, &errors)
                 guard owner.controller == true else { continue }
                 if let controller {

@@ -16,7 +16,9 @@ enum MountChecks {
             .some("volumeMounts", .lacks("mountPath") || .several(["subPath", "subPathExpr"]))),
         .context { (container: CoreV1.Container, errors) in
             errors.pod.mountPaths = []
-            errors.pod.devices = container.volumeDevices
+            let devices = container.volumeDevices
+            errors.pod.deviceNames = Set(devices.map(\.name))
+            errors.pod.devicePaths = Set(devices.map(\.devicePath))
             errors.pod.isPrivileged = container.securityContext?.privileged == true
         },
         // Kubernetes reports the errors after the first rule's at the list.
@@ -31,16 +33,15 @@ enum MountChecks {
     }
 
     @Sendable private static func mount(_ mount: CoreV1.VolumeMount, _ errors: inout ErrorCollector) {
-        let devices: [CoreV1.VolumeDevice] = errors.pod.devices
         let (name, path) = (mount.name, mount.mountPath)
         if name.isEmpty { errors.required("name") }
         if errors.pod.volumes[name] == nil { errors.notFound("name", name) }
         if path.isEmpty { errors.required("mountPath") }
         if !errors.pod.mountPaths.insert(path).inserted { errors.invalid("mountPath", path, "must be unique") }
-        if devices.contains(where: { $0.name == name }) {
+        if errors.pod.deviceNames.contains(name) {
             errors.invalid("name", name, "must not already exist in volumeDevices")
         }
-        if devices.contains(where: { $0.devicePath == path }) {
+        if errors.pod.devicePaths.contains(path) {
             errors.invalid("mountPath", path, "must not already exist as a path in volumeDevices")
         }
         if !mount.subPathExpr.isEmpty, !mount.subPath.isEmpty {
@@ -81,11 +82,12 @@ enum MountChecks {
         let mounts: [CoreV1.VolumeMount] = container.views(ContainerField.volumeMounts)
         let devices: [CoreV1.VolumeDevice] = container.views(ContainerField.volumeDevices)
         var (names, paths) = (Set<String>(), Set<String>())
-        errors.each("volumeDevices", of: devices) { device($1, mounts, &names, &paths, &$0) }
+        let mounted = (names: Set(mounts.map(\.name)), paths: Set(mounts.map(\.mountPath)))
+        errors.each("volumeDevices", of: devices) { device($1, mounted, &names, &paths, &$0) }
     }
 
     private static func device(
-        _ device: CoreV1.VolumeDevice, _ mounts: [CoreV1.VolumeMount], _ names: inout Set<String>,
+        _ device: CoreV1.VolumeDevice, _ mounts: (names: Set<String>, paths: Set<String>), _ names: inout Set<String>,
         _ paths: inout Set<String>, _ errors: inout ErrorCollector
     ) {
         let (name, path) = (device.name, device.devicePath)
@@ -107,10 +109,10 @@ enum MountChecks {
         } else {
             paths.insert(path)
         }
-        if mounts.contains(where: { $0.name == name }) {
+        if mounts.names.contains(name) {
             errors.invalid("name", name, "must not already exist in volumeMounts")
         }
-        if mounts.contains(where: { $0.mountPath == path }) {
+        if mounts.paths.contains(path) {
             errors.invalid("devicePath", path, "must not already exist as a path in volumeMounts")
         }
     }

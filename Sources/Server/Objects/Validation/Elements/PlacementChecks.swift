@@ -140,12 +140,11 @@ enum PlacementChecks {
     /// Checks that no two topology spread constraints have the same topology key and action.
     @Sendable static func spreading(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
         let constraints = spec.topologySpreadConstraints
-        for (index, constraint) in constraints.enumerated() {
+        guard Budget.spend(steps: 20 * constraints.count) else { return }
+        let last = Dictionary(constraints.enumerated().map { ([$1.topologyKey, $1.whenUnsatisfiable], $0) }) { $1 }
+        for (index, constraint) in constraints.enumerated() where Budget.spend() {
             errors.at("topologySpreadConstraints[\(index)]") { errors in
-                let isRepeated = constraints[(index + 1)...].contains {
-                    $0.topologyKey == constraint.topologyKey
-                        && $0.whenUnsatisfiable == constraint.whenUnsatisfiable
-                }
+                let isRepeated = last[[constraint.topologyKey, constraint.whenUnsatisfiable]] != index
                 spread(constraint, isRepeated: isRepeated, &errors)
                 LabelKeys.check(constraint.matchLabelKeys, [], constraint.labelSelector, &errors)
                 if let selector = constraint.labelSelector {

@@ -49,7 +49,12 @@ enum PodAnnotations {
     static func check(
         _ metadata: MetaV1.ObjectMeta, _ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector
     ) {
-        for (key, text) in relevant(in: metadata) {
+        let annotations = relevant(in: metadata)
+        if annotations.isEmpty { return }
+        let names = Set(
+            (spec.initContainers + spec.containers).map(\.name)
+                + spec.ephemeralContainers.map(\.ephemeralContainerCommon.name))
+        for (key, text) in annotations {
             switch key {
             case mirror:
                 if spec.nodeName.isEmpty {
@@ -61,7 +66,7 @@ enum PodAnnotations {
                     errors.invalid("[\(key)]", text, "must be a 32bit integer")
                 }
             case _ where key == seccompOfPod || key.hasPrefix(seccompPrefix): seccomp(key, text, &errors)
-            default: appArmor(key, text, spec, &errors)
+            default: appArmor(key, text, names, &errors)
             }
         }
     }
@@ -75,12 +80,9 @@ enum PodAnnotations {
     }
 
     private static func appArmor(
-        _ key: String, _ profile: String, _ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector
+        _ key: String, _ profile: String, _ names: Set<String>, _ errors: inout ErrorCollector
     ) {
         let name = String(key.dropFirst(appArmorPrefix.count))
-        let names =
-            spec.initContainers.map(\.name) + spec.containers.map(\.name)
-            + spec.ephemeralContainers.map(\.ephemeralContainerCommon.name)
         if !names.contains(name) { errors.invalid("[\(key)]", name, "container not found") }
         if !["", "runtime/default", "unconfined"].contains(profile), !profile.hasPrefix("localhost/") {
             errors.invalid("[\(key)]", profile, "invalid AppArmor profile name: \(profile.goQuoted)")
@@ -105,13 +107,13 @@ enum PodAnnotations {
 
     /// Copies the AppArmor annotations of a new pod to the fields that replaced them, which are all that nodes read.
     static func copyToFields(_ pod: inout CoreV1.Pod, _ context: ValidationContext) {
-        let annotations = relevant(in: pod.metadata).filter { $0.key.hasPrefix(appArmorPrefix) }
+        let annotations = relevant(in: pod.metadata).filter { $0.key.hasPrefix(appArmorPrefix) }.indexed(by: \.key)
         if annotations.isEmpty || pod.spec.os?.name == "windows" { return }
         let ofPod = pod.spec.securityContext?.appArmorProfile
         func copy(to containers: inout [CoreV1.Container]) {
             for index in containers.indices where containers[index].securityContext?.appArmorProfile == nil {
                 let key = appArmorPrefix + containers[index].name
-                guard let text = annotations.first(where: { $0.key == key })?.text,
+                guard let text = annotations[key]?.text, Budget.spend(bytes: 4 * text.utf8.count),
                     let profile = appArmorProfile(text), profile != ofPod
                 else { continue }
                 var errors = ErrorCollector(context)
@@ -133,7 +135,10 @@ enum PodAnnotations {
     ) {
         let annotations = relevant(in: metadata)
         if annotations.isEmpty { return }
-        func text(_ key: String) -> String? { annotations.first { $0.key == key }?.text }
+        let byKey = annotations.indexed(by: \.key)
+        func text(_ key: String) -> String? { byKey[key]?.text }
+        let ofPod = spec.securityContext?.appArmorProfile
+        let isWindows = spec.os?.name == "windows"
         errors.at("spec") { errors in
             if let profile = spec.securityContext?.seccompProfile {
                 compare("seccomp", text(seccompOfPod), profile.type, profile.localhostProfile, &errors)
@@ -144,9 +149,7 @@ enum PodAnnotations {
                     let annotation = text(seccompPrefix + container.name)
                     compare("seccomp", annotation, profile.type, profile.localhostProfile, &errors)
                 }
-                if let profile = context?.appArmorProfile ?? spec.securityContext?.appArmorProfile,
-                    spec.os?.name != "windows"
-                {
+                if let profile = context?.appArmorProfile ?? ofPod, !isWindows {
                     let annotation = text(appArmorPrefix + container.name)
                     compare("apparmor", annotation, profile.type, profile.localhostProfile, &errors)
                 }
@@ -181,13 +184,15 @@ enum PodAnnotations {
         _ new: MetaV1.ObjectMeta, _ old: MetaV1.ObjectMeta, _ errors: inout ErrorCollector
     ) {
         let (now, before) = (relevant(in: new), relevant(in: old))
-        for (key, text) in before where !now.contains(where: { $0.key == key && $0.text == text }) {
+        let byKey = now.indexed(by: \.key)
+        let knownKeys = Set(before.map(\.key))
+        for (key, text) in before where byKey[key]?.text != text {
             if key.hasPrefix(appArmorPrefix) {
                 errors.forbidden("[\(key)]", "may not remove or update AppArmor annotations")
             }
             if key == mirror { errors.forbidden("[\(key)]", "may not remove or update mirror pod annotation") }
         }
-        for (key, _) in now where !before.contains(where: { $0.key == key }) {
+        for (key, _) in now where !knownKeys.contains(key) {
             if key.hasPrefix(appArmorPrefix) { errors.forbidden("[\(key)]", "may not add AppArmor annotations") }
             if key == mirror { errors.forbidden("[\(key)]", "may not add mirror pod annotation") }
         }

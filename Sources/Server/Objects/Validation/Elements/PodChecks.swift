@@ -76,7 +76,7 @@ enum PodChecks {
                 errors.duplicate("name", claim.name)
             } else {
                 errors.invalid("name", claim.name, Syntax.dnsLabel(claim.name))
-                errors.pod.deviceClaims.append(claim.name)
+                errors.pod.deviceClaims.insert(claim.name)
             }
             switch (claim.resourceClaimName, claim.resourceClaimTemplateName) {
             case (.some, .some):
@@ -194,11 +194,12 @@ enum PodChecks {
 
     /// Checks that variables from a file use a volume that containers can write.
     @Sendable private static func fileVolumes(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
+        let volumes = spec.volumes.indexed(by: \.name)
         errors.eachContainer(of: spec, where: ContainerField.env) { errors, container in
             errors.each("env", of: container.env) { errors, variable in
                 guard let name = variable.valueFrom?.fileKeyRef?.volumeName else { return }
                 let path = "valueFrom.fileKeyRef.volumeName"
-                guard let volume = spec.volumes.first(where: { $0.name == name }) else {
+                guard let volume = volumes[name] else {
                     return errors.notFound(path, name)
                 }
                 if volume.volumeSource.emptyDir == nil {

@@ -6,16 +6,17 @@ struct PodContext {
     /// The pod's name, which is the prefix of the claims of its ephemeral volumes; nil in a template.
     var name: String?
     /// The names of volume claim templates, which add volumes to the pods.
-    var claimTemplates: [String] = []
+    var claimTemplates: Set<String> = []
     /// The names of valid volumes, and whether each is backed by a claim.
     var volumes: [String: Bool] = [:]
     /// The names of the resource claims that containers may use.
-    var deviceClaims: [String] = []
+    var deviceClaims: Set<String> = []
     var containerNames: Set<String> = []
     /// Of the current container.
     var portNames: Set<String> = []
     var mountPaths: Set<String> = []
-    var devices: [CoreV1.VolumeDevice] = []
+    var deviceNames: Set<String> = []
+    var devicePaths: Set<String> = []
     var isPrivileged: Bool = false
     var graceSeconds: Int?
     var restartPolicy = ""

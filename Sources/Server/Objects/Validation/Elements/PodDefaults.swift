@@ -101,7 +101,8 @@ enum PodDefaults {
     /// Completes the resources of the pod as a whole if it names some: limits of huge pages and requests from those of its
     /// containers, then requests from its limits.
     @Sendable private static func wholePod(_ spec: inout CoreV1.PodSpec, _: Void) {
-        guard var own = spec.resources, !own.limits.isEmpty || !own.requests.isEmpty else { return }
+        var own = (requests: spec.resources?.requests ?? [:], limits: spec.resources?.limits ?? [:])
+        guard !own.limits.isEmpty || !own.requests.isEmpty else { return }
         for (name, sum) in spec.total(each: { $0.resources.limits })
         where name.hasPrefix("hugepages-") && own.requests[name] == nil && own.limits[name] == nil {
             own.limits[name] = sum
@@ -113,14 +114,15 @@ enum PodDefaults {
                 own.requests[name] = limit
             }
         }
-        spec.resources = own
+        spec.resources?.requests = own.requests
+        spec.resources?.limits = own.limits
     }
 
     /// Returns the requests, with the limits in place of missing ones.
     @Sendable private static func requests(_ values: [Value], _: Void) -> Value? {
-        guard case .map(var requests) = values[0], case .map(let limits) = values[1] else { return values[1] }
-        for entry in limits.entries where requests[entry.key] == nil { requests[entry.key] = entry.value }
-        return .map(requests)
+        guard case .map(let requests) = values[0], case .map(let limits) = values[1] else { return values[1] }
+        let missing = limits.entries.filter { requests[$0.key] == nil }
+        return missing.isEmpty ? values[0] : .map(ValueMap((requests.entries + missing).map { ($0.key, $0.value) }))
     }
 
     /// Copies the service account's name between the old and the new field.

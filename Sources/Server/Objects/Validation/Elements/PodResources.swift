@@ -27,6 +27,7 @@ enum PodResources {
     private static func compare(
         _ pod: CoreV1.ResourceRequirements, _ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector
     ) {
+        let pod = (requests: pod.requests, limits: pod.limits)
         let requests = spec.total { $0.resources.requests }
         for (name, sum) in requests.sorted(by: { $0.key.precedes($1.key) }) {
             guard let ofPod = pod.requests[name], sum.compare(ofPod) > 0 else { continue }

@@ -55,9 +55,10 @@ enum ResourceChecks {
         for (name, quantity) in limits {
             errors.at("limits") { $0.at(key: name) { amount(name, quantity, ofPod, &$0) } }
         }
+        let limitsByName = limits.indexed(by: \.name)
         for (name, quantity) in requests {
             errors.at("requests") { $0.at(key: name) { amount(name, quantity, ofPod, &$0) } }
-            let limit = limits.first { $0.name == name }?.quantity
+            let limit = limitsByName[name]?.quantity
             compare(name, quantity, to: limit, &errors)
         }
         let names = (limits + requests).lazy.map(\.name)
@@ -72,6 +73,7 @@ enum ResourceChecks {
     /// Checks that the resource claims of a container exist in the pod and are unique.
     private static func claims(_ claims: [CoreV1.ResourceClaim], _ errors: inout ErrorCollector) {
         var keys: Set<String> = []
+        var namesWithRequests: Set<String> = []
         errors.each("claims", of: claims) { errors, claim in
             let name = claim.name
             if name.isEmpty { return errors.required() }
@@ -81,12 +83,13 @@ enum ResourceChecks {
                 errors.duplicate(nil, name)
             } else if keys.contains(key) {
                 errors.duplicate(nil, key)
-            } else if claim.request.isEmpty, keys.contains(where: { $0.hasPrefix("\(name)/") }) {
+            } else if claim.request.isEmpty, namesWithRequests.contains(name) {
                 errors.duplicate(nil, name)
             }
             keys.insert(key)
-            let known = errors.pod.deviceClaims.sorted { $0.precedes($1) }
-            if !known.contains(name) {
+            if !claim.request.isEmpty { namesWithRequests.insert(name) }
+            if !errors.pod.deviceClaims.contains(name), Budget.spend(steps: 10 * errors.pod.deviceClaims.count) {
+                let known = errors.pod.deviceClaims.sorted { $0.precedes($1) }
                 errors.notFound(
                     nil, name,
                     "must be one of the names in pod.spec.resourceClaims"

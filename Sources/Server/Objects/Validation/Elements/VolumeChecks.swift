@@ -83,7 +83,10 @@ enum VolumeChecks {
         let volumes = spec.volumes
         let made =
             errors.pod.name.map { pod in
-                volumes.filter { $0.volumeSource.ephemeral != nil }.map { "\(pod)-\($0.name)" }
+                Set(
+                    volumes.filter { $0.volumeSource.ephemeral != nil && Budget.spend(bytes: pod.utf8.count) }.map {
+                        "\(pod)-\($0.name)"
+                    })
             } ?? []
         errors.each("volumes", of: volumes) { errors, volume in
             let name = volume.name

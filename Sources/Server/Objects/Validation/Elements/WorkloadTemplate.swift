@@ -42,7 +42,7 @@ enum WorkloadTemplate {
                     "metadata.labels", JSONValue(template.metadata.tree["labels"]),
                     "`selector` does not match template `labels`")
             }
-            errors.pod.claimTemplates = claims
+            errors.pod.claimTemplates = Set(claims)
             ObjectRules.check(template.tree, &errors)
             errors.pod.claimTemplates = []
             guard errors.comparesParts else { return }

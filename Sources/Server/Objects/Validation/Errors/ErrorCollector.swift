@@ -95,7 +95,7 @@ struct ErrorCollector {
     ) {
         guard !elements.isEmpty else { return }
         at(field) { errors in
-            for (index, element) in elements.enumerated() {
+            for (index, element) in elements.enumerated() where Budget.spend(steps: 5) {
                 errors.at(index) { body(&$0, element) }
             }
         }
@@ -103,7 +103,7 @@ struct ErrorCollector {
 
     /// Runs `body` for each message of a list, at its path. The current path must be the list.
     mutating func messages(_ elements: [Value], _ body: (inout ErrorCollector, Message) -> Void) {
-        for (index, element) in elements.enumerated() {
+        for (index, element) in elements.enumerated() where Budget.spend(steps: 5) {
             guard case .message(let message) = element else { continue }
             at(index) { body(&$0, message) }
         }
@@ -111,6 +111,7 @@ struct ErrorCollector {
 
     /// Returns the current path as text, with an optional field or `[key]`.
     func path(_ field: String? = nil) -> String {
+        guard Budget.spend(steps: steps.count) else { return "" }
         var text = ""
         for step in steps {
             switch step {
@@ -119,6 +120,7 @@ struct ErrorCollector {
             case .key(let key): text += "[\(key)]"
             }
         }
+        _ = Budget.spend(steps: text.utf8.count / 256)
         guard let field else { return text }
         return text.isEmpty || field.hasPrefix("[") ? text + field : "\(text).\(field)"
     }
@@ -126,14 +128,17 @@ struct ErrorCollector {
     // MARK: Errors; a nil field is the current path itself
 
     /// Adds an error that already has its full path.
-    mutating func add(_ error: FieldError) { all.append(error) }
+    mutating func add(_ error: FieldError) {
+        // The response has several copies of each error.
+        if Budget.spend(bytes: 1024 + 8 * error.byteCount) { all.append(error) }
+    }
 
     mutating func required(_ field: String? = nil, _ detail: String = "") {
-        all.append(FieldError(.required, field: path(field), detail: detail))
+        add(FieldError(.required, field: path(field), detail: detail))
     }
 
     mutating func invalid(_ field: String? = nil, _ value: any BadValue, _ detail: String) {
-        all.append(FieldError(.invalid, field: path(field), value: value, detail: detail))
+        add(FieldError(.invalid, field: path(field), value: value, detail: detail))
     }
 
     /// Adds one error for each of `problems`.
@@ -145,36 +150,36 @@ struct ErrorCollector {
         _ field: String? = nil, _ value: any BadValue, _ supported: [String]
     ) {
         let list = supported.map(\.goQuoted).joined(separator: ", ")
-        all.append(
+        add(
             FieldError(
                 .notSupported, field: path(field), value: value, detail: "supported values: \(list)"))
     }
 
     mutating func duplicate(_ field: String? = nil, _ value: any BadValue, _ detail: String = "") {
-        all.append(FieldError(.duplicate, field: path(field), value: value, detail: detail))
+        add(FieldError(.duplicate, field: path(field), value: value, detail: detail))
     }
 
     mutating func forbidden(_ field: String? = nil, _ detail: String) {
-        all.append(FieldError(.forbidden, field: path(field), detail: detail))
+        add(FieldError(.forbidden, field: path(field), detail: detail))
     }
 
     mutating func notFound(_ field: String? = nil, _ value: any BadValue, _ detail: String = "") {
-        all.append(FieldError(.notFound, field: path(field), value: value, detail: detail))
+        add(FieldError(.notFound, field: path(field), value: value, detail: detail))
     }
 
     mutating func tooLong(_ field: String? = nil, bytesMax: Int) {
-        all.append(
+        add(
             FieldError(
                 .tooLong, field: path(field), detail: "may not be more than \(bytesMax) bytes"))
     }
 
     mutating func tooMany(_ field: String? = nil, count: Int, countMax: Int) {
         let detail = "must have at most \(countMax) item\(countMax == 1 ? "" : "s")"
-        all.append(FieldError(.tooMany, field: path(field), value: count, detail: detail))
+        add(FieldError(.tooMany, field: path(field), value: count, detail: detail))
     }
 
     mutating func failed(_ field: String? = nil, _ detail: String) {
-        all.append(FieldError(.internal, field: path(field), detail: detail))
+        add(FieldError(.internal, field: path(field), detail: detail))
     }
 
     // MARK: Common checks
@@ -198,7 +203,7 @@ struct ErrorCollector {
 
     /// Checks the keys and values of labels.
     mutating func labels(_ field: String, _ labels: ValueMap) {
-        for entry in labels.entries {
+        for entry in labels.entries where Budget.spend(steps: 2) {
             for (text, problem) in Self.problems(ofLabel: entry.key, entry.value) { invalid(field, text, problem) }
         }
     }

@@ -48,11 +48,11 @@ enum CertificateRequestRules {
         _ new: inout CertificatesV1.CertificateSigningRequestStatus,
         _ old: CertificatesV1.CertificateSigningRequestStatus, now: Timestamp
     ) {
-        for index in new.conditions.indices {
-            let condition = new.conditions[index]
-            let before = old.conditions.first { $0.type == condition.type && $0.status == condition.status }
-            new.conditions[index].lastUpdateTime = condition.lastUpdateTime ?? now
-            new.conditions[index].lastTransitionTime = condition.lastTransitionTime ?? before?.lastTransitionTime ?? now
+        let known = old.conditions.indexed { [$0.type, $0.status] }
+        new.conditions.updateEach { condition in
+            let before = known[[condition.type, condition.status]]
+            condition.lastUpdateTime = condition.lastUpdateTime ?? now
+            condition.lastTransitionTime = condition.lastTransitionTime ?? before?.lastTransitionTime ?? now
         }
     }
 

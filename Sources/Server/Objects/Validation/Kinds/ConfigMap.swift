@@ -16,11 +16,12 @@ enum ConfigMapRules {
     @Sendable private static func check(_ map: CoreV1.ConfigMap, _ errors: inout ErrorCollector) {
         var byteCount = 0
         let binary = keys(of: map.tree["binaryData"])
+        let binaryKeys = Set(binary.map(\.key))
         for (key, size) in keys(of: map.tree["data"]) {
             errors.at("data") { errors in
                 errors.at(key: key) { errors in
                     errors.invalid(nil, key, Syntax.configKey(key))
-                    if binary.contains(where: { $0.key == key }) {
+                    if binaryKeys.contains(key) {
                         errors.invalid(nil, key, "duplicate of key present in binaryData")
                     }
                 }

@@ -55,22 +55,24 @@ enum ContainerStatusChecks {
             ("containerStatuses", status.containerStatuses), ("initContainerStatuses", status.initContainerStatuses),
             ("ephemeralContainerStatuses", status.ephemeralContainerStatuses),
         ]
+        lazy var isOnWindows = spec.os?.name == "windows"
         for (field, statuses) in lists {
             errors.each(field, of: statuses) { errors, container in
                 guard let user = container.user?.linux else { return }
-                errors.at("user.linux") { self.user(user, isOnWindows: spec.os?.name == "windows", &$0) }
+                errors.at("user.linux") { self.user(user, isOnWindows: isOnWindows, &$0) }
             }
         }
         for (field, statuses) in lists {
+            lazy var names = (field == "containerStatuses" ? spec.containers : spec.initContainers).indexed(by: \.name)
+                .mapValues { resourceNames($0.resources) }
             errors.each(field, of: statuses) { errors, status in
                 if status.allocatedResourcesStatus.isEmpty { return }
                 guard field != "ephemeralContainerStatuses" else {
                     return errors.forbidden("allocatedResourcesStatus", "must not be specified in container status")
                 }
-                let all = field == "containerStatuses" ? spec.containers : spec.initContainers
-                let container = all.first { $0.name == status.name }
+                let known = names[status.name]
                 errors.each("allocatedResourcesStatus", of: status.allocatedResourcesStatus) { errors, resource in
-                    if let container { self.name(resource.name, container.resources, &errors) }
+                    if let known { self.name(resource.name, known, &errors) }
                     devices(resource.resources, &errors)
                 }
             }
@@ -88,21 +90,26 @@ enum ContainerStatusChecks {
     }
 
     private static func name(
-        _ name: String, _ resources: CoreV1.ResourceRequirements, _ errors: inout ErrorCollector
+        _ name: String, _ known: Set<String>, _ errors: inout ErrorCollector
     ) {
         guard name.hasPrefix("claim:") else {
-            if resources.requests[name] == nil {
+            if !known.contains(name) {
                 errors.invalid("name", name, "must match one of the container's resource requests")
             }
             return
         }
-        let claims = resources.claims.map { "claim:\($0.name)" + ($0.request.isEmpty ? "" : "/\($0.request)") }
-        if !claims.contains(name) {
+        if !known.contains(name) {
             errors.invalid(
                 "name", name,
                 "must match one of the container's resource claims in a format 'claim:<claimName>/<request>' "
                     + "or 'claim:<claimName>' if request is empty")
         }
+    }
+
+    /// The requests and claims of a container, as its status names them.
+    private static func resourceNames(_ resources: CoreV1.ResourceRequirements) -> Set<String> {
+        Set(resources.requests.keys).union(
+            resources.claims.map { "claim:\($0.name)" + ($0.request.isEmpty ? "" : "/\($0.request)") })
     }
 
     private static func devices(_ devices: [CoreV1.ResourceHealth], _ errors: inout ErrorCollector) {

@@ -142,7 +142,9 @@ enum DeviceClaimChecks {
         var names: Set<String> = []
         for request in claim.requests {
             names.insert(request.name)
-            for alternative in request.firstAvailable { names.insert("\(request.name)/\(alternative.name)") }
+            for alternative in request.firstAvailable where Budget.spend(bytes: request.name.utf8.count) {
+                names.insert("\(request.name)/\(alternative.name)")
+            }
         }
         return names
     }

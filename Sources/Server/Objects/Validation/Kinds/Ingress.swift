@@ -20,7 +20,7 @@ enum IngressRules {
             ]
             ingress.checkCreate = checkClassName
             ingress.checkStatus = { new, old, errors in
-                let known = old.status.loadBalancer.ingress.map(\.ip)
+                let known = Set(old.status.loadBalancer.ingress.map(\.ip))
                 errors.each("status.loadBalancer.ingress", of: new.status.loadBalancer.ingress) {
                     $0.entryPoint(address: $1.ip, hostname: $1.hostname, known: known)
                 }

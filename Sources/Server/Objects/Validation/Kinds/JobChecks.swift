@@ -83,7 +83,7 @@ enum JobChecks {
 
     @Sendable private static func failurePolicy(_ spec: BatchV1.JobSpec, _ errors: inout ErrorCollector) {
         guard let rules = spec.podFailurePolicy?.rules else { return }
-        let containers = (spec.template.spec.containers + spec.template.spec.initContainers).map(\.name)
+        let containers = Set((spec.template.spec.containers + spec.template.spec.initContainers).map(\.name))
         errors.at("podFailurePolicy") { errors in
             if rules.count > rulesMax { errors.tooMany("rules", count: rules.count, countMax: rulesMax) }
             errors.each("rules", of: rules) { errors, rule in
@@ -126,7 +126,7 @@ enum JobChecks {
     }
 
     private static func exitCodes(
-        _ requirement: BatchV1.PodFailurePolicyOnExitCodesRequirement, _ containers: [String],
+        _ requirement: BatchV1.PodFailurePolicyOnExitCodesRequirement, _ containers: Set<String>,
         _ errors: inout ErrorCollector
     ) {
         errors.choice("operator", requirement.operator, ["In", "NotIn"])

@@ -18,14 +18,9 @@ enum LimitRangeRules {
     /// What is not given follows from what is: the default from the maximum, the request from both.
     @Sendable private static func limitRangeItem(_ item: inout CoreV1.LimitRangeItem) {
         guard item.type == "Container" else { return }
-        for (name, quantity) in item.max where item.default[name] == nil {
-            item.default[name] = quantity
-        }
-        for (name, quantity) in item.default where item.defaultRequest[name] == nil {
-            item.defaultRequest[name] = quantity
-        }
-        for (name, quantity) in item.min where item.defaultRequest[name] == nil {
-            item.defaultRequest[name] = quantity
+        item.default = item.default.merging(item.max) { own, _ in own }
+        item.defaultRequest = item.defaultRequest.merging(item.default) { own, _ in own }.merging(item.min) { own, _ in
+            own
         }
     }
 
@@ -83,12 +78,19 @@ enum LimitRangeRules {
         names("maxLimitRequestRatio", item.maxLimitRequestRatio, item.type, &errors)
         let all = Set(item.max.keys).union(item.min.keys).union(item.default.keys)
             .union(item.defaultRequest.keys).union(item.maxLimitRequestRatio.keys)
-        for name in all.sorted(by: { $0.precedes($1) }) { order(of: name, item, &errors) }
+        let amounts = (item.min, item.max, item.default, item.defaultRequest, item.maxLimitRequestRatio)
+        for name in all.sorted(by: { $0.precedes($1) }) { order(of: name, amounts, &errors) }
     }
+
+    /// The decoded maps of an item.
+    private typealias Amounts = (
+        min: [String: Quantity], max: [String: Quantity], default: [String: Quantity],
+        defaultRequest: [String: Quantity], maxLimitRequestRatio: [String: Quantity]
+    )
 
     /// Minimum, request, default and maximum must stand in this order.
     private static func order(
-        of name: String, _ item: CoreV1.LimitRangeItem, _ errors: inout ErrorCollector
+        of name: String, _ item: Amounts, _ errors: inout ErrorCollector
     ) {
         let (least, most) = (item.min[name], item.max[name])
         let (request, standard) = (item.defaultRequest[name], item.default[name])
@@ -130,8 +132,8 @@ enum LimitRangeRules {
     ) {
         let limit = Double(most.milliunits) / Double(least.milliunits)
         guard Double(ratio.milliunits) / 1000 > limit else { return }
-        let millionths = Int64((limit * 1_000_000).rounded())
-        let fraction = String(millionths % 1_000_000)
+        let millionths = Int128((limit * 1_000_000).rounded())
+        let fraction = String(millionths.magnitude % 1_000_000)
         let shown = "\(millionths / 1_000_000)." + String(repeating: "0", count: 6 - fraction.count) + fraction
         errors.invalid(
             "maxLimitRequestRatio[\(name)]", ratio.text,

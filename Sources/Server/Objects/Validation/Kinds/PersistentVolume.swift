@@ -144,13 +144,9 @@ enum PersistentVolumeRules {
         if new == old { return true }
         guard var old = old.required, let new = new?.required else { return false }
         guard new.nodeSelectorTerms.count == old.nodeSelectorTerms.count else { return false }
-        for term in old.nodeSelectorTerms.indices {
-            let expressions = new.nodeSelectorTerms[term].matchExpressions
-            for index in old.nodeSelectorTerms[term].matchExpressions.indices where index < expressions.count {
-                let key = old.nodeSelectorTerms[term].matchExpressions[index].key
-                if newLabels[key] == expressions[index].key {
-                    old.nodeSelectorTerms[term].matchExpressions[index].key = expressions[index].key
-                }
+        old.nodeSelectorTerms.updateEach(with: new.nodeSelectorTerms) { term, newTerm in
+            term.matchExpressions.updateEach(with: newTerm.matchExpressions) {
+                if newLabels[$0.key] == $1.key { $0.key = $1.key }
             }
         }
         return new == old

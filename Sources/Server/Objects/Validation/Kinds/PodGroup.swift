@@ -50,7 +50,7 @@ enum PodGroupRules {
         }
         group.checkUpdate = { new, old, _, errors in
             if new.spec.disruptionMode != old.spec.disruptionMode { errors.forbidden("spec.disruptionMode", "") }
-            let claims = new.spec.resourceClaims.map(\.name)
+            let claims = Set(new.spec.resourceClaims.map(\.name))
             for (index, status) in new.status.resourceClaimStatuses.enumerated() where !claims.contains(status.name) {
                 errors.invalid(
                     "status.resourceClaimStatuses[\(index)].name", status.name,

@@ -6,7 +6,8 @@ enum PodPlacementUpdate {
     /// Reports what would send the pod to more nodes, and puts back into `new` what may change.
     static func allow(_ new: inout CoreV1.PodSpec, _ old: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
         if new.nodeSelector != old.nodeSelector {
-            if old.nodeSelector.contains(where: { new.nodeSelector[$0.key] != $0.value }) {
+            let selector = new.nodeSelector
+            if old.nodeSelector.contains(where: { selector[$0.key] != $0.value }) {
                 errors.invalid(
                     "nodeSelector", JSONValue(new.nodeSelector.value),
                     "only additions to spec.nodeSelector are allowed (no mutations or deletions)")

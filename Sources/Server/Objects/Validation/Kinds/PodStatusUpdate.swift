@@ -9,11 +9,12 @@ enum PodStatusUpdate {
         if new.status.qosClass.isEmpty { new.status.qosClass = old.status.qosClass }
         if new.status.observedGeneration == 0 { new.status.observedGeneration = old.status.observedGeneration }
         let known = old.status.conditions.filter { $0.observedGeneration != 0 }
-        if known.isEmpty { return }
-        for (index, condition) in new.status.conditions.enumerated() where condition.observedGeneration == 0 {
-            let type = condition.type
-            guard let before = known.first(where: { $0.type == type }) else { continue }
-            new.status.conditions[index].observedGeneration = before.observedGeneration
+        guard !known.isEmpty, new.status.conditions.contains(where: { $0.observedGeneration == 0 }) else { return }
+        let byType = known.indexed(by: \.type)
+        new.status.conditions.updateEach {
+            if $0.observedGeneration == 0, let before = byType[$0.type] {
+                $0.observedGeneration = before.observedGeneration
+            }
         }
     }
 
@@ -62,7 +63,7 @@ enum PodStatusUpdate {
         _ statuses: [CoreV1.PodResourceClaimStatus], _ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector
     ) {
         if statuses.isEmpty { return }
-        let known = spec.resourceClaims.map(\.name)
+        let known = Set(spec.resourceClaims.map(\.name))
         var names: Set<String> = []
         errors.each("resourceClaimStatuses", of: statuses) { errors, status in
             if !known.contains(status.name) {
@@ -91,6 +92,7 @@ enum PodStatusUpdate {
         _ errors: inout ErrorCollector
     ) {
         if new == old { return }
+        let old = Set(old)
         errors.each(field, of: new) { errors, address in
             if !old.contains(address) { errors.address(nil, address) }
         }
@@ -120,12 +122,14 @@ enum PodStatusUpdate {
             ("ephemeralContainerStatuses", new.ephemeralContainerStatuses, old.ephemeralContainerStatuses, none),
         ] {
             if restartsAll, field != "ephemeralContainerStatuses" { continue }
-            for (index, before) in old.enumerated() {
+            let new = new.indexed(by: \.name)
+            let containers = containers.indexed(by: \.name)
+            let policy = spec.restartPolicy
+            for (index, before) in old.enumerated() where Budget.spend(steps: 10) {
                 guard let end = before.state.terminated,
-                    let now = new.first(where: { $0.name == before.name }), now.state.terminated == nil
+                    let now = new[before.name], now.state.terminated == nil
                 else { continue }
-                let container = containers.first { $0.name == before.name }
-                let policy = spec.restartPolicy
+                let container = containers[before.name]
                 if container.map({ startsAnew($0, policy, after: end.exitCode) }) == true { continue }
                 errors.forbidden("\(field)[\(index)].state", detail)
             }

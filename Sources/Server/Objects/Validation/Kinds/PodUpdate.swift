@@ -112,12 +112,8 @@ enum PodUpdate {
 
     /// Whether the specs are equal in all that may not change.
     private static func isSameBeside(_ new: inout CoreV1.PodSpec, _ old: CoreV1.PodSpec) -> Bool {
-        for index in new.containers.indices {
-            new.containers[index].image = old.containers[index].image
-        }
-        for index in new.initContainers.indices {
-            new.initContainers[index].image = old.initContainers[index].image
-        }
+        new.containers.updateEach(with: old.containers) { $0.image = $1.image }
+        new.initContainers.updateEach(with: old.initContainers) { $0.image = $1.image }
         new.activeDeadlineSeconds = old.activeDeadlineSeconds
         new.tolerations = old.tolerations
         new.schedulingGates = old.schedulingGates

@@ -173,8 +173,9 @@ enum ResourceSliceChecks {
                 $0.invalid(nil, $1, Syntax.qualifiedName($1))
             }
         }
+        let conditions = Set(good)
         errors.each("bindingFailureConditions", of: bad) { errors, condition in
-            if good.contains(condition) {
+            if conditions.contains(condition) {
                 errors.invalid(
                     nil, condition,
                     "bindingFailureConditions must not overlap with bindingConditions")

@@ -61,12 +61,7 @@ enum ServiceRules {
     /// An address of a load balancer is one that traffic is sent to as it is.
     @Sendable private static func fillAddressModes(_ service: inout CoreV1.Service) {
         guard service.spec.type == "LoadBalancer" else { return }
-        for index in service.status.loadBalancer.ingress.indices {
-            let ingress = service.status.loadBalancer.ingress[index]
-            if !ingress.ip.isEmpty, ingress.ipMode == nil {
-                service.status.loadBalancer.ingress[index].ipMode = "VIP"
-            }
-        }
+        service.status.loadBalancer.ingress.updateEach { if !$0.ip.isEmpty, $0.ipMode == nil { $0.ipMode = "VIP" } }
     }
 
     // MARK: Updates
@@ -108,7 +103,7 @@ enum ServiceRules {
                 "status.loadBalancer.ingress",
                 "may only be used when `spec.type` is 'LoadBalancer'")
         }
-        let known = old.status.loadBalancer.ingress.map(\.ip)
+        let known = Set(old.status.loadBalancer.ingress.map(\.ip))
         errors.each("status.loadBalancer.ingress", of: entries) { errors, entry in
             errors.entryPoint(address: entry.ip, hostname: entry.hostname, known: known)
             switch (entry.ip.isEmpty, entry.ipMode) {
@@ -123,7 +118,7 @@ enum ServiceRules {
 
 extension ErrorCollector {
     /// Where traffic from outside comes in: an address, a name, or both.
-    mutating func entryPoint(address: String, hostname: String, known: [String]) {
+    mutating func entryPoint(address: String, hostname: String, known: Set<String>) {
         if !address.isEmpty, !known.contains(address) { self.address("ip", address) }
         if hostname.isEmpty { return }
         invalid("hostname", hostname, Syntax.dnsSubdomain(hostname))

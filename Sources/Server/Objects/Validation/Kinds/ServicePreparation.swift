@@ -92,10 +92,8 @@ enum ServicePreparation {
         let taken = Set(new.spec.ports.map(\.nodePort))
         let before = Dictionary(
             old.spec.ports.map { ($0.name, $0.nodePort) }, uniquingKeysWith: { $1 })
-        for index in new.spec.ports.indices where new.spec.ports[index].nodePort == 0 {
-            if let port = before[new.spec.ports[index].name], !taken.contains(port) {
-                new.spec.ports[index].nodePort = port
-            }
+        new.spec.ports.updateEach {
+            if $0.nodePort == 0, let port = before[$0.name], !taken.contains(port) { $0.nodePort = port }
         }
     }
 
@@ -113,7 +111,7 @@ enum ServicePreparation {
         if hasNodePorts(old), !hasNodePorts(new) {
             let known = Set(old.spec.ports.map(\.nodePort) + [0])
             if new.spec.ports.allSatisfy({ known.contains($0.nodePort) }) {
-                for index in new.spec.ports.indices { new.spec.ports[index].nodePort = 0 }
+                new.spec.ports.updateEach { $0.nodePort = 0 }
             }
         }
         if needsHealthPort(old), !needsHealthPort(new),

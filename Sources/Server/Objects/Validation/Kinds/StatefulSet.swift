@@ -61,9 +61,7 @@ enum StatefulSetRules {
                     .oneOf("whenDeleted", "Retain", "Delete"), .oneOf("whenScaled", "Retain", "Delete")),
             ]
             set.prepareForCreate = { set, _ in
-                for index in set.spec.volumeClaimTemplates.indices {
-                    set.spec.volumeClaimTemplates[index].status.phase = "Pending"
-                }
+                set.spec.volumeClaimTemplates.updateEach { $0.status.phase = "Pending" }
             }
             set.checkUpdate = checkUpdate
             set.checksStatus = true

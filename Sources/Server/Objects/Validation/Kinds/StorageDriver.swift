@@ -119,8 +119,9 @@ enum StorageDriverRules {
     @Sendable private static func checkDrivers(
         _ new: StorageV1.CSINode, _ old: StorageV1.CSINode, _ subresource: String?, _ errors: inout ErrorCollector
     ) {
+        let drivers = new.spec.drivers.indexed(by: \.name)
         for before in old.spec.drivers {
-            guard var driver = new.spec.drivers.first(where: { $0.name == before.name }) else { continue }
+            guard var driver = drivers[before.name] else { continue }
             driver.allocatable = before.allocatable
             if driver != before {
                 errors.invalid("spec.drivers", InternalValue(driver), "field is immutable")

@@ -21,7 +21,9 @@ extension CheckPlan {
                 return ErrorCollector.findsFault { Self.run(step, message, message.fieldNumbers, &$0) }
             }
         case .field(let field, let test, _, let plan):
-            let isNeeded: Bool = ErrorCollector.findsFault { Self.run(step, Message(type), FieldNumbers(), &$0) }
+            let isNeeded: Bool = Budget.suspended {
+                ErrorCollector.findsFault { Self.run(step, Message(type), FieldNumbers(), &$0) }
+            }
             return (isNeeded ? .lacks(field.name) : .never) || Self.faults(of: field, test, plan)
         case .union(let members, _, _):
             let names: [String] = members.map(\.member.name)

@@ -27,6 +27,7 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
     }
 
     func run(_ message: Message, _ errors: inout ErrorCollector) {
+        guard Budget.spend(steps: triggers.count) else { return }
         let (present, steps) = (message.fieldNumbers, steps)
         for (index, trigger) in triggers.enumerated() where trigger?.isDisjoint(with: present) != true {
             Self.run(steps[index], message, present, &errors)

@@ -53,12 +53,18 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
 
     private var content = Content()
 
+    /// The memory that a default takes until the write ends. `{}` in a body can become a whole container.
+    private static let defaultBytes: Int = 768
+
     /// Sets the defaults of a message and its nested messages. O(fields with defaults).
     func apply(to message: inout Message, except skipped: Field? = nil) {
         let content = content  // one access, since exclusivity is checked at run time
         if !content.values.isEmpty {
             let present = message.fieldNumbers
-            for (number, value) in content.values where !present.contains(number) { message[number] = value }
+            for (number, value) in content.values where !present.contains(number) {
+                guard Budget.spend(steps: 10, bytes: Self.defaultBytes) else { return }
+                message[number] = value
+            }
         }
         for then in content.then { message.apply(then) }
         for number in message.fieldNumbers.union(content.filled) where number < content.children.count {

@@ -64,7 +64,7 @@ struct PodWarnings {
     }
 
     private mutating func add(_ field: String, _ text: String) {
-        found.append("\(place)\(field): \(text)")
+        if found.count < ObjectWarnings.countMax { found.append("\(place)\(field): \(text)") }
     }
 
     /// Collects the warnings in Kubernetes' order.
@@ -86,7 +86,9 @@ struct PodWarnings {
         }
         seccomp("seccomp.security.alpha.kubernetes.io/pod", spec.securityContext?.seccompProfile)
         let containers = containers
-        for container in containers { check(container) }
+        for container in containers where found.count < ObjectWarnings.countMax && Budget.spend(steps: 10) {
+            check(container)
+        }
         found += PortWarnings.of(containers)
         if let seconds = spec.terminationGracePeriodSeconds, seconds < 0 {
             add(
@@ -228,6 +230,7 @@ struct PodWarnings {
         var names: Set<String> = []
         for (index, variable) in variables.enumerated() where !names.insert(variable.name).inserted {
             let reference = "$(\(variable.name))"
+            guard Budget.spend(steps: reference.utf8.count * variable.value.utf8.count / 16) else { return }
             let extends =
                 variable.valueFrom == nil && variable.value != reference
                 && variable.value.contains(reference)

@@ -94,7 +94,10 @@ enum VolumeWarnings {
         let source = volume.volumeSource
         var warnings: [String] = []
         func warn(_ description: String, _ files: [File]) {
-            for (file, other) in overlappingPairs(in: files) {
+            for (file, other) in overlappingPairs(in: files)
+            where Budget.spend(
+                steps: 20 + (file.path + other.path + file.source + other.source + description).utf8.count / 4)
+            {
                 warnings.append(
                     "volume \(volume.name.goQuoted) (\(description)): overlapping "
                         + "paths: \(file) with \(other)")

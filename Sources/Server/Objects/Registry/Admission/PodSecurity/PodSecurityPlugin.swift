@@ -102,8 +102,11 @@ struct PodSecurityPlugin: AdmissionPlugin {
             request.operation.warnings.add(
                 "namespace \(name.quoted) is exempt from Pod Security, and the policy (\(ignored)) will be ignored")
         } else if before != nil {
-            let pods = try existingPods(of: name, request.registry)
-            for warning in pods.warnings(about: policy.enforce, in: name) { request.operation.warnings.add(warning) }
+            // A namespace's pods must not be able to prevent a stricter policy.
+            let warnings = try Budget.suspended { () throws(APIError) in
+                try existingPods(of: name, request.registry).warnings(about: policy.enforce, in: name)
+            }
+            for warning in warnings { request.operation.warnings.add(warning) }
         }
     }
 
@@ -154,9 +157,7 @@ extension CoreV1.PodSpec {
     fileprivate func changesImages(of old: CoreV1.PodSpec) -> Bool {
         if containers.map(\.image) != old.containers.map(\.image) { return true }
         if initContainers.map(\.image) != old.initContainers.map(\.image) { return true }
-        let before = old.ephemeralContainers.map(\.ephemeralContainerCommon)
-        return ephemeralContainers.map(\.ephemeralContainerCommon).contains { container in
-            !before.contains { $0.name == container.name && $0.image == container.image }
-        }
+        let before = Set(old.ephemeralContainers.map(\.ephemeralContainerCommon).map { [$0.name, $0.image] })
+        return ephemeralContainers.map(\.ephemeralContainerCommon).contains { !before.contains([$0.name, $0.image]) }
     }
 }

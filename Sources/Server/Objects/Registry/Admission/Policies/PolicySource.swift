@@ -33,7 +33,7 @@ final class ActivePolicy<Expressions: PolicyExpressions>: Sendable {
     var expressions: Expressions {
         compiled.withLock { compiled in
             if let compiled { return compiled }
-            let new = Expressions(policy)
+            let new = Budget.suspended { Expressions(policy) }
             compiled = new
             return new
         }
