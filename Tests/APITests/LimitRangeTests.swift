@@ -187,3 +187,15 @@ struct LimitRangeTests {
         #expect(try await world.must(resize("1"))["spec.containers.0.resources.requests.cpu"] == "1")
     }
 }
+
+extension LimitRangeTests {
+    @Test("are rejected with an extreme ratio")
+    func extremeRatio() async throws {
+        let world = try await World()
+        let item = #"{"type":"Pod","min":{"cpu":"1"},"max":{"cpu":"100T"},"maxLimitRequestRatio":{"cpu":"1P"}}"#
+        let answer = try await world.ask(
+            .post("/api/v1/namespaces/a/limitranges", #"{"metadata":{"name":"l"},"spec":{"limits":[\#(item)]}}"#))
+        #expect(answer.status == 422)
+        #expect(answer.text.contains("greater than max/min = 100000000000000.000000"))
+    }
+}

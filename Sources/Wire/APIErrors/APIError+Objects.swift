@@ -1,3 +1,5 @@
+import Wire
+
 // Errors about an object or a resource.
 
 extension APIError {
@@ -79,6 +81,7 @@ extension APIError {
 
     /// 422: `Pod "web" is invalid: [field: what, ...]`. Equal messages appear once.
     public static func invalid(_ kind: GroupKind, _ name: String, causes: [Cause]) -> APIError {
+        do { try Budget.check() } catch { return APIError(error) }
         var known: Set<String> = []
         let said = causes.map { "\($0.field): \($0.message)" }.filter { known.insert($0).inserted }
         let subject = "\(kind) \(name.quoted) is invalid"

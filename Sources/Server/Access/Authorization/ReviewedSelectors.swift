@@ -61,13 +61,16 @@ struct ReviewedSelectors {
 
     // MARK: Validation
 
+    /// The work for the errors that one requirement or value can have.
+    private static let faultSteps: Int = 500
+
     /// Returns the validation errors of a review, with Kubernetes' messages.
     static func faults(_ asked: AuthorizationV1.ResourceAttributes?) -> [APIError.Cause] {
         var faults: [APIError.Cause] = []
         if let selector = asked?.fieldSelector {
             let path = "spec.resourceAttributes.fieldSelector"
             faults += form(path, selector.rawSelector, selector.requirements.count)
-            for (index, one) in selector.requirements.enumerated() {
+            for (index, one) in selector.requirements.enumerated() where Budget.spend(steps: Self.faultSteps) {
                 faults += requirement(
                     "\(path).requirements[\(index)]", one.key, one.operator, one.values)
             }
@@ -75,9 +78,10 @@ struct ReviewedSelectors {
         if let selector = asked?.labelSelector {
             let path = "spec.resourceAttributes.labelSelector"
             faults += form(path, selector.rawSelector, selector.requirements.count)
-            for (index, one) in selector.requirements.enumerated() {
+            for (index, one) in selector.requirements.enumerated() where Budget.spend(steps: Self.faultSteps) {
                 let place = "\(path).requirements[\(index)]"
                 faults += requirement(place, one.key, one.operator, one.values)
+                guard Budget.spend(steps: Self.faultSteps * one.values.count) else { break }
                 faults += syntax(place, one.key, one.values)
             }
         }

@@ -33,25 +33,29 @@ public struct Program: Sendable {
         self.source = source
         _ = Budget.spend(steps: 2 * source.utf8.count)
         do { expression = try Parser.parse(source) } catch { throw CompilationError([error.issue], in: source) }
-        try Self.check(expression, environment, source: source)
+        estimatedCost = try Self.check(expression, environment, source: source)
         var used: Set<String> = []
         Self.collect(expression, &used)
         usedVariables = used.intersection(environment.variables.keys)
-        var estimator = CostEstimator(environment.shape)
-        estimatedCost = estimator.estimate(expression).cost
     }
 
-    /// Programs are cached, so checking has its own budget.
+    /// Returns the estimated cost. Programs are cached, so checking has its own budget.
     private static func check(_ expression: Expression, _ environment: Environment, source: String)
         throws(CompilationError)
+        -> CostRange
     {
-        let result: Result<Void, CompilationError>
+        let result: Result<CostRange, CompilationError>
         do {
             result = try Budget.nested {
-                Result { () throws(CompilationError) in try Checker.check(expression, environment, source: source) }
+                Result { () throws(CompilationError) in
+                    try Checker.check(expression, environment, source: source)
+                    guard Budget.spend() else { return CostRange.zero }
+                    var estimator = CostEstimator(environment.shape)
+                    return estimator.estimate(expression).cost
+                }
             }
         } catch { throw CompilationError(pattern: "type checking \(error)") }
-        try result.get()
+        return try result.get()
     }
 
     private static func collect(_ expression: Expression, _ names: inout Set<String>) {
@@ -61,6 +65,9 @@ public struct Program: Sendable {
 
     /// The type of the expression's value.
     public var type: CELType { expression.type }
+
+    /// The levels of recursion of its evaluation.
+    var depth: Int { expression.depth }
 
     /// Whether the expression has `variable.field`.
     func selects(_ field: String, of variable: String) -> Bool { Self.selects(expression, field, of: variable) }

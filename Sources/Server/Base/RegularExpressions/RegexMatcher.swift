@@ -43,7 +43,7 @@ struct RegexMatcher {
         var found: Range<Int>?
         var position = start
         var visits = start == 0 ? program.instructions.count / 32 : 0
-        defer { _ = Budget.spend(steps: visits / 8) }
+        defer { _ = Budget.spend(steps: visits / 4) }
         current.removeAll()
         while true {
             if found == nil, !program.isAnchored || position == 0 {
@@ -52,7 +52,7 @@ struct RegexMatcher {
             if current.states.isEmpty, found != nil || program.isAnchored { return found }
             visits += 1 + current.states.count
             if visits > 4096 {
-                guard Budget.spend(steps: visits / 8) else { return nil }
+                guard Budget.spend(steps: visits / 4) else { return nil }
                 visits = 0
             }
             let next = text.scalar(at: position)

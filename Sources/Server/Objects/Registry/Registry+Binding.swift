@@ -77,8 +77,8 @@ extension Registry {
         }
         pod.spec.nodeName = binding.target.name
         pod.status.nominatedNodeName = ""
-        for (key, value) in binding.metadata.annotations { pod.metadata.annotations[key] = value }
-        for (key, value) in binding.metadata.labels { pod.metadata.labels[key] = value }
+        if !binding.metadata.annotations.isEmpty { pod.metadata.annotations.merge(binding.metadata.annotations) { $1 } }
+        if !binding.metadata.labels.isEmpty { pod.metadata.labels.merge(binding.metadata.labels) { $1 } }
         pod.status.conditions.removeAll { $0.type == "PodScheduled" }
         pod.status.conditions.append(
             CoreV1.PodCondition {

@@ -85,7 +85,11 @@ extension Registry {
     ) async throws(APIError) -> Message {
         var admitted = proposal
         if old == nil { admitted.removeDeletion() }
-        ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
+        if let kind = operation.definition?.custom, admitted.content == old?.content {
+            kind.applyDefaults(to: &admitted)
+        } else {
+            ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
+        }
         try Budget.chargeRequest()
         await recordOwners(of: &admitted, replacing: old, operation)
         try await mutate(&admitted, replacing: old, operation)

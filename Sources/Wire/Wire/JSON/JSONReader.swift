@@ -433,6 +433,8 @@ extension JSONReader {
 
     private func path(_ last: Step) -> String {
         var path = ""
+        guard Budget.spend() else { return path }
+        defer { _ = Budget.spend(bytes: 8 * path.utf8.count) }
         for step in steps + [last] {
             switch step {
             case .index(let index): path += "[\(index)]"

@@ -134,6 +134,8 @@ struct FreeJSONReader {
 
     private func path(_ last: Step) -> String {
         var path = ""
+        guard Budget.spend() else { return path }
+        defer { _ = Budget.spend(bytes: 8 * path.utf8.count) }
         for step in steps + [last] {
             switch step {
             case .index(let index): path += "[\(index)]"

@@ -66,7 +66,7 @@ extension JSONPatch {
             try change(path, errors, isAddition: true) {
                 $0[$1] = value
             } inList: {
-                Budget.visit($0.count - $1, perStep: 32)
+                Budget.visit($0.count - $1, perStep: 8)
                 $0.insert(value, at: $1)
             }
         }
@@ -80,7 +80,7 @@ extension JSONPatch {
             try change(path, errors, needsKey: true) {
                 $0[$1] = nil
             } inList: {
-                Budget.visit($0.count - $1, perStep: 32)
+                Budget.visit($0.count - $1, perStep: 8)
                 $0.remove(at: $1)
             }
         }

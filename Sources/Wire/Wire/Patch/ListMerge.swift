@@ -7,7 +7,7 @@ struct ListMerge {
 
     /// Opens the elements of the object's list, and spends for merging into them. A patch can name one list many times.
     func opened(_ list: [Value]) throws(PatchError) -> [Value] {
-        try PatchError.charge(steps: 10 * list.count)
+        try PatchError.charge(steps: mergeKey == nil ? list.count : 40 * list.count)
         let opened = list.map(\.opened)
         try charge(for: opened)
         return opened

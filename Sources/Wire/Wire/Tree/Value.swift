@@ -121,7 +121,7 @@ public struct ValueMap: Hashable, Sendable {
         set {
             let index = position(of: key)
             let isThere = index < entries.count && entries[index].key == key
-            if isThere == (newValue == nil) { Budget.visit(entries.count - index, perStep: 16) }
+            if isThere == (newValue == nil) { Budget.visit(entries.count - index) }
             switch (isThere, newValue) {
             case (true, let value?): entries[index].value = value
             case (true, nil): entries.remove(at: index)

@@ -61,6 +61,8 @@ public struct AdmissionExpression: Sendable {
     /// The type of the value in other expressions, if this is a variable.
     var typeAsVariable: CELType { program?.type.withoutObjects ?? .dyn }
 
+    var depth: Int { program?.depth ?? 1 }
+
     /// - Parameter budget: The cost is subtracted from it.
     public func value(_ input: ExpressionInput, budget: inout Int) throws(Failure) -> CELValue {
         guard let program else {

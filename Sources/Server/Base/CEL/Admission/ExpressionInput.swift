@@ -1,4 +1,5 @@
 internal import Synchronization
+internal import Wire
 
 /// The values of the variables in admission expressions, for one request.
 public struct ExpressionInput: Sendable {
@@ -23,6 +24,8 @@ final class PolicyVariables: LazyFields {
     private struct State {
         var known: [String: Result<CELValue, EvaluationError>] = [:]
         var cost = 0
+        /// The total depth of the expressions that are being evaluated.
+        var depth: Int = 0
     }
 
     private let expressions: [String: AdmissionExpression]
@@ -42,6 +45,14 @@ final class PolicyVariables: LazyFields {
     func value(_ name: String) throws(EvaluationError) -> CELValue? {
         if let known = state.withLock({ $0.known[name] }) { return try known.get() }
         guard let expression = expressions[name] else { return nil }
+        // A variable can refer to a long chain of others or, through `dyn`, to itself.
+        let depth = state.withLock { state in
+            state.depth += expression.depth
+            return state.depth
+        }
+        defer { state.withLock { $0.depth -= expression.depth } }
+        if depth > 8 * InputLimits.depthMax { Budget.exceed(.depth) }
+        try EvaluationError.charge(steps: 10)
         let result: Result<CELValue, EvaluationError>
         var cost = 0
         do throws(EvaluationError) { result = .success(try expression.value(visible, cost: &cost)) } catch {

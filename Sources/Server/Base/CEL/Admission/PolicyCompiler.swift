@@ -20,7 +20,8 @@ public struct PolicyCompiler: Sendable {
     /// Compiles a variable. An invalid one can be used in other expressions, which then fail.
     public mutating func declare(_ name: String, _ source: String) -> AdmissionExpression {
         let expression = compile(source, .variable)
-        types = (types ?? [:]).merging([name: expression.typeAsVariable]) { $1 }
+        if types == nil { types = [:] }
+        types?[name] = expression.typeAsVariable
         variables[name] = expression
         return expression
     }

@@ -53,6 +53,7 @@ public struct Shape: Sendable {
             }
             if let maxLength = node.maxLength { return maxLength * 4 }  // bytes of a character
             for case .enumeration(let values) in node.keywords where !values.isEmpty {
+                guard Budget.spend(steps: values.count / 4) else { break }
                 return values.reduce(0) { most, value in
                     if case .string(let text) = value { return Swift.max(most, UInt64(text.utf8.count)) }
                     return most
@@ -86,7 +87,8 @@ public struct Shape: Sendable {
         case .object:
             var sum: UInt64 = 2
             for case .required(let names) in node.keywords {
-                for name in names where node.property(name)?.defaultValue == nil {
+                guard Budget.spend(steps: 4 * names.count) else { break }
+                for name in Set(names) where node.property(name)?.defaultValue == nil {
                     guard let property = property(name) else { continue }
                     sum += UInt64(name.utf8.count) + property.bytesMin + 4
                 }

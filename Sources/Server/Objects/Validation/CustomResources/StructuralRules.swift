@@ -166,6 +166,7 @@ enum StructuralRules {
         if let not = conditions.not { checkIsCovered(not, structure, path, "\(conditionPath).not", &errors) }
         for (name, list) in [("allOf", conditions.allOf), ("anyOf", conditions.anyOf), ("oneOf", conditions.oneOf)] {
             for (index, nested) in list.enumerated() {
+                guard Budget.spend(steps: 10 + conditionPath.utf8.count / 256) else { return }
                 checkIsCovered(nested, structure, path, "\(conditionPath).\(name)[\(index)]", &errors)
             }
         }
@@ -184,6 +185,7 @@ enum StructuralRules {
         }
         for (name, property) in condition.namedProperties {
             let step = "properties[\(name)]"
+            guard Budget.spend(steps: 10 + conditionPath.utf8.count / 128) else { return }
             checkIsCovered(property, structure.property(name), "\(path).\(step)", "\(conditionPath).\(step)", &errors)
         }
     }

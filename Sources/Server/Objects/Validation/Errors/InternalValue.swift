@@ -37,7 +37,9 @@ struct InternalValue: BadValue {
             parts = members.map { lines(of: $0.value, indent: inner, after: Value.string($0.name).jsonText + colon) }
             (open, close) = ("{", "}")
         }
-        guard !parts.isEmpty else { return [margin + key + open + close] }
+        guard !parts.isEmpty, Budget.spend(steps: parts.reduce(0) { $0 + $1.count }) else {
+            return [margin + key + open + close]
+        }
         for index in parts.indices.dropLast() { parts[index][parts[index].count - 1] += "," }
         return [margin + key + open] + parts.joined() + [margin + close]
     }
@@ -45,6 +47,8 @@ struct InternalValue: BadValue {
     // MARK: Structs
 
     private static func node(of message: Message) -> Node {
+        // Absent fields have a line too.
+        guard Budget.spend(steps: 40 * message.type.fields.count) else { return .text("") }
         // The types of metadata have no internal form.
         guard message.type.form == .fields, !message.type.name.hasPrefix("kubernetes.meta.") else {
             return external(message)
@@ -87,7 +91,8 @@ struct InternalValue: BadValue {
     }
 
     private static func node(of value: Value) -> Node {
-        switch value {
+        guard Budget.spend(steps: 20) else { return .text("") }
+        return switch value {
         case .message(let message): node(of: message)
         case .list(let items): .list(items.map(node(of:)))
         case .map(let map): .members(map.entries.map { ($0.key, node(of: $0.value)) })

@@ -81,11 +81,8 @@ enum CertificateRequestRules {
         errors.each("usages", of: spec.usages) { errors, usage in
             if !usages.contains(usage) { errors.notSupported(nil, usage, usages) }
         }
-        errors.at("usages") { errors in
-            for (index, usage) in spec.usages.enumerated() where spec.usages[..<index].contains(usage) {
-                errors.at(index) { $0.duplicate(nil, usage) }
-            }
-        }
+        var seen: Set<String> = []
+        errors.each("usages", of: spec.usages) { if !seen.insert($1).inserted { $0.duplicate(nil, $1) } }
         signer(spec.signerName, &errors)
         if let seconds = spec.expirationSeconds, seconds < 600 {
             errors.invalid(

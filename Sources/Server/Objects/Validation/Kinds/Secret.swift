@@ -6,7 +6,8 @@ enum SecretRules {
         KindRules(CoreV1.Secret.self) { secret in
             secret.defaults = [
                 defaults(CoreV1.Secret.self, ["type": "Opaque"]) { secret in
-                    for (key, text) in secret.stringData { secret.data[key] = Array(text.utf8) }
+                    let given = secret.stringData.mapValues { Array($0.utf8) }
+                    if !given.isEmpty { secret.data.merge(given) { $1 } }
                     secret.stringData = [:]
                 }
             ]

@@ -59,15 +59,13 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
     /// Sets the defaults of a message and its nested messages. O(fields with defaults).
     func apply(to message: inout Message, except skipped: Field? = nil) {
         let content = content  // one access, since exclusivity is checked at run time
-        if !content.values.isEmpty {
-            let present = message.fieldNumbers
-            for (number, value) in content.values where !present.contains(number) {
-                guard Budget.spend(steps: 10, bytes: Self.defaultBytes) else { return }
-                message[number] = value
-            }
-        }
+        let present = message.fieldNumbers
+        for (number, value) in content.values where !present.contains(number) { message[number] = value }
         for then in content.then { message.apply(then) }
-        for number in message.fieldNumbers.union(content.filled) where number < content.children.count {
+        let numbers = message.fieldNumbers
+        let added = numbers.count - present.count
+        guard added <= 0 || Budget.spend(steps: 10 * added, bytes: Self.defaultBytes * added) else { return }
+        for number in numbers.union(content.filled) where number < content.children.count {
             guard let plan = content.children[number], let field = message.type.field(number), field !== skipped
             else { continue }
             plan.descend(into: field, of: &message)
@@ -90,7 +88,7 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
 
     private func descend(into field: Field, of message: inout Message) {
         if field.isList {
-            message.modifyElements(field.number) { apply(to: &$0) }
+            message.modifyElements(field.number) { if Budget.spend(steps: 2) { apply(to: &$0) } }
         } else if field.presence == .optional {
             message.modifyMessage(field.number) { apply(to: &$0) }
         } else if let type = field.type, !field.isMap {

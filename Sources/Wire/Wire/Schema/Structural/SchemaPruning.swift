@@ -173,6 +173,8 @@ private struct SchemaPruner {
 
     private func path(_ last: String) -> String {
         var path = ""
+        guard Budget.spend() else { return path }
+        defer { _ = Budget.spend(bytes: 8 * path.utf8.count) }
         for step in steps + [.key(last)] {
             switch step {
             case .index(let index): path += "[\(index)]"
