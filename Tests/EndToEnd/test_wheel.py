@@ -29,7 +29,8 @@ class Account:
         self.options = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
         # The user who runs the tests has this machine's settings for pip.
         subprocess.run([sys.executable, "-m", "pip", "--python", PYTHON, "download", "--quiet", "--dest",
-                        home / "dependencies", wheel, "kubernetes", "pytest", "pytest-timeout", "uv"], check=True)
+                        home / "dependencies", wheel, "kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv"],
+                       check=True)
         (home / "dependencies" / wheel.name).unlink()
         shutil.copytree(ROOT / "Tests/Wheel", home / "tests")
         (home / "tmp").mkdir()
@@ -64,7 +65,7 @@ def user():
         account.install(account.wheel)
         # The wheel names all that it needs.
         account("python", "-c", "import martlet.bulk")
-        account.install("kubernetes", "pytest", "pytest-timeout", "uv")
+        account.install("kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv")
         yield account
 
 

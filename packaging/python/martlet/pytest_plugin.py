@@ -1,14 +1,48 @@
 """Fixtures that give a test, or a module of tests, a new cluster. pytest loads this module by itself."""
 
-import sys
+import contextlib
+import os
 from collections.abc import Iterator
 
 import pytest
 
 from martlet.cluster import Cluster, as_paths
+from martlet.isolation import Isolation, loaded_go_client
+from martlet.own_clusters import OwnClusters
 
-# The official client reads $KUBECONFIG only once, when it is imported.
-_CLIENT_MODULES = ["kubernetes.config", "kubernetes.config.kube_config"]
+_FIXTURES = {"martlet_cluster", "martlet_module_cluster"}
+_ISOLATION = pytest.StashKey[Isolation]()
+# conftest.py and test modules may change the environment after a client has read it.
+_FIRST_ENVIRONMENT = dict(os.environ)
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addini("martlet_isolate", "hide your own clusters before conftest.py is imported", "bool", default=False)
+
+
+def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    if early_config.getini("martlet_isolate"):
+        _isolate(early_config)
+
+
+def pytest_collection_finish(session: pytest.Session) -> None:
+    # For the whole run, since tests share fixtures of wider scopes, and with them clients and cleanups.
+    if any(_FIXTURES.intersection(getattr(item, "fixturenames", ())) for item in session.items):
+        _isolate(session.config)
+
+
+def _isolate(config: pytest.Config) -> Isolation:
+    isolation: Isolation | None = config.stash.get(_ISOLATION, None)
+    if isolation:
+        return isolation
+    if not config.getini("martlet_isolate") and (library := loaded_go_client()):
+        raise pytest.UsageError(f"{library} has already read your own KUBECONFIG: "
+                                "set martlet_isolate = true in pytest's configuration")
+    stack = contextlib.ExitStack()
+    config.add_cleanup(stack.close)
+    isolation = Isolation(OwnClusters(_FIRST_ENVIRONMENT, os.environ), stack)
+    config.stash[_ISOLATION] = isolation
+    return isolation
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -33,11 +67,9 @@ def _cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
             raise TypeError("the marker martlet takes keyword arguments only, such as nodes=5")
         settings.update(marker.kwargs)
     settings["apply"] = [request.config.rootpath / path for path in as_paths(settings.get("apply", ()))]
-    with Cluster(**settings) as cluster, pytest.MonkeyPatch.context() as patch:
-        patch.setenv("KUBECONFIG", str(cluster.kubeconfig))
-        for name in _CLIENT_MODULES:
-            if name in sys.modules:
-                patch.setattr(sys.modules[name], "KUBE_CONFIG_DEFAULT_LOCATION", str(cluster.kubeconfig), raising=False)
+    # The collection does not show calls of request.getfixturevalue.
+    isolation = _isolate(request.config)
+    with Cluster(**settings) as cluster, isolation.using(cluster.kubeconfig):
         yield cluster
 
 

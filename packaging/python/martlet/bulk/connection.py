@@ -2,6 +2,7 @@
 
 import ipaddress
 import random
+import sys
 import time
 import urllib.parse
 
@@ -55,6 +56,13 @@ class Connection:
         self.has_responded = False
         self._channel = self._open()
 
+    @property
+    def stub(self) -> BulkStub:
+        # The pytest fixtures do not see gRPC's sockets.
+        host, _, port = self._address.rpartition(":")
+        sys.audit("martlet.bulk.call", host.strip("[]"), port)
+        return self._stub
+
     def close(self) -> None:
         self._channel.close()
 
@@ -87,7 +95,7 @@ class Connection:
         tls = grpc.ssl_channel_credentials(
             self._config.cluster.data("certificate-authority"), found.key, found.certificate)
         channel = grpc.secure_channel(self._address, tls, self._options)
-        self.stub = BulkStub(channel)
+        self._stub = BulkStub(channel)
         self.metadata = credentials.impersonation(self._config.user)
         if found.token:
             self.metadata.append(("authorization", f"Bearer {found.token}"))

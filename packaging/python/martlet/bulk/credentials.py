@@ -8,6 +8,7 @@ import sys
 import urllib.parse
 from dataclasses import dataclass, field
 
+from martlet.bulk import kuberc
 from martlet.bulk.errors import KubeconfigError
 from martlet.bulk.kubeconfig import Kubeconfig, Section
 
@@ -23,7 +24,13 @@ def read(config: Kubeconfig) -> Credentials:
     """Reads the user's files, or runs the credential plugin. A later call may return newer credentials."""
     user = config.user
     user.reject("auth-provider", "username", "password")
-    token = (user.file_content("tokenFile") or b"").decode(errors="replace").strip() or user.text("token")
+    token = user.text("token")
+    try:
+        token = (user.file_content("tokenFile") or b"").decode(errors="replace").strip() or token
+    except KubeconfigError:
+        # As in client-go, the token is used until the token file can be read.
+        if not token:
+            raise
     found = Credentials(token, user.data("client-certificate"), user.data("client-key"))
     if user.fields.get("exec") and not found.token and not found.certificate:
         found = _run_plugin(config)
@@ -50,6 +57,8 @@ def _run_plugin(config: Kubeconfig) -> Credentials:
     command = plugin.text("command")
     if os.sep in command:
         command = str(file.parent / command)
+    # Python would search the PATH that the kubeconfig sets for the plugin.
+    command = kuberc.allowed_executable(command)
     is_interactive = plugin.text("interactiveMode") != "Never" and sys.stdin is not None and sys.stdin.isatty()
     spec: dict[str, object] = {"interactive": is_interactive}
     if plugin.fields.get("provideClusterInfo"):

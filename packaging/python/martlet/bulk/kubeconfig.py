@@ -2,8 +2,11 @@
 
 import base64
 import binascii
+import ipaddress
 import json
 import os
+import socket
+import urllib.parse
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -12,6 +15,7 @@ import yaml
 
 from martlet.bulk.errors import KubeconfigError
 
+_LOCAL = "martlet-data/admin.kubeconfig"
 _SERVICE_ACCOUNT = Path("/var/run/secrets/kubernetes.io/serviceaccount")
 
 
@@ -98,8 +102,34 @@ def load(path: str | os.PathLike[str] | None, context: str | None) -> Kubeconfig
     if not context:
         raise KubeconfigError(f"{place}: current-context is not set; pass a context")
     chosen = find("context", context)
-    user = find("user", chosen.text("user")) if chosen.text("user") else Section({}, chosen.file)
-    return Kubeconfig(find("cluster", chosen.text("cluster")), user, chosen.text("namespace") or "default")
+    # As in kubectl, a user without an entry is anonymous.
+    user = sections.get(("user", chosen.text("user")), Section({}, chosen.file))
+    config = Kubeconfig(find("cluster", chosen.text("cluster")), user, chosen.text("namespace") or "default")
+    if path is None and not os.environ.get("KUBECONFIG") and files == [Path(_LOCAL)]:
+        _check_local(config)
+    return config
+
+
+def _check_local(config: Kubeconfig) -> None:
+    """The working directory may be somebody else's checkout."""
+    found = [name for name in ("exec", "tokenFile", "client-key") if config.user.fields.get(name)]
+    if config.cluster.fields.get("proxy-url"):
+        found.append("proxy-url")
+    if not _is_this_machine(config.cluster.text("server")):
+        found.append("a server on another machine")
+    if found:
+        raise KubeconfigError(f"{_LOCAL} has {found[0]}: if you trust it, pass its path or set KUBECONFIG")
+
+
+def _is_this_machine(server: str) -> bool:
+    try:
+        url = urllib.parse.urlsplit(server)
+        address = ipaddress.ip_address("127.0.0.1" if url.hostname == "localhost" else url.hostname or "")
+        with socket.socket(socket.AF_INET if address.version == 4 else socket.AF_INET6) as probe:
+            probe.bind((str(address), 0))
+    except (ValueError, OSError):
+        return False
+    return "@" not in url.netloc
 
 
 def _find() -> list[Path]:
@@ -108,7 +138,7 @@ def _find() -> list[Path]:
         if not files:
             raise KubeconfigError(f"KUBECONFIG is {listed}, but there is no such file")
         return files
-    usual = ["martlet-data/admin.kubeconfig", os.path.expanduser("~/.kube/config")]
+    usual = [_LOCAL, os.path.expanduser("~/.kube/config")]
     return [Path(name) for name in usual if os.path.exists(name)][:1]
 
 

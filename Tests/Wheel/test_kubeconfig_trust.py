@@ -1,0 +1,58 @@
+"""What a kubeconfig can make the bulk client do. No test connects to a server."""
+import json
+import pathlib
+import shutil
+
+import pytest
+from martlet.bulk import KubeconfigError, credentials, kubeconfig
+
+LOCAL = pathlib.Path("martlet-data/admin.kubeconfig")
+PLUGIN = {"exec": {"command": "echo", "args": ['{"status": {"token": "issued"}}']}}
+
+
+@pytest.fixture(autouse=True)
+def checkout(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.delenv("KUBECONFIG", raising=False)
+    LOCAL.parent.mkdir()
+
+
+def token(user, cluster=None, path=LOCAL):
+    LOCAL.write_text(json.dumps({
+        "current-context": "a", "contexts": [{"name": "a", "context": {"cluster": "a", "user": "a"}}],
+        "clusters": [{"name": "a", "cluster": {"server": "https://127.0.0.1", **(cluster or {})}}],
+        "users": [{"name": "a", "user": user}] if user else []}))
+    return credentials.read(kubeconfig.load(path, None)).token
+
+
+@pytest.mark.parametrize(("user", "cluster"), [
+    (PLUGIN, {}), ({"tokenFile": LOCAL.name}, {}), ({"client-key": LOCAL.name, "client-certificate": LOCAL.name}, {}),
+    ({}, {"server": "https://other.test"}), ({}, {"proxy-url": "http://other.test"}),
+])
+def test_a_file_in_the_working_directory_must_be_named(user, cluster):
+    with pytest.raises(KubeconfigError, match="if you trust it"):
+        token(user, cluster, path=None)
+    token(user, cluster)
+
+
+def test_files_that_kubectl_accepts():
+    assert token({"token": "a"}, path=None) == "a"
+    assert token({"token": "a", "tokenFile": "missing"}) == "a"
+    assert token(None) == ""
+
+
+@pytest.mark.parametrize(("policy", "commands", "is_allowed"), [
+    ("", [], True), ("Allowlist", [shutil.which("echo")], True), ("Allowlist", ["true"], False),
+    ("DenyAll", [], False), ("denyall", [], False), ("", ["true"], False),
+])
+def test_kuberc_limits_plugins(tmp_path, monkeypatch, policy, commands, is_allowed):
+    (tmp_path / ".kube").mkdir()
+    (tmp_path / ".kube/kuberc").write_text(json.dumps({
+        "apiVersion": "kubectl.config.k8s.io/v1beta1", "kind": "Preference", "credentialPluginPolicy": policy,
+        "credentialPluginAllowlist": [{"command": command} for command in commands]}))
+    if not is_allowed:
+        with pytest.raises(KubeconfigError, match="kuberc"):
+            token(PLUGIN)
+        monkeypatch.setenv("KUBERC", "off")
+    assert token(PLUGIN) == "issued"
