@@ -5,8 +5,13 @@ enum SchedulingPolicyRules {
     static let kinds = [
         KindRules(MartletSchedulingV1.SchedulingPolicy.self) { policy in
             policy.checks = [checks(MartletSchedulingV1.SchedulingPolicy.self, .rule(check))]
+            policy.warnings = { new, _ in new.spec.rebalance?.mode == "Apply" ? [applyWarning] : [] }
         }
     ]
+
+    private static let applyWarning: String =
+        "spec.rebalance.mode: Apply evicts pods before their replacements are ready, which can take workloads down; "
+        + "review the moves in mode Plan, and protect workloads with PodDisruptionBudgets"
 
     @Sendable private static func check(
         _ policy: MartletSchedulingV1.SchedulingPolicy, _ errors: inout ErrorCollector
