@@ -140,7 +140,8 @@ class Extender(http.server.ThreadingHTTPServer):
         return {"nodes": {"items": items}, "failedNodes": failed, "error": ""}
 
     def prioritize(self, asked):
-        return [{"Host": self.preferred, "Score": 10}]
+        # Go reads the first three as zero.
+        return [{"Host": "node-1"}, {"Host": "node-2", "Score": None}, None, {"Host": self.preferred, "Score": 10}]
 
     def preempt(self, asked):
         return {"NodeNameToMetaVictims": {node: {} for node in asked["NodeNameToVictims"] if node not in self.excluded}}

@@ -21,6 +21,12 @@ struct EtcdErrorTests {
         #expect(EtcdError(GRPCStatus(code, text), wasSent: true) == .tokenRejected(text))
     }
 
+    @Test(arguments: [GRPCStatus.Code.unavailable, .failedPrecondition], ["not leader", "not capable"])
+    func beforeAProposalLetAWriteGoToAnotherMember(_ code: GRPCStatus.Code, _ words: String) {
+        let text = "etcdserver: \(words)"
+        #expect(EtcdError(GRPCStatus(code, text), wasSent: true) == .unavailable(text))
+    }
+
     @Test func aboutTheSizeOfAMessageAreNoOverload() {
         let status = GRPCStatus(.resourceExhausted, "grpc: received message larger than max (2500000 vs. 2097152)")
         #expect(EtcdError(status, wasSent: true) == .tooLarge)

@@ -16,7 +16,8 @@ enum EgressFile {
         var names: Set<String> = []
         var found: (any TunnelProxy)?
         for selection in try file.maps("egressSelections", fields: ["name", "connection"]) {
-            let name: String = try selection.text("name")?.lowercased() ?? ""
+            let written: String = try selection.text("name")?.lowercased() ?? ""
+            let name: String = written == "master" ? "controlplane" : written
             guard ["cluster", "controlplane", "etcd"].contains(name) else {
                 throw selection.problem("name", "must be cluster, controlplane or etcd")
             }

@@ -83,17 +83,22 @@ struct Extenders: Sendable {
     ) async throws(ExtenderFailure) {
         guard let verb = extender.prioritizeVerb else { return }
         let response: [UInt8] = try await extender.call(verb, arguments(pod, scores.keys.sorted(), for: extender))
+        var sums: [String: Int64] = scores
         for element in JSONParts.children(of: response[...]) ?? [] {
+            // Go reads null and a missing field as zero.
+            if element.starts(with: "null".utf8) { continue }
             let entry = try ExtenderResult(Array(element))
-            guard let score = Int32(String(decoding: entry["score"].prefix { $0 > UInt8(ascii: " ") }, as: UTF8.self))
-            else {
+            let number = String(decoding: entry["score"].prefix { $0 > UInt8(ascii: " ") }, as: UTF8.self)
+            if number.isEmpty || number == "null" { continue }
+            guard let score = Int32(number) else {
                 throw ExtenderFailure(
                     description: "the extender at \(extender.url) has sent a score that is no integer")
             }
             let host: String = JSONParts.text(entry["host"])
             let added: Int64 = Int64(clamping: Int128(score) * Int128(extender.weight * Self.scoreFactor))
-            scores[host] = scores[host]?.addingSaturating(added)
+            sums[host] = sums[host]?.addingSaturating(added)
         }
+        scores = sums
     }
 
     private func arguments(_ pod: CoreV1.Pod, _ names: [String], for extender: Extender) -> [UInt8] {

@@ -26,6 +26,7 @@ public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
     init(_ status: GRPCStatus, wasSent: Bool) {
         let text = status.message
         func says(_ words: String) -> Bool { text.contains(words) }
+        let isUnproposed: Bool = says("no leader") || says("not leader") || says("not capable")
         self =
             switch status.code {
             // The codes of these two differ between versions of etcd.
@@ -40,7 +41,7 @@ public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
             case .resourceExhausted: .overloaded
             case .invalidArgument where says("too large"): .tooLarge
             // Said before the request is proposed.
-            case .unavailable where says("no leader") || says("not leader") || says("not capable"): .unavailable(text)
+            case .unavailable where isUnproposed, .failedPrecondition where isUnproposed: .unavailable(text)
             case .unavailable, .deadlineExceeded, .cancelled, .unknown, .internalError:
                 wasSent ? .outcomeUnknown(text) : .unavailable(text)
             case .unauthenticated, .permissionDenied: .refused(text)
