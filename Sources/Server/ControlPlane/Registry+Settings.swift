@@ -20,7 +20,9 @@ extension Registry {
         }
         TimeZoneDatabase.use(TimeZones.find)
         var admission = settings.admission
-        admission.webhookClient = HTTPWebhookClient(egress: settings.clusterEgress)
+        let webhookClient: any WebhookClient =
+            admission.isIsolated ? IsolatedNetwork() : HTTPWebhookClient(egress: settings.clusterEgress)
+        admission.webhookClient = webhookClient
         let key = tokenKeys.signing
         var environment: Environment = .system(time)
         environment.recipeUse = settings.recipeUse

@@ -2,6 +2,7 @@ import API
 import Forwarding
 import Logging
 import PKI
+import Registry
 
 /// The client certificates that this server shows to kubelets and to aggregated API servers.
 package struct OutgoingIdentities {
@@ -52,8 +53,11 @@ package struct OutgoingIdentities {
     /// Returns the settings for requests to kubelets and other servers.
     func forwarding(_ settings: Settings) -> ForwardingSettings {
         let kubelets = settings.kubelets
-        let forwarder = HTTPForwarder(
-            identities: identities, kubeletAuthoritiesPEM: kubelets.authoritiesPEM, egress: settings.clusterEgress)
+        let forwarder: any RequestForwarder =
+            settings.admission.isIsolated
+            ? IsolatedNetwork()
+            : HTTPForwarder(
+                identities: identities, kubeletAuthoritiesPEM: kubelets.authoritiesPEM, egress: settings.clusterEgress)
         var forwarding = ForwardingSettings(forwarder: forwarder)
         forwarding.kubeletAddressTypes = kubelets.addressTypes
         return forwarding

@@ -31,7 +31,13 @@ extension Twin {
         for apiVersion in try await client.apiVersions() {
             let version = ObjectIdentity(apiVersion: apiVersion, kind: "")
             guard !version.isCustom, version.group != "metrics.k8s.io" else { continue }
-            for (kind, resource) in try await client.resources(of: apiVersion) {
+            let resources: [(kind: String, resource: Resource)]
+            do throws(APIError) { resources = try await client.resources(of: apiVersion) } catch {
+                guard apiVersion != "v1", Self.concernsOneResource(error) else { throw error }
+                notes.append("\(apiVersion) is unavailable, so its objects may be missing: \(error.message)")
+                continue
+            }
+            for (kind, resource) in resources {
                 let name: String = ObjectIdentity(apiVersion: apiVersion, kind: kind).qualifiedKind
                 guard Self.isStored(resource), !Self.localKinds.contains(name) else { continue }
                 served.insert(name)
@@ -60,10 +66,15 @@ extension Twin {
             } while options.continuation != nil
         } catch let error as APIError where type !== CoreV1.Node.messageType && type !== CoreV1.Pod.messageType {
             if error.code == 403 { return forbidden.append(name) }
-            guard type.isCustom else { throw error }
-            notes.append("\(name).\(type.group) cannot be listed, so they are missing: \(error.message)")
+            guard type.isCustom || Self.concernsOneResource(error) else { throw error }
+            let qualified: String = type.group.isEmpty ? name : "\(name).\(type.group)"
+            notes.append(
+                "\(qualified) cannot be listed, so \(count == 0 ? "they" : "some") are missing: \(error.message)")
         }
     }
+
+    /// Whether other lists may work. For example, only Secrets get 500 while a KMS plugin is down.
+    private static func concernsOneResource(_ error: APIError) -> Bool { error.code == 404 || error.code >= 500 }
 
     /// Repeats the request while the server is busy.
     private static func page(of type: MessageType, _ options: ListOptions, _ client: any APIClient) async throws
