@@ -463,9 +463,10 @@ targets += group(
         module(
             "Fuzzing",
             uses: """
-                CEL Checksum Etcd GRPC LogTape RegularExpressions Replica SeededRandomness SPDY StoreCore Transport
-                WebSockets Wire
+                CEL Checksum Etcd GRPC LogTape Manifests RegularExpressions Replica Scheduler SeededRandomness SPDY
+                StoreCore Transport WebSockets Wire
                 """, exclude: ["Seeds"]),
+        tests("Fuzzing", uses: "Fuzzing SeededRandomness"),
         tests("GRPC", uses: "GRPC PKI Transport"),
         tests("Joining", uses: "Joining"),
         tests("KeyManagement", uses: "KeyManagement PKI"),

@@ -7,9 +7,9 @@ import Wire
 #endif
 
 /// What reads bytes that nobody vouches for. `MARTLET_FUZZ_TARGET` names the one to be fed.
-enum Target: String, CaseIterable {
+package enum Target: String, CaseIterable, Sendable {
     case json, yaml, protobuf, stored, patch, apply, selector, log, frame, schema, path, expression, request, message
-    case websocket, spdy, snapshot
+    case websocket, spdy, snapshot, skeleton, manifest, dump
 
     static let chosen: Target = {
         let name = unsafe getenv("MARTLET_FUZZ_TARGET").map { unsafe String(cString: $0) }
@@ -21,7 +21,7 @@ enum Target: String, CaseIterable {
     }()
 
     /// Comes back, whatever the input; a broken promise traps.
-    func feed(_ input: [UInt8]) {
+    package func feed(_ input: [UInt8]) {
         switch self {
         case .json: feedObject(input, .json)
         case .yaml: feedObject(input, .yaml)
@@ -40,6 +40,9 @@ enum Target: String, CaseIterable {
         case .websocket: feedWebSocket(input)
         case .spdy: feedSPDY(input)
         case .snapshot: feedSnapshot(input)
+        case .skeleton: feedSkeleton(input)
+        case .manifest: feedManifests(input)
+        case .dump: feedDump(input)
         }
     }
 }
