@@ -343,7 +343,7 @@ targets += group(
             "WireProgram",
             uses: """
                 APIClient ArgumentParser BuiltInObjects Controllers CZlib Encodings GRPC KubeClient Kubernetes Manifests
-                OfflineValidation Transport Wire
+                OfflineValidation Posix Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone),
     ])

@@ -64,7 +64,7 @@ struct Martlet: AsyncParsableCommand {
             LogOutput.writeLine(end.message)
             ProcessEnd.now(status: end.status)
         } catch let error as SettingError {
-            LogOutput.writeLine("\(error)")
+            LogOutput.writeLines("\(error)")
             ProcessEnd.now(status: 64)
         } catch let error as KubeconfigError {
             LogOutput.writeLine("\(error)")
@@ -84,7 +84,9 @@ struct Martlet: AsyncParsableCommand {
             let status = exitCode(for: error).rawValue
             let text = status == 0 ? help.text { fullMessage(for: error, columns: $0) } : fullMessage(for: error)
             if !text.isEmpty {
-                LogOutput.writeLine(text, to: status == 0 ? STDOUT_FILENO : STDERR_FILENO)
+                // Only help and usage have several lines.
+                LogOutput.writeLines(
+                    status == 1 ? text.printable : text, to: status == 0 ? STDOUT_FILENO : STDERR_FILENO)
             }
             ProcessEnd.now(status: status)
         }

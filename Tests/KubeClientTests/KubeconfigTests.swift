@@ -45,6 +45,7 @@ struct KubeconfigTests {
             ("current-context: here", "current-context: nowhere", "contexts: no entry \"nowhere\" with a context"),
             ("current-context: here", "", "current-context: not set"),
             ("https://127", "127", "does not begin with https://"),
+            ("https://", "https://a:b@", "remove the user and password"),
             (":6443", ":many", "has no port that is a number"),
             ("token: secret", "token: 12345", "token: not text; put its value between quotes"),
             ("clusters:", "clusters: none\nothers:", "clusters: not a list"),
@@ -99,6 +100,26 @@ struct KubeconfigTests {
         #expect(first.authorization == "Bearer first")
         try write("second\n", to: "token")
         #expect(try await config.credentials.current(replacing: first).authorization == "Bearer second")
+    }
+
+    @Test("has no credentials without TLS, also for another user")
+    func plainHTTP() async throws {
+        let config = try Kubeconfig(yaml: Array(text.replacing("https:", with: "http:").utf8), folder: "")
+        for config in [config, config.with(Credentials { (ClientCredential(token: "other"), nil) })] {
+            #expect(try await config.credentials.current() == ClientCredential())
+        }
+    }
+
+    @Test("in the working directory must name a server on this machine")
+    func otherMachine() throws {
+        func check(_ cluster: String, _ trust: KubeconfigTrust) throws {
+            try trust.check(cluster: KubeconfigEntry(yaml: Array(cluster.utf8), folder: ""), user: KubeconfigEntry())
+        }
+        try check("server: https://[::1]:6443", .workingDirectory)
+        for cluster in ["server: https://127.0.0.1.test", "server: https://localhost\nproxy-url: http://a.test"] {
+            #expect(throws: KubeconfigError.self) { try check(cluster, .workingDirectory) }
+            try check(cluster, .named)
+        }
     }
 
     @Test("may name an IPv6 address, and no port")

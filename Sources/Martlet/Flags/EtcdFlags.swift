@@ -1,6 +1,7 @@
 import ArgumentParser
 import ControlPlane
 import Etcd
+import KubeClient
 import Posix
 import Transport
 
@@ -31,6 +32,11 @@ struct EtcdFlags: ParsableArguments {
         guard !endpoints.isEmpty else { throw SettingError(flag, "takes the URL of an etcd") }
         guard (etcdCertfile == nil) == (etcdKeyfile == nil) else {
             throw SettingError("--etcd-certfile", "and --etcd-keyfile must be set together")
+        }
+        if etcdUserFile != nil,
+            let plain = endpoints.first(where: { !$0.isSecure && !ServerURL.isThisMachine($0.host) })
+        {
+            throw SettingError("--etcd-user-file", "would send the password to \(plain) in clear text: use https://")
         }
         let read = { @Sendable [etcdCafile, etcdCertfile, etcdKeyfile] () throws(FileError) -> ClientTLSConfiguration in
             ClientTLSConfiguration(

@@ -32,6 +32,8 @@ package struct Manifest: Sendable {
     /// Nil in a binary file.
     package var outline: Outline?
     package var duplicates: [Duplicate] = []
+    /// Whether SOPS has encrypted an object of a built-in kind. An operator may expect its custom objects that way.
+    package var isEncrypted: Bool = false
 
     package var isProtobuf: Bool { bytes.starts(with: Frames.magic) }
 

@@ -133,6 +133,7 @@ package struct ManifestReader {
             manifest.bytes = Value.map(object).json
         }
         manifest.duplicates = outline.duplicates
+        manifest.isEncrypted = outline["sops"]?["mac"] != nil && !identity.isCustom
         keep(manifest)
     }
 

@@ -97,7 +97,7 @@ public struct MartletNodes: AsyncParsableCommand {
         }
         let nodes = SimulatedNodes(
             count: count, shape: shape, clients: clients, watching: likeKubelets ? .likeKubelets : .together,
-            logger: Logger(label: "martlet-nodes"))
+            logger: Logger(label: Self.name) { (label: String) in StreamLogHandler(label: label, stream: LogStream()) })
         print("running \(count) nodes from \(shape.namePrefix)1 on; Ctrl-C stops them")
         await nodes.run()
         await shared.shutdown()
@@ -126,4 +126,9 @@ public struct MartletNodes: AsyncParsableCommand {
     private func checked<Setting>(_ flag: String, _ parse: () throws -> Setting) throws -> Setting {
         do { return try parse() } catch { throw ValidationError("\(flag): \(error)") }
     }
+}
+
+/// Escapes the server's messages in log lines.
+private struct LogStream: TextOutputStream, Sendable {
+    func write(_ line: String) { LogOutput.writeLine(line.last == "\n" ? String(line.dropLast()) : line) }
 }

@@ -1,4 +1,5 @@
 import Manifests
+import Posix
 import Wire
 
 /// The findings of a run, in the formats for people and for CI systems.
@@ -43,8 +44,9 @@ package struct Report: Sendable {
 
     private static func line(_ finding: Finding, _ verdict: Verdict) -> String {
         let subject: String = verdict.title.map { "\($0): " } ?? ""
-        let text = "\(verdict.origin.file):\(finding.line): \(finding.severity): \(subject)\(text(finding, verdict))"
-        return escaped(text) { $0 == "\n" ? "\n    " : nil }
+        let start = "\(verdict.origin.file):\(finding.line): \(finding.severity): \(subject)"
+        // A message may have a diff or a CEL excerpt. The bar keeps its lines from passing for findings or CI commands.
+        return start.printable + text(finding, verdict).printableLines.joined(separator: "\n  | ")
     }
 
     private static func text(_ finding: Finding, _ verdict: Verdict) -> String {
@@ -56,16 +58,8 @@ package struct Report: Sendable {
     /// Applies `replacement`, and makes the remaining control characters visible.
     private static func escaped(_ text: String, _ replacement: (Unicode.Scalar) -> String?) -> String {
         text.unicodeScalars.reduce(into: "") { result, scalar in
-            let isControl: Bool =
-                scalar.properties.generalCategory == .control || scalar.properties.isNoncharacterCodePoint
-            if let replaced = replacement(scalar) {
-                result += replaced
-            } else if isControl {
-                result += scalar.escaped(asASCII: true)
-            } else {
-                result.unicodeScalars.append(scalar)
-            }
-        }
+            result += replacement(scalar) ?? String(scalar)
+        }.printable
     }
 
     // MARK: GitHub Actions
@@ -101,7 +95,7 @@ package struct Report: Sendable {
         report["skipped"] = .int(Int64(verdicts.count { $0.isSkipped }))
         report["errors"] = .int(Int64(count(.error)))
         report["warnings"] = .int(Int64(count(.warning)))
-        return String(decoding: Value.map(report).json, as: UTF8.self) + "\n"
+        return String(decoding: Value.map(report).json, as: UTF8.self).printable + "\n"
     }
 
     // MARK: JUnit

@@ -1,4 +1,5 @@
 import Glibc
+import Posix
 import Wire
 
 /// Reads and writes files by name; `-` is a standard stream.
@@ -36,21 +37,42 @@ enum Files {
         Failure(.noInput, "cannot read \(name): \(reason(errno))")
     }
 
+    /// Only its owner can read the file, since any object may hold credentials.
     static func write(_ bytes: [UInt8], to path: String) throws {
         if path == "-" { return try writeAll(bytes, to: STDOUT_FILENO, "standard output") }
         // The string outlives the call.
-        let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o666)
+        let descriptor = unsafe open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw cannotWrite(path) }
-        let closing = Result { try writeAll(bytes, to: descriptor, path) }
+        let closing = Result {
+            if try makePrivate(descriptor, path), ftruncate(descriptor, 0) != 0 { throw cannotWrite(path) }
+            try writeAll(bytes, to: descriptor, path)
+        }
         // A full disk may be reported only by close(2).
         guard close(descriptor) == 0 else { throw cannotWrite(path) }
         try closing.get()
     }
 
-    /// Writes a line to standard error.
-    static func say(_ line: String, terminator: String = "\n") {
+    /// Removes the permissions of other users. Returns false for a pipe or a device, which is left as it is.
+    @discardableResult
+    static func makePrivate(_ descriptor: Int32, _ name: String) throws -> Bool {
+        var status = stat()
+        guard unsafe fstat(descriptor, &status) == 0 else { throw cannotWrite(name) }
+        guard status.st_mode & S_IFMT == S_IFREG else { return false }
+        guard status.st_mode & 0o077 == 0 || fchmod(descriptor, status.st_mode & 0o700) == 0 else {
+            throw Failure(.cannotCreate, "cannot make \(name) private (\(reason(errno))): use a new file or a pipe")
+        }
+        return true
+    }
+
+    /// Writes a line to standard error, with its control characters escaped.
+    static func say(_ line: String) { writeError(line.printable + "\n") }
+
+    /// Replaces the current line of the terminal at standard error.
+    static func redraw(_ line: String) { writeError("\r\u{1b}[K" + line.printable) }
+
+    private static func writeError(_ text: String) {
         do {
-            try writeAll(Array((line + terminator).utf8), to: STDERR_FILENO, "standard error")
+            try writeAll(Array(text.utf8), to: STDERR_FILENO, "standard error")
         } catch {
             return  // nobody is left to tell
         }

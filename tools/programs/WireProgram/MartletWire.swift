@@ -16,7 +16,7 @@ public struct MartletWire: AsyncParsableCommand {
                 martlet-wire validate -f manifests/
                 martlet-wire encode -f web.yaml -o web.bin
                 martlet-wire inspect -f web.bin
-                martlet-wire export --kubeconfig old.kubeconfig > all.yaml
+                martlet-wire export --kubeconfig old.kubeconfig -o all.yaml
                 martlet-wire submit --kubeconfig new.kubeconfig -f all.yaml
 
             A single object has the encoding of kube-apiserver: the bytes `k8s\\0` and an envelope. \
@@ -65,6 +65,11 @@ extension ParsableCommand {
         } catch let failure as Failure {
             Files.say("martlet-wire: \(failure)")
             throw ExitCode(failure.code.rawValue)
+        } catch let code as ExitCode {
+            throw code
+        } catch {
+            Files.say("martlet-wire: \(error)")
+            throw ExitCode.failure
         }
     }
 

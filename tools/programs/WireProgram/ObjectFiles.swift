@@ -91,6 +91,10 @@ extension Failure {
 }
 
 extension Manifest {
+    /// A server would store the encrypted values as they are.
+    static let encryptionProblem: String =
+        "it is encrypted with SOPS: pipe the output of `sops decrypt` into this command"
+
     /// The duplicate keys, in the words of strict validation.
     var duplicateIssues: [String] { duplicates.map { "duplicate field \"\($0.path)\"" } }
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import OfflineValidation
+import Posix
 import Wire
 
 struct Input: ParsableArguments {
@@ -59,7 +60,7 @@ struct TextWriter: ~Copyable {
     }
 
     /// Only for YAML.
-    mutating func append(comment: String) { writer.append("# \(comment)\n") }
+    mutating func append(comment: String) { writer.append("# \(comment.printable)\n") }
 
     mutating func append(json: [UInt8]) throws {
         if format == .yaml, count > 0 { writer.append("---\n") }
@@ -74,7 +75,14 @@ struct TextWriter: ~Copyable {
         count += 1
     }
 
-    func write() throws { try Files.write(writer.array(), to: path) }
+    func write() throws {
+        var bytes: [UInt8] = writer.array()
+        // Unlike YAML, JSON allows control characters from DEL on in strings.
+        if format == .json, bytes.contains(where: { $0 >= 0x7f }) {
+            bytes = Array(String(decoding: bytes, as: UTF8.self).printableLines.joined(separator: "\n").utf8)
+        }
+        try Files.write(bytes, to: path)
+    }
 }
 
 extension FieldValidation: ExpressibleByArgument {

@@ -15,7 +15,6 @@ final class ProgressBar: Sendable {
     private let state: Mutex<State>
 
     private static let width = 30
-    private static let eraseLine = "\r\u{1b}[K"
 
     init(total: Int, unit: String) {
         self.total = total
@@ -35,7 +34,7 @@ final class ProgressBar: Sendable {
             guard isTerminal else { return Files.say(text) }
             let filled: Int = min(Self.width, Self.width * state.done / max(total, 1))
             let bar = String(repeating: "#", count: filled) + String(repeating: ".", count: Self.width - filled)
-            Files.say("\(Self.eraseLine)[\(bar)] \(text)", terminator: "")
+            Files.redraw("[\(bar)] \(text)")
             state.isDrawn = true
         }
     }
@@ -43,7 +42,7 @@ final class ProgressBar: Sendable {
     /// Removes the bar, so that other output can follow.
     func clear() {
         state.withLock { state in
-            if state.isDrawn { Files.say(Self.eraseLine, terminator: "") }
+            if state.isDrawn { Files.redraw("") }
             state.isDrawn = false
         }
     }

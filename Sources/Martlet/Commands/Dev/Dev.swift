@@ -87,7 +87,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         // Invalid flags are reported before a long read. Any existing directory does for that.
         if !source.from.isEmpty { try Twin.check(try settings("/")) }
         guard let twin = try await source.read(addedNodeCount: addedNodeCount) else { return nil }
-        for line in [twin.summary] + twin.notes { LogOutput.writeLine(line.filter { $0 >= " " }) }
+        for line in [twin.summary] + twin.notes { LogOutput.writeLine(line) }
         return twin
     }
 
@@ -152,7 +152,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         _ plane: ControlPlane, _ signals: SignalRelay, _ inherited: Set<Int32>, since started: ContinuousClock.Instant
     ) async throws -> Int32 {
         guard !command.isEmpty else {
-            LogOutput.writeLine(
+            LogOutput.writeLines(
                 "\(plane.readyLine(since: started))\nexport KUBECONFIG=\(plane.adminKubeconfig)", to: STDOUT_FILENO)
             _ = await signals.next()
             return 0

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ControlPlane
 import Etcd
+import Posix
 import Transport
 import Wire
 
@@ -128,10 +129,10 @@ private enum Listing {
     static func print(_ names: [String], _ rows: [[String]], asJSON: Bool) {
         guard !asJSON else {
             let objects: [Value] = rows.map { .map(ValueMap(zip(names, $0).map { ($0, .string($1)) })) }
-            return Swift.print(String(decoding: Value.list(objects).json, as: UTF8.self))
+            return Swift.print(String(decoding: Value.list(objects).json, as: UTF8.self).printable)
         }
         // Keys in etcd may have any bytes.
-        let lines: [[String]] = [names.map { $0.uppercased() }] + rows.map { $0.map { $0.filter { $0 >= " " } } }
+        let lines: [[String]] = [names.map { $0.uppercased() }] + rows.map { $0.map(\.printable) }
         let widths: [Int] = names.indices.map { column in lines.map { $0[column].count }.max() ?? 0 }
         for line in lines {
             var text: String = zip(line, widths).map { $0 + String(repeating: " ", count: $1 - $0.count + 3) }.joined()

@@ -187,7 +187,7 @@ struct ClusterObjects {
 enum StatusLine {
     static func show(_ text: String) {
         guard isatty(STDERR_FILENO) == 1 else { return }
-        let bytes = Array("\r\u{1b}[K\(text)".utf8)
+        let bytes = Array("\r\u{1b}[K\(text.printable)".utf8)
         // Progress that cannot be shown is no failure.
         _ = unsafe write(STDERR_FILENO, bytes, bytes.count)
     }

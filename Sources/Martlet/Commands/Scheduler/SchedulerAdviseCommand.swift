@@ -91,7 +91,7 @@ extension SchedulerCommand {
             StatusLine.clear()
             var output = LineOutput()
             // A dump may have any characters in its names.
-            for line in lines { try output.line(json ? line : line.filter { $0 >= " " }) }
+            for line in lines { try output.line(line) }
             try output.flush()
         }
 

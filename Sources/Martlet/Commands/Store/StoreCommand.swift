@@ -39,7 +39,7 @@ struct StoreCommand: AsyncParsableCommand {
 
         func run() async throws {
             let answer = try await server.send(.get, "status")
-            guard !json else { return print(answer.text) }
+            guard !json else { return printLines(answer.text) }
             print(
                 "revision \(answer["revision"])  log \(answer["logBytes"]) bytes"
                     + (answer["term"].isEmpty ? "" : "  term \(answer["term"])"))
@@ -103,7 +103,7 @@ struct StoreCommand: AsyncParsableCommand {
             func run() async throws {
                 let path = "members?name=\(try ServerOption.word(name))"
                 let answer = try await server.send(.post, path)
-                print(
+                printLines(
                     """
                     Start the new member with:
 

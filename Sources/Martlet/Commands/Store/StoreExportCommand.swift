@@ -57,7 +57,7 @@ extension StoreCommand {
             if isRaised, missing > 0 { try await raiseRevision(by: Int(missing), objects.keys.markKey, client) }
             try await write(entries, events: objects.keys.prefix + Array("events/".utf8), client)
             print("\(entries.count) objects are in etcd")
-            if !isRaised { print(Self.lastStep(revision: revision)) }
+            if !isRaised { printLines(Self.lastStep(revision: revision)) }
         }
 
         private static func lastStep(revision: Int64) -> String {

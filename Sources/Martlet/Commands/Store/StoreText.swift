@@ -23,16 +23,14 @@ enum TextTable {
     }
 }
 
-/// Writes lines to standard output in large chunks.
+/// Writes lines to standard output in large chunks, with their control characters escaped.
 struct LineOutput {
     private var bytes: [UInt8] = []
     private static let piece = 64 * 1024
 
     /// - Throws: ``FileError`` if the output cannot be written.
-    mutating func line(_ text: String) throws(FileError) { try line(Array(text.utf8)) }
-
-    mutating func line(_ text: [UInt8]) throws(FileError) {
-        bytes += text
+    mutating func line(_ text: String) throws(FileError) {
+        bytes += text.printable.utf8
         bytes.append(UInt8(ascii: "\n"))
         if bytes.count >= Self.piece { try flush() }
     }

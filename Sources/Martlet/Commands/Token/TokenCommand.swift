@@ -104,7 +104,7 @@ struct TokenCommand: AsyncParsableCommand {
             switch output {
             case .text:
                 for line in TextTable.lines([JoinToken.titles] + tokens.map { $0.row(now: now) }) { print(line) }
-            case .json: for token in tokens { print(token.json) }
+            case .json: for token in tokens { printLines(token.json) }
             }
         }
     }

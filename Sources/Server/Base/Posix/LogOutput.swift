@@ -11,8 +11,16 @@ package enum LogOutput {
         return unsafe poll(&output, 1, patienceMilliseconds) == 0
     }
 
-    package static func writeLine(_ line: String, to file: Int32 = STDERR_FILENO) {
-        var bytes = Array(line.utf8)
+    /// Writes one line, with its control characters escaped.
+    package static func writeLine(_ line: String, to file: Int32 = STDERR_FILENO) { put(line.printable, file) }
+
+    /// Writes a text whose line feeds are the program's own.
+    package static func writeLines(_ text: String, to file: Int32 = STDERR_FILENO) {
+        put(text.printableLines.joined(separator: "\n"), file)
+    }
+
+    private static func put(_ text: String, _ file: Int32) {
+        var bytes = Array(text.utf8)
         bytes.append(UInt8(ascii: "\n"))
         // There is no other place to report a failed write.
         _ = unsafe bytes.withUnsafeBytes { unsafe write(file, $0.baseAddress, $0.count) }

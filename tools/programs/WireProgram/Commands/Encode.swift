@@ -36,6 +36,9 @@ struct Encode: ParsableCommand {
 
     private func encode(_ manifest: Manifest) throws -> [UInt8] {
         guard !manifest.isProtobuf else { return manifest.bytes }
+        guard !manifest.isEncrypted else {
+            throw Failure(.data, "\(manifest.origin.documentPlace): \(Manifest.encryptionProblem)")
+        }
         guard !manifest.identity.isCustom || Schema.kind(manifest.identity.apiVersion, manifest.identity.kind) != nil
         else {
             try report(manifest.duplicateIssues, of: manifest)

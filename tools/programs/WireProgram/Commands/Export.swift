@@ -34,6 +34,9 @@ struct Export: AsyncParsableCommand {
             let hasComments: Bool = resources.isEmpty && writer.format == .yaml && !copy.objects.isEmpty
             if hasComments { for note in copy.notes { writer.append(comment: note) } }
             for object in copy.objects { try writer.append(json: Value.map(object).json) }
+            if writer.path == "-", copy.objects.contains(where: { ObjectIdentity($0).qualifiedKind == "Secret" }) {
+                try Files.makePrivate(STDOUT_FILENO, "standard output")
+            }
             try writer.write()
             if !hasComments || isatty(STDERR_FILENO) == 1 { for note in copy.notes { Files.say(note) } }
         }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Manifests
+import Posix
 import Wire
 
 struct Inspect: ParsableCommand {
@@ -18,7 +19,7 @@ struct Inspect: ParsableCommand {
                 for place in try Frames.split(bytes, in: name) where failure == nil {
                     failure = inspect(bytes, place, name, &lines)
                 }
-                try Files.write(Array((lines.joined(separator: "\n") + "\n").utf8), to: "-")
+                try Files.write(Array((lines.map(\.printable).joined(separator: "\n") + "\n").utf8), to: "-")
                 if let failure { throw failure }
                 fileCount += 1
             }

@@ -45,7 +45,9 @@ struct Submission {
                 issues.append(
                     "its namespace \"\(identity.namespace)\" does not match --namespace \"\(settings.namespace)\"")
             }
-            if !issues.isEmpty, settings.fieldValidation == .strict {
+            if manifest.isEncrypted {
+                results[index] = .rejected(Manifest.encryptionProblem)
+            } else if !issues.isEmpty, settings.fieldValidation == .strict {
                 results[index] = .rejected(issues.map(manifest.located).joined(separator: ", "))
             } else if settings.fieldValidation == .warn {
                 warn(issues, about: index)

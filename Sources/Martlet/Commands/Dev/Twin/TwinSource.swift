@@ -70,7 +70,7 @@ struct TwinSource: ParsableArguments {
         let config: Kubeconfig
         let client: HTTPAPIClient
         do {
-            config = try Kubeconfig.load(path: path, context: context)
+            config = try Kubeconfig.load(recognized: path, context: context)
             _ = try await config.credentials.current()
             client = try HTTPAPIClient(config, userAgent: "martlet/\(Martlet.version)")
         } catch { throw SettingError("--from", "\(path): \(error)") }

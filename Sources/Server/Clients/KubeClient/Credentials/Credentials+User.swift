@@ -1,4 +1,5 @@
 import Encodings
+import Posix
 import Synchronization
 import Transport
 import Wire
@@ -6,23 +7,41 @@ import Wire
 extension Credentials {
     /// Kubelets and installers replace token and certificate files well before these expire.
     private static let fileLifetime: Duration = .seconds(60)
+    private static let secretKeys: [String] = [
+        "token", "tokenFile", "username", "exec", "auth-provider", "client-key", "client-key-data",
+    ]
 
     /// Returns the credentials of a kubeconfig's user.
     ///
-    /// - Parameter tls: Has the user's certificate, as it is now.
+    /// - Parameter tls: Has the user's certificate, as it is now. Without TLS there are no credentials, as in client-go.
     static func of(
         _ user: KubeconfigEntry, at cluster: KubeconfigEntry, _ tls: ClientTLSConfiguration?,
-        environment: [String: String]
+        environment: [String: String], plugins: PluginPolicy?
     ) throws(KubeconfigError) -> Credentials {
+        guard tls != nil else {
+            if secretKeys.contains(where: { user.fields[$0] != nil }) {
+                LogOutput.writeLine(
+                    "warning: no credentials are sent to \(try cluster.text("server") ?? ""), which is not https://")
+            }
+            return Credentials { (ClientCredential(), nil) }
+        }
         if let provider = try user.entry("auth-provider") {
             throw KubeconfigError(
                 "auth-provider: \(try provider.text("name") ?? "it") is not supported; use an exec credential plugin")
         }
-        let first: ClientCredential = try stored(user)
+        let first: ClientCredential
+        do throws(KubeconfigError) { first = try stored(user) } catch {
+            // As in client-go, the token is used until the token file can be read.
+            guard try user.text("token") != nil else { throw error }
+            var withoutFile: KubeconfigEntry = user
+            withoutFile.fields["tokenFile"] = nil
+            first = try stored(withoutFile)
+        }
         // As in client-go, a token or a certificate takes precedence over a plugin.
         if let exec = try user.entry("exec"), first == ClientCredential() {
             let plugin = try ExecPlugin(
                 exec, for: cluster, authorities: tls?.serverCAsPEM ?? [], environment: environment)
+            try plugins?.check(plugin.command)
             return Credentials { () async throws(KubeconfigError) in try await plugin.issue() }
         }
         let last = LastCredential(first)

@@ -13,6 +13,8 @@ struct ExecPlugin: Sendable {
     private static let outputBytesMax: Int = 1 << 20
     /// Long enough for a login in a browser.
     private static let timeout: Duration = .seconds(600)
+    /// Go's zero time, the start of year 1.
+    private static let neverSeconds: Int64 = -62_135_596_800
 
     private let apiVersion: String
     private let words: [String]
@@ -21,6 +23,8 @@ struct ExecPlugin: Sendable {
     private let isInteractive: Bool
     /// Nil unless the plugin asks for it.
     private let cluster: ValueMap?
+
+    var command: String { words[0] }
 
     init(
         _ exec: KubeconfigEntry, for cluster: KubeconfigEntry, authorities: [UInt8], environment: [String: String]
@@ -39,7 +43,7 @@ struct ExecPlugin: Sendable {
             environment[name] = try variable.text("value") ?? ""
         }
         self.environment = environment
-        installHint = try exec.text("installHint")
+        installHint = try exec.text("installHint")?.split(whereSeparator: \.isWhitespace).joined(separator: " ")
         let hasTerminal: Bool = isatty(STDIN_FILENO) == 1
         switch try exec.text("interactiveMode") ?? "IfAvailable" {
         case "Never": isInteractive = false
@@ -80,7 +84,7 @@ struct ExecPlugin: Sendable {
             result = try await ChildProcess.output(
                 of: words, environment: environment.map { "\($0)=\($1)" }, readsInput: isInteractive,
                 bytesMax: Self.outputBytesMax, timeout: Self.timeout)
-        } catch { throw KubeconfigError("exec: \(error)\(installHint.map { "\n\($0)" } ?? "")") }
+        } catch { throw KubeconfigError("exec: \(error)\(installHint.map { ". \($0)" } ?? "")") }
         guard result.status == 0 else { throw KubeconfigError("exec: \(words[0]) exited with status \(result.status)") }
         do throws(KubeconfigError) { return try issued(result.output, nowSeconds: Int64(time(nil))) } catch {
             throw KubeconfigError("exec: the output of \(words[0]) is invalid: \(error)")
@@ -101,6 +105,7 @@ struct ExecPlugin: Sendable {
         guard let text = try status.text("expirationTimestamp") else { return (credential, nil) }
         let expiry: Timestamp
         do { expiry = try Timestamp(parsing: text) } catch { throw KubeconfigError("expirationTimestamp: \(error)") }
+        guard expiry.seconds != Self.neverSeconds else { return (credential, nil) }
         return (credential, .seconds(max(0, expiry.seconds - nowSeconds)))
     }
 }

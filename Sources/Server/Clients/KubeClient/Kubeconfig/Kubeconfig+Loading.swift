@@ -1,4 +1,5 @@
 import FoundationEssentials
+import Posix
 import Wire
 
 // Which files a command reads, and how several are merged.
@@ -9,7 +10,7 @@ extension Kubeconfig {
     /// The sources of ``load(path:context:environment:)``, for the help of a flag.
     public static let defaults: String = "$KUBECONFIG, \(localPath), ~/.kube/config, or the pod's service account"
     /// What `martlet serve` writes in the working directory.
-    private static let localPath: String = "martlet-data/admin.kubeconfig"
+    static let localPath: String = "martlet-data/admin.kubeconfig"
     private static let accountFolder: String = "/var/run/secrets/kubernetes.io/serviceaccount"
 
     /// Finds the configuration of a command, as kubectl does.
@@ -36,7 +37,26 @@ extension Kubeconfig {
                 throw path == nil ? KubeconfigError("\(name): \(error)") : error
             }
         }
-        return try Kubeconfig(files: files, context: context, environment: environment)
+        let trust: KubeconfigTrust = path == nil && listed.isEmpty && paths == [localPath] ? .workingDirectory : .named
+        return try Kubeconfig(
+            files: files, context: context, environment: environment, trust: trust,
+            plugins: PluginPolicy(environment: environment))
+    }
+
+    /// Loads a file that a command has recognized as a kubeconfig by its content.
+    ///
+    /// It can run a plugin or send a token file only if the user has chosen a context, or kubectl uses the file too.
+    public static func load(
+        recognized path: String, context: String?, environment: [String: String] = ProcessInfo.processInfo.environment
+    ) throws(KubeconfigError) -> Kubeconfig {
+        var own: [String] = (environment["KUBECONFIG"] ?? "").split(separator: ":").map(String.init)
+        if let home = environment["HOME"] { own.append("\(home)/.kube/config") }
+        // The user's own name for the file: relative commands must not be found beside a link to it.
+        let known: String? = own.first { Files.resolved($0) == Files.resolved(path) }
+        return try Kubeconfig(
+            files: [try KubeconfigEntry(path: known ?? path)], context: context, environment: environment,
+            trust: known == nil && context == nil ? .recognized : .named,
+            plugins: PluginPolicy(environment: environment))
     }
 
     /// Reads one kubeconfig file and the files that it refers to.
@@ -73,7 +93,8 @@ extension Kubeconfig {
     /// The first file that has a current context, or an entry with a name, wins.
     private init(
         files: [KubeconfigEntry], context chosen: String? = nil, server: String? = nil,
-        environment: [String: String] = ProcessInfo.processInfo.environment
+        environment: [String: String] = ProcessInfo.processInfo.environment, trust: KubeconfigTrust = .named,
+        plugins: PluginPolicy? = nil
     ) throws(KubeconfigError) {
         func find(_ key: String, _ name: String) throws(KubeconfigError) -> KubeconfigEntry {
             for file in files {
@@ -81,6 +102,8 @@ extension Kubeconfig {
                     return try entry.entry(key) ?? KubeconfigEntry()
                 }
             }
+            // As in kubectl, a user without an entry is anonymous.
+            if key == "user" { return KubeconfigEntry() }
             throw KubeconfigError("\(key)s: no entry \"\(name)\" with a \(key)")
         }
         var name: String? = chosen
@@ -91,8 +114,9 @@ extension Kubeconfig {
         if let server { cluster.fields["server"] = .string(server) }
         var user = KubeconfigEntry()
         if let userName = try context.text("user") { user = try find("user", userName) }
+        try trust.check(cluster: cluster, user: user)
         try self.init(
             context: name, namespace: try context.text("namespace"), cluster: cluster, user: user,
-            environment: environment)
+            environment: environment, plugins: plugins)
     }
 }

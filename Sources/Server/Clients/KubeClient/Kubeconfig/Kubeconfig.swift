@@ -1,4 +1,5 @@
 import Encodings
+import Posix
 public import Transport
 import Wire
 
@@ -23,9 +24,9 @@ public struct Kubeconfig: Sendable {
 
     init(
         context: String, namespace: String?, cluster: KubeconfigEntry, user: KubeconfigEntry,
-        environment: [String: String]
+        environment: [String: String], plugins: PluginPolicy? = nil
     ) throws(KubeconfigError) {
-        let server = try ServerURL(cluster.text("server") ?? "")
+        let server = try ServerURL(of: cluster)
         let tls: ClientTLSConfiguration? = server.isSecure ? try Self.tls(cluster, user) : nil
         self.context = context
         self.namespace = namespace
@@ -33,7 +34,7 @@ public struct Kubeconfig: Sendable {
         host = server.host
         port = server.port
         pathPrefix = server.path
-        credentials = try Credentials.of(user, at: cluster, tls, environment: environment)
+        credentials = try Credentials.of(user, at: cluster, tls, environment: environment, plugins: plugins)
         impersonation = try Self.impersonation(user)
         let url: String? = try cluster.text("proxy-url")
         proxy =
@@ -44,10 +45,10 @@ public struct Kubeconfig: Sendable {
         }
     }
 
-    /// Returns the configuration for another user of the same cluster.
+    /// Returns the configuration for another user of the same cluster. Without TLS, it has no credentials.
     public func with(_ credentials: Credentials) -> Kubeconfig {
         var config: Kubeconfig = self
-        config.credentials = credentials
+        if tls != nil { config.credentials = credentials }
         config.impersonation = HTTPHeaders()
         config.tls?.certificateChainPEM = []
         config.tls?.privateKeyPEM = []
@@ -108,5 +109,5 @@ public struct Kubeconfig: Sendable {
 public struct KubeconfigError: Error, Hashable, CustomStringConvertible {
     public let description: String
 
-    public init(_ description: String) { self.description = description }
+    public init(_ description: String) { self.description = description.printable }
 }

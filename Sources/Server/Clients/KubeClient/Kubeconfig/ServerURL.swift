@@ -9,6 +9,12 @@ public struct ServerURL: Hashable, Sendable {
     /// `127.0.0.1:6443`, `[::1]:6443`
     public var authority: String { "\(host.contains(":") ? "[\(host)]" : host):\(port)" }
 
+    /// As in kubectl, a server without a scheme uses plain HTTP.
+    init(of cluster: KubeconfigEntry) throws(KubeconfigError) {
+        guard let text = try cluster.text("server") else { throw KubeconfigError("server: not set") }
+        try self.init(text.dropLast().contains("/") ? text : "http://\(text)")
+    }
+
     public init(_ text: String) throws(KubeconfigError) {
         let secure = "https://"
         let plain = "http://"
@@ -18,6 +24,9 @@ public struct ServerURL: Hashable, Sendable {
         isSecure = text.hasPrefix(secure)
         let rest = text.dropFirst(isSecure ? secure.count : plain.count)
         let authority = rest.prefix { $0 != "/" }
+        guard !authority.contains("@") else {
+            throw KubeconfigError("server: remove the user and password from the URL")
+        }
         var path = String(rest.dropFirst(authority.count))
         while path.hasSuffix("/") { path.removeLast() }
         self.path = path
