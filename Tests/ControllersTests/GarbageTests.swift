@@ -164,7 +164,7 @@ private struct GarbageScript {
     private func describe(_ verdict: Verdict) -> String {
         switch verdict {
         case .leave: "leave"
-        case .lookUp(let owner): "look up \(owner.type.kind) \(owner.key)"
+        case .lookUp(let owners): "look up " + owners.map { "\($0.type.kind) \($0.key)" }.joined(separator: ", ")
         case .delete(let propagation): "delete \(propagation.rawValue)"
         case .forget(let owners): "forget \(owners.joined(separator: " "))"
         case .release: "release"

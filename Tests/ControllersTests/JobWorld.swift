@@ -108,6 +108,7 @@ struct JobWorld {
             job = BatchV1.Job(tree) ?? job
             lines.append("status " + describeStatus())
         case .announce(let note): lines.append("event \(note.reason): \(note.message)")
+        case .deferred(let make): perform(make())
         case .together(let writes): writes.forEach { perform($0) }
         case .update, .mergeStatus: Issue.record("a Job's controller does not do this")
         }

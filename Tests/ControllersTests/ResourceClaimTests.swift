@@ -29,7 +29,7 @@ struct ResourceClaimTests {
             ]
         }
         let writes = pod.claimWrites(own: []) { _ in ResourceV1.ResourceClaimTemplate() }
-        guard case .create(let claim, _)? = writes.first else { return #expect(Bool(false)) }
+        guard case .create(let claim, _)? = writes.flattened.first else { return #expect(Bool(false)) }
         #expect(claim.objectMeta.generateName == String(repeating: "p", count: 49) + "-gpu-gp")
     }
 }
@@ -98,6 +98,7 @@ private struct ClaimScript {
 
     private mutating func execute(_ write: Write) {
         switch write {
+        case .deferred(let make): execute(make())
         case .create(let object, _):
             guard var claim = ResourceV1.ResourceClaim(object) else { return }
             let request = claim.metadata.annotations["resource.kubernetes.io/pod-claim-name"] ?? ""

@@ -80,6 +80,7 @@ private struct RolloutWorld {
             set.metadata.uid = name
             if set.spec != sets[name]?.object.spec { set.metadata.generation += 1 }
             sets[name, default: Set(object: set)].object = set
+        case .deferred(let make): perform(make())
         case .together(let writes): for write in writes { perform(write) }
         default: break
         }

@@ -150,6 +150,7 @@ extension [Write] {
     var flattened: [Write] {
         flatMap { write in
             if case .together(let writes) = write { return writes.flattened }
+            if case .deferred(let make) = write { return [make()] }
             return [write]
         }
     }

@@ -83,7 +83,7 @@ struct VolumeTests {
                 }
             ]
         }
-        guard case .create(let made, _)? = EphemeralVolumes.writes(pod, claim: { _ in nil }).first else {
+        guard case .create(let made, _)? = EphemeralVolumes.writes(pod, claim: { _ in nil }).flattened.first else {
             Issue.record("no claim was made")
             return
         }

@@ -33,9 +33,13 @@ struct PolicyTypeCheck {
         var found: Set<Resource> = []
         for rule in (policy.spec.matchConstraints?.resourceRules ?? []).map(\.ruleWithOperations.rule) {
             guard !(rule.apiGroups + rule.apiVersions).contains("*") else { continue }
-            for name in rule.resources where !name.contains("*") && !name.contains("/") {
-                for group in rule.apiGroups {
-                    for version in rule.apiVersions {
+            // The first combinations consist of the first elements of each list.
+            let names = rule.resources.filter { !$0.contains("*") && !$0.contains("/") }
+            let lists = [names, rule.apiGroups, rule.apiVersions].map { Set($0).sorted().prefix(kindsMax) }
+            guard Budget.spend(steps: 10 * lists.map(\.count).reduce(1, *)) else { break }
+            for name in lists[0] {
+                for group in lists[1] {
+                    for version in lists[2] {
                         found.insert(Resource(group: group, version: version, name: name))
                     }
                 }

@@ -46,7 +46,7 @@ public struct AttachDetachController: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context, workers: 1)
+        loop = ControllerLoop(context, workers: 1, hasBudget: false)
         writer = Writer(context)
         let informers = context.informers
         pods = informers.informer(CoreV1.Pod.messageType, Self.podNode, Self.podVolume)
@@ -116,12 +116,13 @@ public struct AttachDetachController: Controller {
         for pod in pods.views(CoreV1.Pod.self, Self.podNode, node) {
             var reference = CoreV1.ObjectReference(to: pod.tree)
             reference.resourceVersion = ""
-            for key in pod.claimKeys {
+            for key in Set(pod.claimKeys) {
                 guard let volume = volume(of: key) else { continue }
                 let name = volume.metadata.name
                 wanted[name, default: use(of: volume, name, by: key.description, besides: node)].pods.append(reference)
             }
-            for disk in pod.disks where isAttached(disk) {
+            var seen: Set<String?> = []
+            for disk in pod.disks where isAttached(disk) && seen.insert(disk.nameOnNode).inserted {
                 let name = disk.nameOnNode ?? ""
                 var use = wanted[name] ?? use(of: disk, name, by: name, besides: node)
                 use.isInline = true
@@ -187,7 +188,10 @@ public struct AttachDetachController: Controller {
             state.withLock { state in
                 let known = state.warnings[node] ?? [:]
                 state.warnings[node] = warnings.isEmpty ? nil : warnings
-                return warnings.flatMap { name, notes in notes.filter { !(known[name] ?? []).contains($0) } }
+                return warnings.flatMap { name, notes in
+                    let reported = Set(known[name] ?? [])
+                    return notes.filter { !reported.contains($0) }
+                }
             }
         }
     }

@@ -97,8 +97,9 @@ struct ObservedNodeVolumes: Sendable {
         let listed = attached.sorted()
         guard known.map(\.name).sorted() != listed else { return [] }
         var changed = node
+        let byName = Dictionary(grouping: known, by: \.name)
         changed.status.volumesAttached = listed.map { name in
-            known.first { $0.name == name } ?? CoreV1.AttachedVolume { $0.name = name }
+            byName[name]?.first ?? CoreV1.AttachedVolume { $0.name = name }
         }
         let news = Set(listed).subtracting(known.map(\.name))
         let notes = wanted.filter { $0.volume.nameOnNode.map(news.contains) ?? false }.flatMap { use in

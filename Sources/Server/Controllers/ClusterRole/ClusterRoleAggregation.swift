@@ -39,15 +39,16 @@ public struct ClusterRoleAggregation: Controller {
     ) throws(APIError) -> [Write] {
         guard let aggregation = role.aggregationRule else { return [] }
         var rules: [RbacV1.PolicyRule] = []
+        var seen: Set<RbacV1.PolicyRule> = []
+        var unselected = roles.filter { $0 != role }.sorted { $0.metadata.name < $1.metadata.name }.map {
+            (role: $0, labels: $0.metadata.labels)
+        }
         for selector in aggregation.clusterRoleSelectors {
             let selector = try LabelSelector(checked: selector)
-            let selected =
-                roles
-                .filter { $0 != role && selector.matches($0.metadata.labels) }
-                .sorted { $0.metadata.name < $1.metadata.name }
-            for rule in selected.flatMap(\.rules) where !rules.contains(rule) {
-                rules.append(rule)
-            }
+            try Budget.require(steps: unselected.count + selector.steps(toMatch: unselected.count))
+            let selected = unselected.filter { selector.matches($0.labels) }
+            unselected.removeAll { selector.matches($0.labels) }
+            rules += selected.flatMap { $0.role.rules }.filter { seen.insert($0).inserted }
         }
         guard rules != role.rules else { return [] }
         var updated = role

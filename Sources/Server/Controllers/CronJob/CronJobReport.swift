@@ -14,24 +14,28 @@ extension ObservedCronJob {
         func record(_ severity: EventNote.Severity, _ reason: String, _ message: String) {
             notes.append(EventNote(severity, about: regarding, reason, message))
         }
+        var active = cronJob.status.active
+        let listed = Set(active.map(\.uid))
+        var ended: Set<String> = []
+        updated.status.active = []
         for job in jobs.sorted(by: { $0.metadata.name < $1.metadata.name }) {
-            let (name, isListed) = (job.metadata.name, cronJob.listsActive(job))
+            let (name, isListed) = (job.metadata.name, listed.contains(job.metadata.uid))
             if let time = cronJob.scheduledTime(of: job), time > updated.lastHandledTime {
                 updated.status.lastScheduleTime = time
             }
             if let end = job.endCondition {
                 if isListed {
-                    updated.status.active.removeAll { $0.uid == job.metadata.uid }
+                    ended.insert(job.metadata.uid)
                     record(.normal, "SawCompletedJob", "Saw completed job: \(name), condition: \(end)")
                 }
                 updated.status.recordSuccess(of: job)
             } else if job.metadata.isBeingDeleted {
                 // Its pods may still run, so it stays active unless the next Job replaces it.
                 guard cronJob.spec.concurrencyPolicy == "Replace" else { continue }
-                updated.status.active.removeAll { $0.uid == job.metadata.uid }
+                ended.insert(job.metadata.uid)
             } else if !isListed {
                 if cronJob.scheduledTime(of: job) != nil {
-                    updated.status.active.append(CoreV1.ObjectReference(to: job.tree))
+                    active.append(CoreV1.ObjectReference(to: job.tree))
                 } else {
                     record(
                         .warning, "UnexpectedJob",
@@ -44,8 +48,8 @@ extension ObservedCronJob {
             updated.status.lastScheduleTime = now.wholeSeconds
         }
         let uids = Set(jobs.map(\.metadata.uid))
-        for missing in updated.status.active where !uids.contains(missing.uid) {
-            updated.status.active.removeAll { $0.uid == missing.uid }
+        updated.status.active = active.filter { uids.contains($0.uid) && !ended.contains($0.uid) }
+        for missing in active where !uids.contains(missing.uid) {
             record(.normal, "MissingJob", "Active job went missing: \(missing.name)")
         }
         let status: [Write] =

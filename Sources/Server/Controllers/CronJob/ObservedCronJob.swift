@@ -85,7 +85,8 @@ struct ObservedCronJob: Sendable {
     private func start(_ due: Timestamp, _ zone: TimeZoneRules, _ decision: inout Decision) {
         let job = cronJob.job(at: due, in: zone)
         if jobs.contains(where: { $0.metadata.name == job.metadata.name }) { return }
-        let active = jobs.filter { cronJob.listsActive($0) && !$0.isFinished }
+        let listed = Set(cronJob.status.active.map(\.uid))
+        let active = jobs.filter { listed.contains($0.metadata.uid) && !$0.isFinished }
         if cronJob.spec.concurrencyPolicy == "Forbid", !active.isEmpty {
             decision.writes.append(
                 note(
@@ -142,10 +143,6 @@ extension BatchV1.CronJob {
     /// Times up to and including this one need no Job.
     var lastHandledTime: Timestamp {
         status.lastScheduleTime ?? metadata.creationTimestamp ?? Timestamp(seconds: 0)
-    }
-
-    func listsActive(_ job: BatchV1.Job) -> Bool {
-        status.active.contains { $0.uid == job.metadata.uid }
     }
 
     /// Returns the Job for one scheduled time. The name depends on the time, so that only one can exist.

@@ -30,7 +30,8 @@ struct CustomTypes: Sendable {
     mutating func set(_ served: [MessageType], _ name: String) -> [MessageType] {
         let before = byDefinition.removeValue(forKey: name) ?? []
         for type in before { byKind["\(type.apiVersion)/\(type.kind)"] = nil }
-        let types = served.map { type in before.first { $0.name == type.name && $0.resource == type.resource } ?? type }
+        let known = Dictionary(grouping: before, by: \.name)
+        let types = served.map { type in known[type.name]?.first { $0.resource == type.resource } ?? type }
         for type in types { byKind["\(type.apiVersion)/\(type.kind)"] = type }
         byDefinition[name] = types.isEmpty ? nil : types
         followed[name] = types.first
@@ -42,7 +43,7 @@ extension Definition {
     /// One type for each served version, first the one to watch.
     var servedTypes: [MessageType] {
         guard isTrue("Established"), let observed = observedVersion else { return [] }
-        let others: [String] = spec.versions.filter { $0.served && $0.name != observed }.map(\.name)
-        return ([observed] + others).map(type)
+        let others = spec.versions.filter { $0.served && $0.name != observed }
+        return [type(version: observed)] + others.map { type(version: $0.name, $0.subresources) }
     }
 }

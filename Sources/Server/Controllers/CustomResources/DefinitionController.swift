@@ -137,7 +137,8 @@ public struct DefinitionController: Sendable {
         var released = try await client.get(Definition.self, name: name)
         guard released.metadata.uid == definition.metadata.uid else { return nil }
         released.metadata.finalizers.removeAll { $0 == Self.finalizer }
-        _ = try await client.update(released)
+        // An update of the whole object fails if status.storedVersions names a version that the spec lacks.
+        _ = try await client.updateStatus(released)
         return nil
     }
 }

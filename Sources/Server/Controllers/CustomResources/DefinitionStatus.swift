@@ -61,7 +61,8 @@ package enum DefinitionStatus {
         if check(wanted.singular, accepted.singular, taken.resources, "SingularConflict") {
             accepted.singular = wanted.singular
         }
-        let shortNames = wanted.shortNames.filter { !accepted.shortNames.contains($0) }
+        let known = Set(accepted.shortNames)
+        let shortNames = wanted.shortNames.filter { !known.contains($0) }
         if shortNames.allSatisfy({ check($0, "", taken.resources, "ShortNamesConflict") }) {
             accepted.shortNames = wanted.shortNames
         }

@@ -110,8 +110,11 @@ extension Definition {
 
     /// The type of the objects in one version, as clients address them.
     package func type(version: String) -> MessageType {
+        type(version: version, spec.versions.first { $0.name == version }?.subresources)
+    }
+
+    func type(version: String, _ parts: ApiextensionsV1.CustomResourceSubresources?) -> MessageType {
         let names = status.acceptedNames
-        let parts = spec.versions.first { $0.name == version }?.subresources
         let verbs = ["get", "patch", "update"]
         var subresources: [Resource.Subresource] = []
         if parts?.status != nil {

@@ -25,10 +25,10 @@ struct ObservedDaemonSet: Sendable {
 
         init() {}
 
-        init(_ spec: CoreV1.PodSpec, _ node: DaemonNode) {
+        init(_ spec: CoreV1.PodSpec, _ tolerations: Tolerations, _ node: DaemonNode) {
             guard spec.matchesLabels(of: node) else { return }
-            runs = spec.tolerates(node, ["NoSchedule", "NoExecute"])
-            stays = runs || spec.tolerates(node, ["NoExecute"])
+            runs = tolerations.tolerate(node.taints, ["NoSchedule", "NoExecute"])
+            stays = runs || tolerations.tolerate(node.taints, ["NoExecute"])
         }
     }
 
@@ -41,7 +41,10 @@ struct ObservedDaemonSet: Sendable {
         (self.set, self.nodes, self.hash, self.now) = (set, nodes, hash, now)
         let podSpec = set.podSpec
         self.podSpec = podSpec
-        fits = Dictionary(nodes.map { ($0.name, Fit(podSpec, $0)) }) { first, _ in first }
+        let tolerations = Tolerations(podSpec.tolerations)
+        let selection = podSpec.nodeSelection
+        let matched = Budget.spend(steps: nodes.count * selection.stepsToMatchNode) ? nodes : []
+        fits = Dictionary(matched.map { ($0.name, Fit(selection, tolerations, $0)) }) { first, _ in first }
         // A pod that has ended and is being deleted is only waiting for its finalizers.
         let alive = pods.filter { !($0.hasEnded && $0.isBeingDeleted) && $0.node != nil }
         podsByNode = Dictionary(grouping: alive) { $0.node ?? "" }.mapValues { $0.sorted(by: Self.isBefore) }
@@ -74,7 +77,9 @@ struct ObservedDaemonSet: Sendable {
             if limits.surge == 0 { replaceInPlace(&plan) } else { surge(&plan) }
         }
         let creations = plan.nodes.prefix(Self.burstMax).map { node in
-            Write.create(set.pod(for: node, hash: hash, podSpec).tree, .podCreation(by: set.tree))
+            Write.deferred { [set, hash, podSpec] in
+                .create(set.pod(for: node, hash: hash, podSpec).tree, .podCreation(by: set.tree))
+            }
         }
         let deletions = plan.deletions.prefix(Self.burstMax).map { pod in
             Write.delete(pod.tree, DeleteOptions(), .podDeletion(by: set.tree))

@@ -25,13 +25,17 @@ extension CoreV1.PodSpec {
     /// The same for simulated nodes, which admit pods by this rule.
     package func matchesLabels(of node: CoreV1.Node) -> Bool { matchesLabels(of: DaemonNode(node)) }
 
-    /// Returns whether the pod tolerates all taints of the node that have one of these effects.
-    func tolerates(_ node: DaemonNode, _ effects: Set<String>) -> Bool {
-        let tolerations = tolerations
-        return node.taints.allSatisfy { taint in
-            !effects.contains(taint.effect) || tolerations.contains { $0.tolerates(taint) }
-        }
+    /// Only the fields that ``matchesLabels(of:)`` reads, so that its cost does not depend on the others.
+    var nodeSelection: CoreV1.PodSpec {
+        var selection = CoreV1.PodSpec()
+        selection.nodeName = nodeName
+        selection.nodeSelector = nodeSelector
+        selection.affinity = affinity?.nodeAffinity.map { wanted in CoreV1.Affinity { $0.nodeAffinity = wanted } }
+        return selection
     }
+
+    /// What a reconcile spends to match a ``nodeSelection`` with one node.
+    var stepsToMatchNode: Int { ObjectCodec.bytes(tree).count / 32 }
 }
 
 extension CoreV1.NodeSelectorTerm {

@@ -41,10 +41,8 @@ extension AppsV1.ReplicaSet {
     }
 
     mutating func copyAnnotations(of deployment: AppsV1.Deployment) {
-        for (key, value) in deployment.metadata.annotations
-        where !DeploymentAnnotation.ownOnly.contains(key) {
-            metadata.annotations[key] = value
-        }
+        let copied = deployment.metadata.annotations.filter { !DeploymentAnnotation.ownOnly.contains($0.key) }
+        metadata.annotations.merge(copied) { $1 }
     }
 
     /// Makes the set the newest of the history, and records its previous revisions.
@@ -55,10 +53,9 @@ extension AppsV1.ReplicaSet {
         guard before > 0 else { return }
         let key = DeploymentAnnotation.revisionHistory
         let past = (metadata.annotations[key] ?? "").split(separator: ",").map(String.init)
-        var history = past + [String(before)]
-        while history.joined(separator: ",").utf8.count > DeploymentAnnotation.historyBytesMax {
-            history.removeFirst()
-        }
+        var history = (past + [String(before)])[...]
+        var bytes = history.joined(separator: ",").utf8.count
+        while bytes > DeploymentAnnotation.historyBytesMax { bytes -= history.removeFirst().utf8.count + 1 }
         metadata.annotations[key] = history.joined(separator: ",")
     }
 }

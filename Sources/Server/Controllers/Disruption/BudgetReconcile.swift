@@ -82,10 +82,11 @@ struct ObservedBudget: Sendable {
 
     private func events(_ disrupted: [String: Timestamp]) -> [EventNote] {
         if pods.isEmpty { return [event(.normal, "NoPods", "No matching pods found")] }
+        let listed = budget.status.disruptedPods
         let kept = pods.filter { pod in
             let name = pod.metadata.name
             return !pod.metadata.isBeingDeleted && disrupted[name] == nil
-                && budget.status.disruptedPods[name] != nil
+                && listed[name] != nil
         }
         let notes = kept.map { pod in
             EventNote(

@@ -63,6 +63,7 @@ public struct DisruptionController: Controller {
         let selector = try LabelSelector(checked: budget.spec.selector)
         let labels = SelectorKey(
             key.namespace, selector: budget.spec.selector?.matchLabels ?? [:])
+        try Budget.require(steps: selector.steps(toMatch: pods.count(.label, labels.text)))
         let selected = pods.views(CoreV1.Pod.self, .label, labels.text)
             .filter { selector.matches($0.metadata.labels) }
         var observed = ObservedBudget(budget: budget, pods: selected, now: context.time.now)
@@ -142,10 +143,11 @@ public struct DisruptionController: Controller {
 extension Informer {
     /// The budgets that select a pod.
     fileprivate func budgets(selecting pod: Message) -> [ObjectKey] {
-        candidates(PolicyV1.PodDisruptionBudget.self, selecting: pod)
+        let labels = pod.objectMeta.labels
+        return candidates(PolicyV1.PodDisruptionBudget.self, selecting: pod)
             .filter { budget in
                 let selector = try? LabelSelector(checked: budget.spec.selector)
-                return selector?.matches(pod.objectMeta.labels) ?? false
+                return selector?.matches(labels) ?? false
             }
             .map { ObjectKey(of: $0.tree) }
     }

@@ -55,18 +55,24 @@ extension ObservedService {
         var groups: [EndpointGroup] = []
         let pods = pods.compactMap(PodEndpoint.init)
             .sorted { $0.pod.metadata.name < $1.pod.metadata.name }
-        for pod in pods {
+        var indexes: [[DiscoveryV1.EndpointPort]: Int] = [:]
+        for pod in pods where Budget.spend() {
             guard let endpoint = endpoint(pod, family) else { continue }
-            groups.add(endpoint, family, ports(pod))
+            let ports = ports(pod)
+            if let index = groups.last?.ports == ports ? groups.count - 1 : indexes[ports] {
+                groups[index].endpoints.append(endpoint)
+            } else {
+                indexes[ports] = groups.count
+                groups.append(EndpointGroup(family: family, ports: ports, endpoints: [endpoint]))
+            }
         }
         return groups
     }
 
     /// The service's ports, except those whose named port the pod lacks.
     private func ports(_ pod: PodEndpoint) -> [DiscoveryV1.EndpointPort] {
-        service.spec.ports.compactMap { port in
-            guard let number = pod.number(of: port) else { return nil }
-            return DiscoveryV1.EndpointPort {
+        pod.numbers(of: service.spec.ports).map { port, number in
+            DiscoveryV1.EndpointPort {
                 $0.name = port.name
                 $0.protocol = port.protocol
                 $0.port = number

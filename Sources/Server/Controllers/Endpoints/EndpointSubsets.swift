@@ -4,6 +4,8 @@ import Wire
 extension [CoreV1.EndpointSubset] {
     /// Maximum number of addresses in an Endpoints object that the controller writes.
     static let addressesMax = 1000
+    /// The memory of an address in a subset, and of the endpoint that is derived from it.
+    private static let bytesPerAddress: Int = 512
 
     /// The same endpoints in Kubernetes' canonical form: ports that the same addresses offer are in one subset, and
     /// addresses are sorted. An address that is both ready and not ready counts as not ready.
@@ -11,43 +13,57 @@ extension [CoreV1.EndpointSubset] {
         var addresses: [AddressKey: CoreV1.EndpointAddress] = [:]
         // The key nil is for addresses without ports.
         var ports: [CoreV1.EndpointPort?] = []
-        var offers: [CoreV1.EndpointPort?: [AddressKey: Bool]] = [:]
+        var subsetsOfPort: [CoreV1.EndpointPort?: [Int]] = [:]
+        var entries: [[(AddressKey, Bool)]] = []
         for subset in self {
-            let entries = subset.addresses.map { ($0, true) } + subset.notReadyAddresses.map { ($0, false) }
-            guard !entries.isEmpty else { continue }
+            let own = subset.addresses.map { ($0, true) } + subset.notReadyAddresses.map { ($0, false) }
+            guard !own.isEmpty else { continue }
             for port in subset.ports.isEmpty ? [nil] : subset.ports.map(Optional.some) {
-                if offers[port] == nil { ports.append(port) }
-                for (address, isReady) in entries {
+                if subsetsOfPort[port] == nil { ports.append(port) }
+                subsetsOfPort[port, default: []].append(entries.count)
+            }
+            entries.append(
+                own.map { address, isReady in
                     let key = AddressKey(address)
                     if addresses[key] == nil { addresses[key] = address }
-                    offers[port, default: [:]][key] = isReady && offers[port]?[key] ?? true
-                }
-            }
+                    return (key, isReady)
+                })
         }
-        var order: [[AddressKey: Bool]] = []
-        var portsOfOffer: [[AddressKey: Bool]: [CoreV1.EndpointPort]] = [:]
+        // Ports of the same subsets have the same addresses, which are collected once.
+        var offers: [(readiness: [AddressKey: Bool], ports: [CoreV1.EndpointPort])] = []
+        var indexOfSubsets: [[Int]: Int] = [:]
+        var indexOfOffer: [[AddressKey: Bool]: Int] = [:]
         for port in ports {
-            let offer = offers[port, default: [:]]
-            if portsOfOffer[offer] == nil { order.append(offer) }
-            portsOfOffer[offer, default: []] += port.map { [$0] } ?? []
+            let subsets = subsetsOfPort[port, default: []]
+            if indexOfSubsets[subsets] == nil {
+                guard Budget.spend(bytes: subsets.reduce(0) { $0 + entries[$1].count } * Self.bytesPerAddress) else {
+                    return []
+                }
+                let offer = [AddressKey: Bool](subsets.flatMap { entries[$0] }) { $0 && $1 }
+                let index = indexOfOffer[offer] ?? offers.count
+                if index == offers.count { offers.append((offer, [])) }
+                indexOfOffer[offer] = index
+                indexOfSubsets[subsets] = index
+            }
+            if let port, let index = indexOfSubsets[subsets] { offers[index].ports.append(port) }
         }
-        return order.map { offer in
+        return offers.map { offer, ports in
             let sorted = offer.sorted { $0.key < $1.key }
             return CoreV1.EndpointSubset {
                 $0.addresses = sorted.filter(\.value).compactMap { addresses[$0.key] }
                 $0.notReadyAddresses = sorted.filter { !$0.value }.compactMap { addresses[$0.key] }
-                $0.ports = portsOfOffer[offer, default: []]
+                $0.ports = ports
             }
         }
     }
 
     /// Whether at most the order of subsets and ports differs. Kubernetes sorts these by a hash of its own.
     func isReordering(of other: Self) -> Bool {
-        count == other.count
+        let byPorts = Dictionary(grouping: other) { Set($0.ports) }
+        return count == other.count
             && allSatisfy { subset in
-                other.contains {
-                    Set($0.ports) == Set(subset.ports) && $0.addresses == subset.addresses
-                        && $0.notReadyAddresses == subset.notReadyAddresses
+                byPorts[Set(subset.ports), default: []].contains {
+                    $0.addresses == subset.addresses && $0.notReadyAddresses == subset.notReadyAddresses
                 }
             }
     }

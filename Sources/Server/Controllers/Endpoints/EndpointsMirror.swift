@@ -92,9 +92,12 @@ public struct EndpointsMirror: Controller {
             let addresses =
                 subset.addresses.map { ($0, true) }
                 + subset.notReadyAddresses.map { ($0, false) }
-            for (address, isReady) in addresses.prefix(addressesMax) {
-                let family = address.ip.contains(":") ? "IPv6" : "IPv4"
-                groups.add(endpoint(address, isReady), family, ports)
+            let byFamily = Dictionary(grouping: addresses.prefix(addressesMax)) {
+                $0.0.ip.contains(":") ? "IPv6" : "IPv4"
+            }
+            for (family, addresses) in byFamily {
+                groups.append(
+                    EndpointGroup(family: family, ports: ports, endpoints: addresses.map { endpoint($0.0, $0.1) }))
             }
             omittedCount += max(0, addresses.count - addressesMax)
         }

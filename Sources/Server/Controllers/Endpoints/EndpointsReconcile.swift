@@ -39,7 +39,9 @@ extension ObservedService {
         let family = service.addressFamilies[0]
         let publishesAll = service.spec.publishNotReadyAddresses
         let subsets = pods.compactMap(PodEndpoint.init).compactMap { pod -> CoreV1.EndpointSubset? in
-            guard !pod.isTerminating || publishesAll, let address = pod.address(family) else { return nil }
+            guard Budget.spend(), !pod.isTerminating || publishesAll, let address = pod.address(family) else {
+                return nil
+            }
             let ports = endpointPorts(pod)
             if ports.isEmpty, !service.spec.ports.isEmpty { return nil }
             let entry = self.address(pod, address)
@@ -52,9 +54,8 @@ extension ObservedService {
     }
 
     private func endpointPorts(_ pod: PodEndpoint) -> [CoreV1.EndpointPort] {
-        service.spec.ports.compactMap { port in
-            guard let number = pod.number(of: port) else { return nil }
-            return CoreV1.EndpointPort {
+        pod.numbers(of: service.spec.ports).map { port, number in
+            CoreV1.EndpointPort {
                 $0.name = port.name
                 $0.port = number
                 $0.protocol = port.protocol

@@ -38,16 +38,25 @@ struct PodEndpoint: Hashable, Sendable {
         return isNamed ? spec.hostname : nil
     }
 
-    /// The target port number of a service's port; nil if the pod has no port with that name.
-    func number(of port: CoreV1.ServicePort) -> Int? {
-        switch port.targetPort {
-        case .int(let number)?: return number == 0 ? port.port : number
-        case nil: return port.port
-        case .string(let name)?:
-            let sidecars = pod.spec.initContainers.filter { $0.restartPolicy == "Always" }
-            return (pod.spec.containers + sidecars).lazy.flatMap(\.ports)
-                .first { $0.name == name && $0.protocol == port.protocol }?.containerPort
+    /// The ports of a Service that the pod has, each with its number in the pod.
+    func numbers(of ports: [CoreV1.ServicePort]) -> [(port: CoreV1.ServicePort, number: Int)] {
+        // The caller builds a message for each port of each pod.
+        guard Budget.spend(bytes: ports.count * 128) else { return [] }
+        var named: [[String]: Int]?
+        return ports.compactMap { port in
+            switch port.targetPort {
+            case .int(let number)?: return (port, number == 0 ? port.port : number)
+            case nil: return (port, port.port)
+            case .string(let name)?:
+                named = named ?? numbersByNameAndProtocol
+                return (named?[[name, port.protocol]]).map { (port, $0) }
+            }
         }
+    }
+
+    private var numbersByNameAndProtocol: [[String]: Int] {
+        let ports = (pod.spec.containers + pod.spec.initContainers.filter(\.isSidecar)).flatMap(\.ports)
+        return Dictionary(ports.map { ([$0.name, $0.protocol], $0.containerPort) }) { first, _ in first }
     }
 }
 

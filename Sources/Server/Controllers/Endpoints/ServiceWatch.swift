@@ -27,8 +27,9 @@ struct ServiceWatch: Sendable {
 
     private func keys(of pods: [CoreV1.Pod]) -> [ObjectKey] {
         let keys = pods.flatMap { pod in
-            services.candidates(CoreV1.Service.self, selecting: pod.tree)
-                .filter { pod.metadata.labels.contains(all: $0.spec.selector) }
+            let labels = pod.metadata.labels
+            return services.candidates(CoreV1.Service.self, selecting: pod.tree)
+                .filter { labels.contains(all: $0.spec.selector) }
                 .map { ObjectKey(of: $0.tree) }
         }
         return Array(Set(keys))
@@ -41,9 +42,10 @@ struct ServiceWatch: Sendable {
     func observe(_ key: ObjectKey) -> ObservedService? {
         guard let service = services.view(CoreV1.Service.self, key) else { return nil }
         guard service.selectsPods else { return ObservedService(service: service, pods: []) }
-        let demanded = SelectorKey(key.namespace, selector: service.spec.selector)
+        let selector = service.spec.selector
+        let demanded = SelectorKey(key.namespace, selector: selector)
         let selected = pods.views(CoreV1.Pod.self, .label, demanded.text)
-            .filter { $0.metadata.labels.contains(all: service.spec.selector) }
+            .filter { $0.metadata.labels.contains(all: selector) }
         var zones: [String: String] = [:]
         for name in Set(selected.map(\.spec.nodeName)) where !name.isEmpty {
             guard let node = nodes.view(CoreV1.Node.self, ObjectKey(name: name)) else { continue }

@@ -10,19 +10,6 @@ struct EndpointGroup: Hashable, Sendable {
     var endpoints: [DiscoveryV1.Endpoint] = []
 }
 
-extension [EndpointGroup] {
-    /// Adds an endpoint to the group of its ports.
-    mutating func add(
-        _ endpoint: DiscoveryV1.Endpoint, _ family: String, _ ports: [DiscoveryV1.EndpointPort]
-    ) {
-        if let index = firstIndex(where: { $0.family == family && $0.ports == ports }) {
-            self[index].endpoints.append(endpoint)
-        } else {
-            append(EndpointGroup(family: family, ports: ports, endpoints: [endpoint]))
-        }
-    }
-}
-
 /// The slices of one owner: a service, or an Endpoints object that is mirrored.
 struct SliceSet: Sendable {
     let owner: Message
@@ -44,15 +31,16 @@ struct SliceSet: Sendable {
     /// slices.
     func plan(_ groups: [EndpointGroup], _ family: String) -> SlicePlan {
         let existing = there.filter { $0.addressType == family && !$0.metadata.isBeingDeleted }
-        var surplus = existing.filter(isOwned)
-        var plan = SlicePlan(isNew: surplus.isEmpty)
+        let owned = existing.filter(isOwned)
+        var surplus = Dictionary(grouping: owned) { Set($0.ports) }
+        var plan = SlicePlan(isNew: owned.isEmpty)
+        // Each slice has its own copy of the labels and annotations.
+        let count = groups.reduce(owned.count) { $1.family == family ? $0 + 1 + $1.endpoints.count / endpointsMax : $0 }
+        guard Budget.spend(bytes: count * (labels.count + (annotations?.count ?? 0)) * 256) else { return plan }
         for group in groups where group.family == family {
-            let ports = Set(group.ports)
-            let matching = surplus.filter { Set($0.ports) == ports }
-            surplus.removeAll { Set($0.ports) == ports }
-            fill(matching, group, &plan)
+            fill(surplus.removeValue(forKey: Set(group.ports)) ?? [], group, &plan)
         }
-        plan.deleted += surplus
+        plan.deleted += owned.filter { surplus[Set($0.ports)] != nil }
         if hasPlaceholder, plan.drafts.isEmpty { plan.drafts = [draft(EndpointGroup(family: family), [])] }
         reuseDeleted(&plan)
         plan.deleted += existing.filter { !isOwned($0) }

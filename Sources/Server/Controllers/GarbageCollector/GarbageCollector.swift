@@ -119,15 +119,20 @@ public struct GarbageCollector: Controller {
     private func examine(_ uid: String) async throws(APIError) {
         for note in state.misplacements(of: uid) { context.events.record(note) }
         var existing: Set<OwnerAddress> = []
+        // An object can have more owners than the graph remembers as absent.
+        var missing: Set<OwnerAddress> = []
         while true {
-            guard let (node, verdict) = state.evaluate(uid, existing) else { return }
+            guard let (node, verdict) = state.evaluate(uid, existing, missing) else { return }
             switch verdict {
             case .leave: return
-            case .lookUp(let owner):
-                if try await exists(owner) {
-                    existing.insert(owner)
-                } else {
-                    state.markAbsent(owner)
+            case .lookUp(let owners):
+                for owner in owners {
+                    if try await exists(owner) {
+                        existing.insert(owner)
+                    } else {
+                        missing.insert(owner)
+                        state.markAbsent(owner)
+                    }
                 }
             case .delete(let propagation): return try await delete(uid, node, propagation)
             case .forget(let owners):
@@ -216,6 +221,7 @@ extension OwnerGraph.Node {
 
 extension Message {
     fileprivate mutating func removeOwners(_ uids: [String]) {
+        let uids = Set(uids)
         objectMeta.ownerReferences.removeAll { uids.contains($0.uid) }
     }
 }
@@ -260,9 +266,11 @@ private final class GraphState: Sendable {
         }
     }
 
-    func evaluate(_ uid: String, _ existing: Set<OwnerAddress>) -> (OwnerGraph.Node, Verdict)? {
+    func evaluate(_ uid: String, _ existing: Set<OwnerAddress>, _ missing: Set<OwnerAddress>) -> (
+        OwnerGraph.Node, Verdict
+    )? {
         graph.withLock { graph in
-            graph.node(uid).map { ($0, graph.evaluate(uid, existing: existing)) }
+            graph.node(uid).map { ($0, graph.evaluate(uid, existing: existing, missing: missing)) }
         }
     }
 

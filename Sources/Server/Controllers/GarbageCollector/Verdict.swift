@@ -5,8 +5,8 @@ import Wire
 /// What to do with an object, according to the graph.
 enum Verdict: Hashable, Sendable {
     case leave
-    /// Check with the server whether this owner exists.
-    case lookUp(OwnerAddress)
+    /// Check with the server whether these owners exist.
+    case lookUp([OwnerAddress])
     /// Delete the object: all its owners are gone, or wait for its deletion.
     case delete(DeleteOptions.Propagation)
     /// Remove the references to these owners, by uid. They are gone or wait for the object; others still exist.
@@ -21,23 +21,25 @@ extension OwnerGraph {
     /// Decides what to do with the object of a uid.
     ///
     /// - Parameter existing: Owners that the server has confirmed to exist.
-    func evaluate(_ uid: String, existing: Set<OwnerAddress> = []) -> Verdict {
+    func evaluate(_ uid: String, existing: Set<OwnerAddress> = [], missing: Set<OwnerAddress> = []) -> Verdict {
         guard let node = node(uid) else { return .leave }
         if node.isDeletedInForeground { return evaluateDependents(of: uid) }
         guard !node.isBeingDeleted, !node.owners.isEmpty else { return .leave }
         var lost: [String] = []
         var waiting: [String] = []
+        var unknown: [OwnerAddress] = []
         for owner in node.owners {
             // An owner that cannot be looked up may still exist.
             guard let address = OwnerAddress(owner, from: node.key.namespace, customTypes)
             else { return .leave }
             switch fate(of: address, existing) {
-            case .unknown: return .lookUp(address)
-            case .gone: lost.append(owner.uid)
+            case .unknown where !missing.contains(address): unknown.append(address)
+            case .gone, .unknown: lost.append(owner.uid)
             case .waiting: waiting.append(owner.uid)
             case .solid: break
             }
         }
+        guard unknown.isEmpty else { return .lookUp(unknown) }
         if lost.count + waiting.count < node.owners.count {
             return lost.isEmpty && waiting.isEmpty ? .leave : .forget(lost + waiting)
         }

@@ -9,6 +9,8 @@ public struct HorizontalPodAutoscalerController: Controller {
     public static let name = "horizontal-pod-autoscaler"
     /// Interval between evaluations of each autoscaler.
     static let period = Duration.seconds(15)
+    /// The cost of one metric of one pod.
+    private static let stepsPerReading: Int = 100
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -54,6 +56,7 @@ public struct HorizontalPodAutoscalerController: Controller {
                 throw .noResponse("the scale of \(address) is none")
             }
             let pods = try pods(selectedBy: scale, key.namespace)
+            try Budget.require(steps: autoscaler.spec.metrics.count * (pods.count + 1) * Self.stepsPerReading)
             let observed = ObservedAutoscaler(
                 autoscaler: autoscaler, scale: scale, pods: pods, readings: await readings(autoscaler, scale),
                 rivals: histories.rivals(of: key, scale.status.selector, pods),
@@ -151,9 +154,11 @@ public struct HorizontalPodAutoscalerController: Controller {
         do throws(SelectorError) {
             let selector = try LabelSelector(parsing: scale.status.selector)
             var exact: [String: String] = [:]
-            for key in selector.requirements.map(\.key) { exact[key] = selector.exactValue(of: key) }
-            return pods.views(CoreV1.Pod.self, .label, SelectorKey(namespace, selector: exact).text)
-                .filter { selector.matches($0.metadata.labels) }
+            // Any label narrows the search, and each lookup reads all requirements.
+            for key in selector.requirements.prefix(16).map(\.key) { exact[key] = selector.exactValue(of: key) }
+            let candidates = pods.views(CoreV1.Pod.self, .label, SelectorKey(namespace, selector: exact).text)
+            guard Budget.spend(steps: selector.steps(toMatch: candidates.count)) else { return [] }
+            return candidates.filter { selector.matches($0.metadata.labels) }
         } catch {
             throw .noResponse("couldn't convert selector into a corresponding internal selector object: \(error)")
         }

@@ -74,9 +74,12 @@ struct ObservedAutoscaler: Sendable {
         var best: (replicas: Int, metric: String)?
         var statuses: [AutoscalingV2.MetricStatus] = []
         var failures: [(reason: String, error: MetricError, message: String)] = []
+        // Each proposal reads the behavior, which is encoded after all metrics.
+        var proposer = self
+        proposer.autoscaler.spec.metrics = []
         for (index, metric) in autoscaler.spec.metrics.enumerated() {
             do throws(MetricError) {
-                let proposal = try propose(metric, readings.indices.contains(index) ? readings[index] : nil)
+                let proposal = try proposer.propose(metric, readings.indices.contains(index) ? readings[index] : nil)
                 statuses.append(proposal.status)
                 if best.map({ proposal.replicas > $0.replicas }) ?? true {
                     best = (proposal.replicas, proposal.name)

@@ -90,7 +90,7 @@ struct ObservedJob: Sendable {
             let predecessor = progress.predecessors[index]
             let pause = predecessor.map { $0.indexBackoff.remaining(now: now) } ?? .zero
             if pause <= .zero {
-                creations.append(creation(index, predecessor))
+                creations.append(.deferred { creation(index, predecessor) })
             } else {
                 decision.requeue(after: pause)
             }

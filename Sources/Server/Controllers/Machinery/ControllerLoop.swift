@@ -16,11 +16,16 @@ final class ControllerLoop: Sendable {
         var delay: @Sendable (ObjectChange) -> Duration = { _ in .zero }
     }
 
+    /// The delay before an unchanged object that has exceeded its budget is tried again.
+    private static let overBudgetPause: Duration = .seconds(300)
+
     private let workers: Workers<ObjectKey>
     private let workerCount: Int
+    private let hasBudget: Bool
     private let informers: InformerSet
     private let logger: Logger
     private let failures: FailureLog
+    private let events: EventRecorder
     private let time: any TimeSource
     private let feeds = Mutex<[Feed]>([])
 
@@ -28,12 +33,19 @@ final class ControllerLoop: Sendable {
     ///   - queue: Its name in the metrics. The default is the name of the controller.
     ///   - workersMin: Minimum number of objects to process concurrently, for controllers of many small objects.
     ///   - workers: Exact number of objects to process concurrently.
-    init(_ context: ControllerContext, queue: String? = nil, workersMin: Int = 1, workers count: Int? = nil) {
+    ///   - hasBudget: False if a key stands for many independent objects, such as the pods of a node. The work must be linear
+    ///     in their size. Some large objects would otherwise block the eviction or deletion of all.
+    init(
+        _ context: ControllerContext, queue: String? = nil, workersMin: Int = 1, workers count: Int? = nil,
+        hasBudget: Bool = true
+    ) {
+        self.hasBudget = hasBudget
         workers = Workers(time: context.time)
         workerCount = count ?? max(context.settings.workers, workersMin)
         (logger, failures) = (context.logger, context.failures)
         time = context.time
         informers = context.informers
+        events = context.events
         context.settings.workQueues.show(queue ?? context.name) { [weak workers = workers] in workers?.statistics }
     }
 
@@ -116,14 +128,35 @@ final class ControllerLoop: Sendable {
         let object: @Sendable (ObjectKey) -> Message? = { feeds.first?.informer.object($0) }
         await workers.run(count: workerCount, object: object) { [self] key in
             if workers.resetDropped() { addAll(feeds) }
+            guard hasBudget else { return await attempt(key, work) }
+            let budget = Budget()
+            let outcome = await budget.run { await self.attempt(key, work) }
+            guard let limit = budget.exceeded, limit != .cancelled else { return outcome }
+            if let object = object(key) { report(limit, about: object) }
+            return .requeue(after: Self.overBudgetPause)
+        }
+        for (informer, id) in handlers { informer.remove(id) }
+    }
+
+    private func attempt(
+        _ key: ObjectKey, _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
+    ) async -> Workers<ObjectKey>.Outcome {
+        let allowance = CreationAllowance()
+        return await CreationAllowance.$current.withValue(allowance) { () async -> Workers<ObjectKey>.Outcome in
             do throws(APIError) {
-                return try await work(key).map { .requeue(after: $0) } ?? .done
+                let pause = try await work(key)
+                if allowance.hasRefused { return .requeue(after: .zero) }
+                return pause.map { .requeue(after: $0) } ?? .done
             } catch {
                 logError(error, key)
                 return .failed
             }
         }
-        for (informer, id) in handlers { informer.remove(id) }
+    }
+
+    private func report(_ limit: Budget.Exceeded, about object: Message) {
+        let message = "The reconcile \(limit): shorten the lists of this object, or of the objects that it selects"
+        events.record(EventNote(.warning, about: CoreV1.ObjectReference(to: object), "LimitExceeded", message))
     }
 
     /// Enqueues all keys every `period`, until the task is cancelled.

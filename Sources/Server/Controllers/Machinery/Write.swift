@@ -5,6 +5,9 @@ import Wire
 /// A write that a controller has decided on.
 enum Write: Sendable {
     case create(Message, Announcement? = nil)
+    /// A creation whose object is built when its turn comes, and not at all after a failure. For plans that derive many
+    /// objects from one.
+    case deferred(@Sendable () -> Write)
     /// Replaces the object. Fails if it has changed since it was observed.
     case update(Message, [EventNote] = [])
     /// Replaces only the object's owners and finalizers. Fails if it has changed since it was observed.

@@ -13,6 +13,9 @@ struct Writer: Sendable {
     let client: any APIClient
     let informers: InformerSet
     let events: EventRecorder
+}
+
+extension Writer {
 
     init(_ context: ControllerContext) {
         client = context.client
@@ -21,14 +24,18 @@ struct Writer: Sendable {
     }
 
     /// Executes `writes` in order, up to the first that fails. Returns when the informers show the successful ones.
+    ///
+    /// Stops without an error at a creation that exceeds the ``CreationAllowance``. Writes nothing once the reconcile has
+    /// exceeded its budget.
     func perform(_ writes: [Write]) async throws(APIError) {
+        try Budget.require()
         var failure: APIError?
         var traces: [Trace] = []
         for write in writes {
             let result = await execute(write)
             traces += result.traces
             failure = result.failure
-            if failure != nil { break }
+            if failure != nil || result.isPostponed { break }
         }
         for trace in traces { await wait(for: trace) }
         if let failure { throw failure }
@@ -40,29 +47,42 @@ struct Writer: Sendable {
         case deleted(Message)
     }
 
-    private typealias Outcome = (traces: [Trace], failure: APIError?)
+    private struct Outcome: Sendable {
+        var traces: [Trace] = []
+        var failure: APIError?
+        var isPostponed: Bool = false
+    }
 
     private func execute(_ write: Write) async -> Outcome {
-        if case .together(let writes) = write { return await execute(together: writes) }
+        let allowance = CreationAllowance.current
+        switch write {
+        case .together(let writes): return await execute(together: writes)
+        case .deferred where allowance?.hasRefused == true: return Outcome(isPostponed: true)
+        case .deferred(let make): return await execute(make())
+        case .create(let object, _) where allowance?.admits(object) == false: return Outcome(isPostponed: true)
+        default: break
+        }
         do throws(APIError) {
-            return (try await perform(write).map { [$0] } ?? [], nil)
+            try Budget.require()
+            return Outcome(traces: try await perform(write).map { [$0] } ?? [])
         } catch {
-            return ([], error)
+            return Outcome(failure: error)
         }
     }
 
     /// Executes writes in batches, up to the first batch with a failure.
     private func execute(together writes: [Write]) async -> Outcome {
-        var all: Outcome = ([], nil)
+        var all = Outcome()
         for batch in SlowStart.batches(of: writes.count, batchMax: Writer.concurrencyMax) {
             await withTaskGroup(of: Outcome.self) { group in
                 for write in writes[batch] { group.addTask { await execute(write) } }
                 for await one in group {
                     all.traces += one.traces
                     all.failure = all.failure ?? one.failure
+                    all.isPostponed = all.isPostponed || one.isPostponed
                 }
             }
-            if all.failure != nil { break }
+            if all.failure != nil || all.isPostponed { break }
         }
         return all
     }
@@ -93,7 +113,7 @@ struct Writer: Sendable {
         case .announce(let note):
             events.record(note)
             return nil
-        case .together: preconditionFailure("carried out one by one")
+        case .together, .deferred: preconditionFailure("carried out one by one")
         }
     }
 

@@ -13,6 +13,9 @@ struct NamespaceContent: Hashable, Sendable {
     /// Why the resources of an API version are not known.
     var undiscovered: [String: String] = [:]
 
+    /// Maximum number of finalizers that a condition names.
+    private static let listedMax: Int = 100
+
     var isEmpty: Bool { counts.isEmpty && failures.isEmpty && undiscovered.isEmpty }
 
     /// Records the remaining objects of a resource.
@@ -77,9 +80,10 @@ struct NamespaceContent: Hashable, Sendable {
             let message = "All content-preserving finalizers finished"
             return (false, "ContentHasNoFinalizers", message)
         }
-        let list = finalizers.sorted { $0.key < $1.key }
+        let list = finalizers.sorted { $0.key < $1.key }.prefix(Self.listedMax)
             .map { "\($0.key) in \($0.value) resource instances" }.joined(separator: ", ")
-        let message = "Some content in the namespace has finalizers remaining: \(list)"
+        let rest = finalizers.count > Self.listedMax ? ", and \(finalizers.count - Self.listedMax) more" : ""
+        let message = "Some content in the namespace has finalizers remaining: \(list)\(rest)"
         return (true, "SomeFinalizersRemain", message)
     }
 }

@@ -21,7 +21,7 @@ public struct NamespaceController: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context)
+        loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
         loop.reconciles(namespaces)

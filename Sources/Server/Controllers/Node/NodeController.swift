@@ -32,7 +32,7 @@ public final class NodeController: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context, workersMin: Self.workersMin)
+        loop = ControllerLoop(context, workersMin: Self.workersMin, hasBudget: false)
         writer = Writer(context)
         nodes = context.informers.informer(CoreV1.Node.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .node)

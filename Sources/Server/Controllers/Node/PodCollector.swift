@@ -35,7 +35,7 @@ public final class PodCollector: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context)
+        loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
         let nodes = context.informers.informer(CoreV1.Node.messageType, Self.outOfService)
         self.nodes = nodes

@@ -26,7 +26,7 @@ public final class TaintEviction: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context)
+        loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
         clock = ListeningClock(context.time)
         let nodes = context.informers.informer(CoreV1.Node.messageType, Self.tainted)
@@ -87,8 +87,9 @@ public final class TaintEviction: Controller {
     ) -> Decision {
         var decision = Decision()
         for pod in pods where !pod.metadata.isBeingDeleted {
+            let tolerations = Tolerations(pod.spec.tolerations)
             let left = taints.compactMap { taint in
-                times.deadline(of: pod, under: taint, uptime: uptime).map { deadline in
+                times.deadline(of: pod, tolerations, under: taint, uptime: uptime).map { deadline in
                     let left = deadline - uptime
                     let isOfReadiness = [NodeTaint.notReady, NodeTaint.unreachable].contains(taint.key)
                     return isOfReadiness ? max(left, hearsNodesAt - uptime) : left
@@ -116,27 +117,9 @@ extension CoreV1.Pod {
         let note = EventNote(.normal, about: CoreV1.ObjectReference(to: tree), event, text)
         return [.announce(note), .mergeStatus(self, status), .delete(tree, DeleteOptions())]
     }
-
-    /// How long the pod can stay on a node with this taint, by the first toleration that matches; nil for any time.
-    func toleratedTime(of taint: CoreV1.Taint) -> Duration? {
-        guard let toleration = spec.tolerations.first(where: { $0.tolerates(taint) }) else { return .zero }
-        return toleration.tolerationSeconds.map(Duration.tolerated)
-    }
 }
 
 extension Duration {
     /// The time of a toleration: at most 68 years, so that no sum of times overflows.
     static func tolerated(seconds: Int) -> Duration { .seconds(min(max(0, seconds), Int(Int32.max))) }
-}
-
-extension CoreV1.Toleration {
-    func tolerates(_ taint: CoreV1.Taint) -> Bool {
-        if !effect.isEmpty, effect != taint.effect { return false }
-        if !key.isEmpty, key != taint.key { return false }
-        switch self.operator {
-        case "Exists": return true
-        case "", "Equal": return !key.isEmpty && value == taint.value
-        default: return false
-        }
-    }
 }

@@ -26,8 +26,9 @@ struct TaintTimes: Sendable {
         let knownStays = stays
         stays = [:]
         for pod in pods {
+            let tolerations = Tolerations(pod.spec.tolerations)
             let limits = taints.compactMap { taint in
-                pod.toleratedTime(of: taint).map { (since: start(of: taint, on: pod, uptime), tolerated: $0) }
+                tolerations.time(under: taint).map { (since: start(of: taint, on: pod, uptime), tolerated: $0) }
             }
             guard var since = limits.map(\.since).min(), let shortest = limits.map(\.tolerated).min(),
                 var until = limits.map({ $0.since + $0.tolerated }).min()
@@ -40,8 +41,10 @@ struct TaintTimes: Sendable {
     }
 
     /// When an observed pod has to leave because of an observed taint; nil for never.
-    func deadline(of pod: CoreV1.Pod, under taint: CoreV1.Taint, uptime: Duration) -> Duration? {
-        guard let tolerated = pod.toleratedTime(of: taint) else { return nil }
+    func deadline(of pod: CoreV1.Pod, _ tolerations: Tolerations, under taint: CoreV1.Taint, uptime: Duration)
+        -> Duration?
+    {
+        guard let tolerated = tolerations.time(under: taint) else { return nil }
         let own = start(of: taint, on: pod, uptime) + tolerated
         return stays[pod.metadata.uid].map { min(own, max($0.since + tolerated, $0.until)) } ?? own
     }

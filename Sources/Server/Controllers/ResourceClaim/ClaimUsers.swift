@@ -40,7 +40,8 @@ extension CoreV1.Pod {
     ) -> [Write] {
         guard !spec.nodeName.isEmpty, needsClaims, !metadata.isBeingDeleted else { return [] }
         let shared = spec.resourceClaims.compactMap { group?.shares($0) == true ? group?.claimName(for: $0.name) : nil }
-        return claimNames.compactMap(claim).compactMap { claim in
+        var seen: Set<String> = []
+        return claimNames.filter { seen.insert($0).inserted }.compactMap(claim).compactMap { claim in
             guard claim.status.allocation != nil, claim.status.reservedFor.count < Self.claimUsersMax,
                 !claim.isReserved(for: self)
             else { return nil }
@@ -72,7 +73,7 @@ extension CoreV1.Pod {
                 CoreV1.PodResourceClaimStatus { ($0.name, $0.resourceClaimName) = (request.name, found) }
             }
         }
-        guard made.contains(where: { !status.resourceClaimStatuses.contains($0) }) else { return claims.writes }
+        guard !Set(made).isSubset(of: status.resourceClaimStatuses) else { return claims.writes }
         return claims.writes + [.mergeStatus(self, CoreV1.PodStatus { $0.resourceClaimStatuses = made })]
     }
 }

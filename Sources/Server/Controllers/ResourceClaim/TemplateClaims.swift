@@ -9,12 +9,15 @@ struct TemplateClaims {
     private static let nameMax = 57
 
     private let owner: Message
-    private let own: [ResourceV1.ResourceClaim]
+    private let ownByEntry: [String?: [ResourceV1.ResourceClaim]]
     /// Create the claims that were not found.
     private(set) var writes: [Write] = []
 
     /// - Parameter own: The claims that were made for the owner.
-    init(of owner: Message, own: [ResourceV1.ResourceClaim]) { (self.owner, self.own) = (owner, own) }
+    init(of owner: Message, own: [ResourceV1.ResourceClaim]) {
+        self.owner = owner
+        ownByEntry = Dictionary(grouping: own) { $0.metadata.annotation(Self.annotation) }
+    }
 
     /// Returns the name of the claim for an entry of the owner's `spec.resourceClaims`; nil if it has to be created.
     ///
@@ -22,7 +25,7 @@ struct TemplateClaims {
     mutating func findOrCreate(
         _ entry: String, from template: String, _ find: (String) -> ResourceV1.ResourceClaimTemplate?
     ) -> String? {
-        if let claim = own.first(where: { $0.metadata.annotations[Self.annotation] == entry }) {
+        if let claim = ownByEntry[entry]?.first {
             return claim.metadata.name
         }
         let (about, reason) = (CoreV1.ObjectReference(to: owner), "FailedResourceClaimCreation")
@@ -30,7 +33,11 @@ struct TemplateClaims {
         if let found = find(template) {
             let failure = Announcement.Wording(reason: reason, text: "\(subject): create ResourceClaim : ")
             writes.append(
-                .create(claim(entry, found).tree, Announcement(regarding: about, success: nil, failure: failure)))
+                .deferred { [owner] in
+                    .create(
+                        Self.claim(entry, found, of: owner).tree,
+                        Announcement(regarding: about, success: nil, failure: failure))
+                })
         } else {
             let text =
                 "\(subject): resource claim template \"\(template)\": "
@@ -40,7 +47,9 @@ struct TemplateClaims {
         return nil
     }
 
-    private func claim(_ entry: String, _ template: ResourceV1.ResourceClaimTemplate) -> ResourceV1.ResourceClaim {
+    private static func claim(_ entry: String, _ template: ResourceV1.ResourceClaimTemplate, of owner: Message)
+        -> ResourceV1.ResourceClaim
+    {
         let metadata = owner.objectMeta
         var prefix = "\(metadata.name)-\(entry)-"
         let count = prefix.utf8.count

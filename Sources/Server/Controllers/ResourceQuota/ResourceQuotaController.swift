@@ -27,7 +27,7 @@ public struct ResourceQuotaController: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context)
+        loop = ControllerLoop(context, hasBudget: false)
         podLoop = ControllerLoop(context, queue: "resourcequota_pods")
         writer = Writer(context)
         let quotas = context.informers.informer(CoreV1.ResourceQuota.messageType)
@@ -95,8 +95,9 @@ public struct ResourceQuotaController: Controller {
     private func count(_ quota: CoreV1.ResourceQuota) async throws(APIError) -> [String: Quantity] {
         var used: [String: Quantity] = [:]
         let custom = context.kinds.custom.filter { $0.resource?.isNamespaced == true && $0.serves("list") }
+        let limited = Set(quota.spec.hard.keys)
         for type in Self.countedTypes + custom {
-            let names = quota.spec.hard.keys.filter { QuotaUsage.covers($0, for: type) }
+            let names = limited.filter { QuotaUsage.covers($0, for: type) }
             guard !names.isEmpty else { continue }
             for name in names { used[name, default: .zero] += .zero }
             let resources =
@@ -110,7 +111,7 @@ public struct ResourceQuotaController: Controller {
                     let object = try item.tree()
                     guard quota.includes(object) else { continue }
                     let amounts = QuotaUsage.of(object, now: context.time.now, resources: resources)
-                    for name in names { used[name, default: .zero] += amounts[name] ?? .zero }
+                    for (name, amount) in amounts where names.contains(name) { used[name, default: .zero] += amount }
                 }
                 options.continuation = page.continuation
             } while options.continuation != nil
@@ -151,10 +152,12 @@ extension CoreV1.ResourceQuota {
     /// Returns the quota with a status that fits its spec and `used`; nil if it has that. Resources that could not be
     /// counted keep their amounts.
     func repaired(used counted: [String: Quantity]) -> CoreV1.ResourceQuota? {
-        let used = status.used.merging(counted) { $1 }.filter { spec.hard[$0.key] != nil }
+        let hard = spec.hard
+        let known = status.used
+        let used = known.merging(counted) { $1 }.filter { hard[$0.key] != nil }
         let isCurrent =
-            status.hard == spec.hard && used.count == status.used.count
-            && used.allSatisfy { status.used[$0.key]?.compare($0.value) == 0 }
+            status.hard == hard && used.count == known.count
+            && used.allSatisfy { known[$0.key]?.compare($0.value) == 0 }
         guard !isCurrent else { return nil }
         var repaired = self
         (repaired.status.hard, repaired.status.used) = (spec.hard, used)

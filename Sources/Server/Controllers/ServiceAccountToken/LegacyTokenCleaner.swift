@@ -21,7 +21,7 @@ public struct LegacyTokenCleaner: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context)
+        loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
         accounts = context.informers.informer(CoreV1.ServiceAccount.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .namespace)

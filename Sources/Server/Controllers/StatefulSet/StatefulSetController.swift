@@ -6,6 +6,7 @@ import Wire
 /// Maintains the pods of stateful sets. Each pod has a stable name and its own claims.
 public struct StatefulSetController: Controller {
     public static let name = "statefulset-controller"
+    private static let stepsPerClaim: Int = 20
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -49,6 +50,7 @@ public struct StatefulSetController: Controller {
         let current = history.revisions.first { $0.metadata.name == set.status.currentRevision } ?? update
         guard let (found, adoptions) = try observe(set, selector, current, update) else { return nil }
         var observed = found
+        try Budget.require(steps: found.pods.count * set.spec.volumeClaimTemplates.count * Self.stepsPerClaim)
         observed.claims = existingClaims(found.set, found.pods)
         var failure: APIError?
         do throws(APIError) {
@@ -127,7 +129,7 @@ public struct StatefulSetController: Controller {
         let templates = set.spec.volumeClaimTemplates
         guard !templates.isEmpty else { return [:] }
         let there = Set(pods.compactMap(set.ordinal))
-        let missing = set.ordinals.lazy.filter { !there.contains($0) }.prefix(ObservedStatefulSet.burstMax)
+        let missing = set.ordinals.lazy.filter { !there.contains($0) }.prefix(set.creationBurst)
         var found: [String: ClaimDigest] = [:]
         for claim in claims.digests(ClaimDigest.self, .controller, set.metadata.uid) { found[claim.name] = claim }
         for ordinal in there.union(missing) {

@@ -35,7 +35,7 @@ struct ObservedStatefulSet: Sendable {
         var writes: [Write] {
             corrections + [claims, pods, deletions].filter { !$0.isEmpty }.map { Write.together($0) }
         }
-        var isFull: Bool { pods.count >= ObservedStatefulSet.burstMax }
+
     }
 
     func plan() -> [Write] {
@@ -64,9 +64,11 @@ struct ObservedStatefulSet: Sendable {
     private func planPods(_ plan: inout Plan) {
         let byOrdinal = Dictionary(
             pods.compactMap { pod in set.ordinal(of: pod).map { ($0, pod) } }, uniquingKeysWith: { $1 })
+        let burst = set.creationBurst
         for ordinal in set.ordinals {
             let isSettled = settle(ordinal, byOrdinal[ordinal], &plan)
-            if set.isOrdered && !isSettled || plan.isFull { return }
+            let isFull = plan.pods.count >= burst || plan.claims.count >= CreationAllowance.countMax
+            if set.isOrdered && !isSettled || isFull { return }
         }
         let isScaled = scaleDown(byOrdinal.filter { !set.ordinals.contains($0.key) }, &plan)
         if isScaled || !set.isOrdered { replaceOld(byOrdinal, &plan) }
@@ -106,8 +108,11 @@ struct ObservedStatefulSet: Sendable {
         }
         createClaims(ordinal, &plan)
         let revision = revision(for: ordinal)
-        let pod = revision.set.pod(ordinal, revision: revision.name)
-        plan.pods.append(.create(pod.tree, set.podAnnouncement("Create", set.podName(ordinal))))
+        plan.pods.append(
+            .deferred { [set] in
+                let pod = revision.set.pod(ordinal, revision: revision.name)
+                return .create(pod.tree, set.podAnnouncement("Create", set.podName(ordinal)))
+            })
     }
 
     /// Pods with an ordinal below the partition keep the old template.
@@ -121,9 +126,12 @@ struct ObservedStatefulSet: Sendable {
     private func createClaims(_ ordinal: Int, _ plan: inout Plan) {
         let owner = ClaimRetention(set).owner(ordinal, nil)
         for template in set.spec.volumeClaimTemplates where claims[set.claimName(template, ordinal)] == nil {
-            var claim = set.claim(template, ordinal)
-            claim.metadata.ownerReferences = [owner].compactMap { $0 }
-            plan.claims.append(.create(claim.tree, set.claimAnnouncement(claim, set.podName(ordinal))))
+            plan.claims.append(
+                .deferred { [set] in
+                    var claim = set.claim(template, ordinal)
+                    claim.metadata.ownerReferences = [owner].compactMap { $0 }
+                    return .create(claim.tree, set.claimAnnouncement(claim, set.podName(ordinal)))
+                })
         }
     }
 
@@ -242,6 +250,11 @@ extension ObservedStatefulSet {
 // MARK: Events
 
 extension AppsV1.StatefulSet {
+    /// Maximum number of pods that one round creates with their claims.
+    var creationBurst: Int {
+        min(ObservedStatefulSet.burstMax, max(1, CreationAllowance.countMax / (spec.volumeClaimTemplates.count + 1)))
+    }
+
     fileprivate func podAnnouncement(_ verb: String, _ pod: String) -> Announcement {
         Announcement(
             regarding: CoreV1.ObjectReference(to: tree),

@@ -19,7 +19,7 @@ public struct StorageMigrationController: Controller {
 
     public func run() async {
         guard context.settings.optionalAPIs.features.has(.storageVersionMigrator) else { return }
-        let loop = ControllerLoop(context)
+        let loop = ControllerLoop(context, hasBudget: false)
         let migrations = context.informers.informer(StorageMigration.messageType)
         loop.watches(migrations) { change in
             (change.new ?? change.old).flatMap { StorageMigration($0) }.map { [$0.resourceKey] } ?? []

@@ -19,7 +19,7 @@ public struct ClaimProtection: Controller {
 
     public init(_ context: ControllerContext) {
         self.context = context
-        loop = ControllerLoop(context)
+        loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
         claims = context.informers.informer(
             CoreV1.PersistentVolumeClaim.messageType, Self.unsettled)
@@ -52,11 +52,19 @@ public struct ClaimProtection: Controller {
     static func writes(
         _ claims: [CoreV1.PersistentVolumeClaim], _ pods: [CoreV1.Pod]
     ) -> [Write] {
-        claims.flatMap { claim in
-            let isUsed = pods.contains { $0.uses(claim) }
+        let uses = Set(pods.flatMap(\.claimUses))
+        return claims.flatMap { claim in
+            let owners: [String?] = [nil, claim.metadata.controllerReference?.uid]
+            let isUsed = owners.contains { uses.contains(ClaimUse(name: claim.metadata.name, owner: $0)) }
             return Protection.claim.reconcile(claim.tree, isUsed: isUsed)
         }
     }
+}
+
+private struct ClaimUse: Hashable {
+    let name: String
+    /// The UID of the pod that must control the claim of an ephemeral volume.
+    let owner: String?
 }
 
 extension CoreV1.Pod {
@@ -67,18 +75,16 @@ extension CoreV1.Pod {
         }
     }
 
-    /// Whether the pod's node may have mounted the claim. A node does not start a pod whose claim is being deleted, so
+    /// The claims that the pod's node may have mounted. A node does not start a pod whose claim is being deleted, so
     /// a pod without a node will never use it.
-    fileprivate func uses(_ claim: CoreV1.PersistentVolumeClaim) -> Bool {
-        guard !spec.nodeName.isEmpty else { return false }
-        let name = claim.metadata.name
-        return spec.volumes.contains { volume in
+    fileprivate var claimUses: [ClaimUse] {
+        guard !spec.nodeName.isEmpty else { return [] }
+        return spec.volumes.compactMap { volume in
             if let source = volume.volumeSource.persistentVolumeClaim {
-                return source.claimName == name
+                return ClaimUse(name: source.claimName, owner: nil)
             }
-            return volume.volumeSource.ephemeral != nil && !isShutDown
-                && "\(metadata.name)-\(volume.name)" == name
-                && claim.metadata.controllerReference?.uid == metadata.uid
+            guard volume.volumeSource.ephemeral != nil, !isShutDown else { return nil }
+            return ClaimUse(name: "\(metadata.name)-\(volume.name)", owner: metadata.uid)
         }
     }
 

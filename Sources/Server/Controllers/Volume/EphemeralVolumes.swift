@@ -50,7 +50,9 @@ public struct EphemeralVolumes: Controller {
             guard let source = volume.volumeSource.ephemeral,
                 let name = volume.claimName(inPod: pod.metadata.name)
             else { return nil }
-            guard let existing = claim(name) else { return .create(pod.claim(name, source).tree, pod.failure(volume)) }
+            guard let existing = claim(name) else {
+                return .deferred { .create(pod.claim(name, source).tree, pod.failure(volume)) }
+            }
             guard existing.metadata.controllerReference?.uid != pod.metadata.uid else { return nil }
             let (namespace, podName) = (pod.metadata.namespace, pod.metadata.name)
             return .announce(

@@ -56,6 +56,7 @@ public final class VolumeLabelController: Controller {
                 ["Succeeded", "Failed"].contains($0.status.phase) ? nil : $0
             }
             let uses = pod.map(uses(of:)) ?? [:]
+            try Budget.require()
             for conflict in labels.withLock({ $0.set(key, uses) }) {
                 guard let told = pods.view(CoreV1.Pod.self, conflict.pod) else { continue }
                 context.events.record(

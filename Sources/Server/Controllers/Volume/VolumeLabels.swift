@@ -1,3 +1,4 @@
+import Wire
 import APIClient
 import Kubernetes
 
@@ -106,11 +107,11 @@ extension CoreV1.Pod {
     /// container mounts is not there.
     var volumeLabels: [String: Set<String>] {
         var labels: [String: Set<String>] = [:]
+        let shared = spec.securityContext?.seLinuxOptions?.label
         func add(_ mounts: [CoreV1.VolumeMount], _ options: CoreV1.SELinuxOptions?) {
-            for mount in mounts {
-                labels[mount.name, default: []].formUnion(
-                    [options ?? spec.securityContext?.seLinuxOptions].compactMap { $0?.label })
-            }
+            let label = options?.label ?? shared
+            guard Budget.spend(steps: mounts.count * (label?.utf8.count ?? 0) / 64) else { return }
+            for mount in mounts { labels[mount.name, default: []].formUnion([label].compactMap { $0 }) }
         }
         for container in spec.initContainers + spec.containers {
             add(container.volumeMounts, container.securityContext?.seLinuxOptions)

@@ -37,6 +37,10 @@ struct Claim<Object: Claimable>: Sendable {
     ) {
         self.finalizer = finalizer
         let isOwnerGoing = owner.objectMeta.isBeingDeleted
+        // An owner that is being deleted must still remove its finalizers.
+        guard isOwnerGoing || Budget.spend(steps: selector.steps(toMatch: controlled.count + orphans.count)) else {
+            return
+        }
         var isSelected = LabelTest { selector.matches($0) }
         owned.reserveCapacity(controlled.count)
         for object in controlled {

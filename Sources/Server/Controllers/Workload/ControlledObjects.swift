@@ -55,11 +55,12 @@ struct ControlledObjects<Owner: SelectingKind, Object: MessageView>: Sendable {
     private func keys(selecting object: Message) -> [ObjectKey] {
         let metadata = object.objectMeta
         guard owners.hasValues(.selector), metadata.controllerReference == nil else { return [] }
+        let labels = metadata.labels
         return owners.candidates(Owner.self, selecting: object)
             .filter { owner in
                 // The reconciliation of the owner reports a selector that the API accepted but that is invalid.
                 let selector = try? LabelSelector(checked: owner.objectSelector)
-                return selector?.matches(metadata.labels) ?? false
+                return selector?.matches(labels) ?? false
             }
             .map { ObjectKey(of: $0.tree) }
     }

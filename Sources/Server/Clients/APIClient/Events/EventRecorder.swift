@@ -51,6 +51,8 @@ extension CoreV1.ObjectReference {
 public final class EventRecorder: Sendable {
     /// Maximum number of events in the queue.
     public static let pendingMax = 1024
+    /// Longer messages are truncated. They can quote a whole object, and are kept to count repetitions.
+    private static let messageBytesMax: Int = 16 << 10
     /// The number of objects whose events are written at the same time, so that the store syncs them together.
     private static let concurrencyMax: Int = 16
 
@@ -82,6 +84,10 @@ public final class EventRecorder: Sendable {
 
     /// Enqueues `note`. Never waits.
     public func record(_ note: EventNote) {
+        var note = note
+        if note.message.utf8.count > Self.messageBytesMax {
+            note.message = String(decoding: note.message.utf8.prefix(Self.messageBytesMax), as: UTF8.self) + "..."
+        }
         let isFirst: Bool = pending.withLock { pending in
             if pending.count < Self.pendingMax { pending.append(note) }
             return pending.count == 1
