@@ -10,29 +10,33 @@ struct PodEvents {
     var notes: [EventNote] {
         var notes: [EventNote] = []
         let status = after.status
+        let index = PodIndex(after)
         if status.reason.hasPrefix("OutOf"), before.status.reason.isEmpty {
             let message = String(status.message.trimmingPrefix(SimulatedPod.rejectionPrefix))
-            notes.append(after.note(.warning, status.reason, message))
+            notes.append(index.note(.warning, status.reason, message))
         }
         if status.reason == SimulatedPod.deadlineExceeded, before.status.reason.isEmpty {
-            notes.append(after.note(.normal, status.reason, status.message))
+            notes.append(index.note(.normal, status.reason, status.message))
         }
         if var note = ResizeCondition.note(before: before, after: after) {
             note.host = after.spec.nodeName
             notes.append(note)
         }
-        let known = before.status.containerStatuses
+        let isStopped = after.metadata.deletionTimestamp != nil || status.reason == SimulatedPod.deadlineExceeded
+        let known = before.status.containerStatuses.byName
         for container in status.containerStatuses {
-            notes += self.notes(from: known.first { $0.name == container.name }, to: container)
+            notes += self.notes(from: known[container.name], to: container, index, isStopped: isStopped)
         }
         return notes
     }
 
-    private func notes(from old: CoreV1.ContainerStatus?, to new: CoreV1.ContainerStatus) -> [EventNote] {
+    private func notes(
+        from old: CoreV1.ContainerStatus?, to new: CoreV1.ContainerStatus, _ index: PodIndex, isStopped: Bool
+    ) -> [EventNote] {
         let name = new.name
         var notes: [EventNote] = []
         func add(_ severity: EventNote.Severity, _ reason: String, _ message: String) {
-            notes.append(after.note(severity, reason, message, container: name))
+            notes.append(index.note(severity, reason, message, container: name))
         }
         let wasRunning = old?.state.running != nil
         let isRunning = new.state.running != nil
@@ -40,7 +44,7 @@ struct PodEvents {
         if isReplaced {
             add(.normal, "Killing", "Container \(name) definition changed, will be restarted")
         } else if wasRunning, !isRunning,
-            after.metadata.deletionTimestamp != nil || after.status.reason == SimulatedPod.deadlineExceeded
+            isStopped
         {
             add(.normal, "Killing", "Stopping container \(name)")
         }

@@ -64,7 +64,7 @@ struct SimulatedContainer {
     /// Returns nil if a probe succeeds now.
     private func timeUntilSuccess(_ probe: CoreV1.Probe?, unless failure: PodProblem.Effect) -> Duration? {
         guard let probe, let start = status.state.running?.startedAt else { return nil }
-        if pod.problems.contains(where: { $0.container == container.name && $0.effect == failure }) {
+        if pod.problemsByContainer[container.name, default: []].contains(where: { $0.effect == failure }) {
             return SimulatedPod.retryInterval
         }
         let left = start + .seconds(probe.initialDelaySeconds) - pod.now
@@ -111,7 +111,7 @@ struct SimulatedContainer {
 
     /// Ends the container. If it must restart, it waits for the backoff.
     private mutating func finish() {
-        let code = pod.annotation("exit-code").flatMap { Int32($0) }.map(Int.init) ?? 0
+        let code = pod.exitCode
         restartsAll = container.restartRule(for: code)?.action == "RestartAllContainers"
         let ended = ended(with: code)
         status.ready = false
@@ -133,7 +133,7 @@ struct SimulatedContainer {
 
     private func restarts(after code: Int) -> Bool {
         if container.restartRule(for: code) != nil { return true }
-        return switch container.restartPolicy ?? pod.pod.spec.restartPolicy {
+        return switch container.restartPolicy ?? pod.restartPolicy {
         case "Never": false
         case "OnFailure": code != 0
         default: true

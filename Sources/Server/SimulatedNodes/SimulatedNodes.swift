@@ -173,6 +173,10 @@ public final class SimulatedNodes: Sendable {
             return try await performStep(of: simulated, podKey)
         } catch {
             if error.isNotFound { return .done }
+            if error.isOverLimit {
+                let message = "The pod's status cannot be stored, so use fewer containers or mounts: \(error.message)"
+                events.record(PodIndex(pod).note(.warning, "LimitExceeded", message))
+            }
             if !error.isConflict, !Task.isCancelled { failures.warn("\(key)", error, logger) }
             return .failed
         }
@@ -228,7 +232,12 @@ public final class SimulatedNodes: Sendable {
             }
             return pause.map { .requeue(after: $0) } ?? .done
         case .remove(let status):
-            if status != pod.status { _ = try await report(status, of: pod, index) }
+            do throws(APIError) {
+                if status != pod.status { _ = try await report(status, of: pod, index) }
+            } catch {
+                // A pod whose last status cannot be stored must still go away.
+                guard error.isOverLimit else { throw error }
+            }
             let options = DeleteOptions(uid: pod.metadata.uid, gracePeriodSeconds: 0)
             try await clients[index].delete(
                 CoreV1.Pod.self, namespace: pod.metadata.namespace, name: pod.metadata.name,
@@ -277,4 +286,9 @@ public final class SimulatedNodes: Sendable {
 
 extension CoreV1.Pod {
     fileprivate var hasEnded: Bool { status.hasEnded }
+}
+
+extension APIError {
+    /// Whether an object is too large for the API server, or for its store.
+    fileprivate var isOverLimit: Bool { code == 413 || message.hasSuffix("request is too large") }
 }

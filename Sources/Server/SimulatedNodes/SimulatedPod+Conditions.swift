@@ -52,7 +52,7 @@ extension SimulatedPod {
 
     private func readiness(_ status: CoreV1.PodStatus) -> Finding {
         if status.hasEnded { return Finding(Self.reason(ofEnd: status), "") }
-        let sidecars = pod.spec.initContainers.filter(\.isSidecar).map(\.name)
+        let sidecars = Set(pod.spec.initContainers.filter(\.isSidecar).map(\.name))
         let serving = status.initContainerStatuses.filter { sidecars.contains($0.name) } + status.containerStatuses
         let unready = serving.filter { !$0.ready }.map(\.name)
         if unready.isEmpty { return Finding() }
@@ -64,7 +64,7 @@ extension SimulatedPod {
     private func initialization(_ status: CoreV1.PodStatus) -> Finding {
         if status.phase == "Succeeded" { return Finding("PodCompleted", "") }
         if status.containerStatuses.contains(where: \.hasRun) { return Finding() }
-        let complete = status.initContainerStatuses.filter(\.completesInitialization).map(\.name)
+        let complete = Set(status.initContainerStatuses.filter(\.completesInitialization).map(\.name))
         let waiting = pod.spec.initContainers.map(\.name).filter { !complete.contains($0) }
         if waiting.isEmpty { return Finding() }
         return Finding(
@@ -73,13 +73,16 @@ extension SimulatedPod {
 
     /// Why readiness gates are closed, for each of those.
     private func closedGates(_ conditions: [CoreV1.PodCondition]) -> [String] {
-        pod.spec.readinessGates.compactMap { gate in
+        let gates = pod.spec.readinessGates
+        guard !gates.isEmpty else { return [] }
+        let byType = Dictionary(grouping: conditions, by: \.type)
+        return gates.compactMap { gate in
             let type = gate.conditionType
-            guard let condition = conditions.first(where: { $0.type == type }) else {
+            guard let condition = byType[type]?.first else {
                 return "corresponding condition of pod readiness gate \"\(type)\" does not exist."
             }
             if condition.status == "True" { return nil }
-            return "the status of pod readiness gate \"\(type)\" is not \"True\", but \(condition.status)"
+            return "the status of pod readiness gate \"\(type)\" is not \"True\", but \(condition.status.prefix(64))"
         }
     }
 

@@ -54,7 +54,7 @@ extension SimulatedPod {
         if let started {
             let left = (started.lastTransitionTime ?? now) + Self.resizeDuration - now
             if left > .zero { return left }
-            restartForResize(&status)
+            restartForResize(&status.containerStatuses)
             allocate(wanted, &status, changesContainers: true)
             status.conditions.removeAll { ResizeCondition.all.contains($0.type) }
             return nil
@@ -90,11 +90,12 @@ extension SimulatedPod {
     }
 
     /// Restarts the containers whose policy asks for it when a resource changes.
-    private func restartForResize(_ status: inout CoreV1.PodStatus) {
+    private func restartForResize(_ statuses: inout [CoreV1.ContainerStatus]) {
+        let indexes = Dictionary(zip(statuses.map(\.name), 0...)) { first, _ in first }
         for container in pod.spec.containers {
-            guard let index = status.containerStatuses.firstIndex(where: { $0.name == container.name }),
-                let running = status.containerStatuses[index].state.running,
-                let before = status.containerStatuses[index].resources
+            guard let index = indexes[container.name],
+                let running = statuses[index].state.running,
+                let before = statuses[index].resources
             else { continue }
             let restarts = container.resizePolicy.contains { policy in
                 let name = policy.resourceName
@@ -107,16 +108,16 @@ extension SimulatedPod {
                 $0.reason = "Completed"
                 $0.startedAt = running.startedAt
                 $0.finishedAt = now.wholeSeconds
-                $0.containerID = status.containerStatuses[index].containerID
+                $0.containerID = statuses[index].containerID
             }
-            status.containerStatuses[index].lastState = CoreV1.ContainerState()
-            status.containerStatuses[index].lastState.terminated = ended
-            status.containerStatuses[index].restartCount += 1
-            status.containerStatuses[index].state.running = CoreV1.ContainerStateRunning {
+            statuses[index].lastState = CoreV1.ContainerState()
+            statuses[index].lastState.terminated = ended
+            statuses[index].restartCount += 1
+            statuses[index].state.running = CoreV1.ContainerStateRunning {
                 $0.startedAt = now.wholeSeconds
             }
-            status.containerStatuses[index].containerID = containerID(
-                container.name, restarts: status.containerStatuses[index].restartCount)
+            statuses[index].containerID = containerID(
+                container.name, restarts: statuses[index].restartCount)
         }
     }
 

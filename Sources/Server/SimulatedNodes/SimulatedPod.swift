@@ -24,9 +24,26 @@ struct SimulatedPod: Sendable {
     /// Whether its containers wait for the volumes of its claims.
     var lacksVolumes = false
     /// What a kubelet would find. The pod behaves as it would on a real node.
-    var problems: [PodProblem] = []
+    var problems: [PodProblem] = [] {
+        didSet { problemsByContainer = Dictionary(grouping: problems, by: \.container) }
+    }
+    private(set) var problemsByContainer: [String?: [PodProblem]] = [:]
     /// Needed only if the pod ``mayBeResized`` or ``needsAdmission``.
     var load: NodeLoad?
+    /// How long each container runs; nil if it runs for ever.
+    private(set) var runDuration: Duration?
+    private(set) var exitCode: Int = 0
+    let restartPolicy: String
+
+    init(pod: CoreV1.Pod, place: NodeLocation, podIP: String, now: Timestamp) {
+        self.pod = pod
+        self.place = place
+        self.podIP = podIP
+        self.now = now
+        restartPolicy = pod.spec.restartPolicy
+        runDuration = duration("run-duration") ?? (isTask ? Self.taskDuration : nil)
+        if runDuration != nil { exitCode = annotation("exit-code").flatMap { Int32($0) }.map(Int.init) ?? 0 }
+    }
 
     /// Interval between checks of a pod that lacks volumes or has problems.
     static let retryInterval = Duration.seconds(2)
@@ -120,9 +137,10 @@ struct SimulatedPod: Sendable {
             return wakes.min()
         }
         var restartsAll = false
+        let statuses = status.containerStatuses.byName
         status.containerStatuses = pod.spec.containers.map { container in
             var life = SimulatedContainer(
-                status.containerStatuses.first { $0.name == container.name }, container, of: self)
+                statuses[container.name], container, of: self)
             if let wake = life.advance() { wakes.append(wake) }
             restartsAll = restartsAll || life.restartsAll
             return life.status
@@ -132,8 +150,9 @@ struct SimulatedPod: Sendable {
             wakes = [runDuration].compactMap { $0 }
         }
         status.phase = phase(status.containerStatuses)
+        let debugStatuses = status.ephemeralContainerStatuses.byName
         status.ephemeralContainerStatuses = pod.debugContainers.map { container in
-            let known = status.ephemeralContainerStatuses.first { $0.name == container.name }
+            let known = debugStatuses[container.name]
             if let known, known.state.waiting == nil { return known }
             guard let held = heldStatus(container) else { return started(container.name, container.image) }
             wakes.append(Self.retryInterval)
@@ -150,11 +169,11 @@ struct SimulatedPod: Sendable {
     /// Runs the init containers in order. Returns whether the pod's other containers can start.
     private func initialize(_ status: inout CoreV1.PodStatus, wakes: inout [Duration]) -> Bool {
         let wasInitialized = status.containerStatuses.contains(where: \.hasRun)
-        let known = status.initContainerStatuses
+        let known = status.initContainerStatuses.byName
         var isComplete = true
         status.initContainerStatuses = pod.spec.initContainers.map { container in
             guard isComplete else { return waitingStatus(container, reason: "PodInitializing") }
-            let (new, wake) = advance(initContainer: container, from: known.first { $0.name == container.name })
+            let (new, wake) = advance(initContainer: container, from: known[container.name])
             if let wake { wakes.append(wake) }
             isComplete = wasInitialized || new.completesInitialization
             return new
@@ -185,7 +204,7 @@ struct SimulatedPod: Sendable {
 
     /// Why a container cannot be created; nil if it can.
     func obstacle(of container: CoreV1.Container) -> CoreV1.ContainerStateWaiting? {
-        for problem in problems where problem.container == container.name {
+        for problem in problemsByContainer[container.name] ?? [] {
             guard case .holdsContainer(let reason, let message) = problem.effect else { continue }
             return CoreV1.ContainerStateWaiting {
                 $0.reason = reason
@@ -288,10 +307,10 @@ struct SimulatedPod: Sendable {
 
     /// The longest `preStop` hook with a sleep action among the running containers; nil if there is none.
     private var preStopSleep: Duration? {
-        let statuses = pod.status.initContainerStatuses + pod.status.containerStatuses
+        let statuses = (pod.status.initContainerStatuses + pod.status.containerStatuses).byName
         let sleeps: [Int] = (pod.spec.initContainers + pod.spec.containers).compactMap { container in
             guard let sleep = container.lifecycle?.preStop?.sleep else { return nil }
-            return statuses.contains { $0.name == container.name && $0.state.running != nil } ? sleep.seconds : nil
+            return statuses[container.name]?.state.running != nil ? sleep.seconds : nil
         }
         return sleeps.max().map { .seconds($0) }
     }
@@ -341,12 +360,9 @@ struct SimulatedPod: Sendable {
     /// How long pods run that end by themselves.
     static let taskDuration = Duration.seconds(1)
 
-    /// Nil if the containers run for ever.
-    var runDuration: Duration? { duration("run-duration") ?? (isTask ? Self.taskDuration : nil) }
-
     /// Whether the pod is expected to end by itself.
     private var isTask: Bool {
-        guard pod.spec.restartPolicy != "Always" else { return false }
+        guard restartPolicy != "Always" else { return false }
         let metadata = pod.metadata
         return metadata.ownerReferences.contains { $0.controller == true && $0.kind == "Job" }
             || metadata.annotation("helm.sh/hook") != nil || metadata.name.hasPrefix("recycler-for-")

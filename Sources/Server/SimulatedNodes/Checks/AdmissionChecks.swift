@@ -54,8 +54,11 @@ struct AdmissionChecks {
     ///
     /// - Parameter others: The pods that were admitted to the node before.
     func problem(beside others: [CoreV1.Pod]) -> PodProblem? {
-        let wanted = Self.hostPorts(of: pod)
-        let isTaken = others.flatMap(Self.hostPorts).contains { used in wanted.contains { $0.conflicts(with: used) } }
+        let wanted = Dictionary(grouping: Self.hostPorts(of: pod), by: \.hostPort)
+        let isTaken = others.flatMap(Self.hostPorts).contains { used in
+            let same = wanted[used.hostPort] ?? []
+            return Budget.spend(steps: same.count) && same.contains { $0.conflicts(with: used) }
+        }
         guard isTaken else { return nil }
         return Self.rejection(
             "NodePorts", "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports")

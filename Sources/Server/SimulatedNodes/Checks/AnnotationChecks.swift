@@ -4,6 +4,9 @@ import Wire
 
 /// Finds annotations for simulated nodes that have no effect, because their name or value is wrong.
 enum AnnotationChecks {
+    /// Maximum number of annotations that a message suggests.
+    private static let choicesMax: Int = 32
+
     private enum Format: String {
         case duration = "a duration such as 5s"
         case exitCode = "a whole number"
@@ -49,12 +52,14 @@ enum AnnotationChecks {
         _ annotations: [String: String], _ formats: [String: Format], of owner: String
     ) -> [PodProblem] {
         let prefix = SimulatedPod.annotationPrefix
+        let names = formats.keys.sorted()
+        let choices = names.prefix(choicesMax).joined(separator: ", ") + (names.count > choicesMax ? ", ..." : "")
         return annotations.sorted { $0.key < $1.key }.compactMap { key, value in
             let format = key.hasPrefix(prefix) ? formats[String(key.dropFirst(prefix.count))] : nil
             if format?.accepts(value) == true { return nil }
             let remedy =
                 format.map { "its value must be \($0.rawValue), not \(value.quoted)" }
-                ?? "after \(prefix), use one of \(formats.keys.sorted().joined(separator: ", "))"
+                ?? "after \(prefix), use one of \(choices)"
             return PodProblem(
                 effect: .eventOnly, reason: "InvalidAnnotation",
                 message: "The annotation \(key) of \(owner) is ignored: \(remedy)")

@@ -14,24 +14,26 @@ struct ClaimStates {
     /// - Parameter client: Of the pod's node.
     init(of pod: CoreV1.Pod, _ client: any APIClient) async throws(APIError) {
         guard !pod.status.hasSandbox else { return }
+        let checks = VolumeChecks(index: PodIndex(pod))
         for volume in pod.spec.volumes where !lacksVolumes {
             guard let name = volume.claimName(inPod: pod.metadata.name) else { continue }
             do throws(APIError) {
-                try await read(claim: name, of: volume.name, pod, client)
+                try await read(claim: name, of: volume.name, checks, client)
             } catch {
                 guard error.isNotFound else { throw error }
                 lacksVolumes = true
                 // The claim of an ephemeral volume is created after its pod.
                 if error.message.hasPrefix("persistentvolumeclaims"), volume.volumeSource.ephemeral == nil {
-                    problems.append(VolumeChecks(pod: pod).missingClaim(name, of: volume.name))
+                    problems.append(checks.missingClaim(name, of: volume.name))
                 }
             }
         }
     }
 
     private mutating func read(
-        claim name: String, of volumeName: String, _ pod: CoreV1.Pod, _ client: any APIClient
+        claim name: String, of volumeName: String, _ checks: VolumeChecks, _ client: any APIClient
     ) async throws(APIError) {
+        let pod = checks.index.pod
         let claim = try await client.get(
             CoreV1.PersistentVolumeClaim.self, namespace: pod.metadata.namespace, name: name)
         guard claim.isFullyBound else {
@@ -40,8 +42,8 @@ struct ClaimStates {
         }
         let volume = try await client.get(CoreV1.PersistentVolume.self, name: claim.spec.volumeName)
         let mode = volume.spec.volumeMode ?? "Filesystem"
-        if let problem = VolumeChecks(pod: pod).modeProblem(of: volumeName, mode: mode) { problems.append(problem) }
-        lacksVolumes = try await !isReady(volume, on: pod.spec.nodeName, client)
+        if let problem = checks.modeProblem(of: volumeName, mode: mode) { problems.append(problem) }
+        lacksVolumes = try await !isReady(volume, on: checks.index.nodeName, client)
     }
 
     /// Returns whether a volume is attached to a node, or needs no attachment.

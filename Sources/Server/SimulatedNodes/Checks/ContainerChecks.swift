@@ -8,7 +8,9 @@ import Wire
 ///   prober/prober.go of Kubernetes v1.36.
 struct ContainerChecks {
     let container: CoreV1.Container
-    let pod: CoreV1.Pod
+    let index: PodIndex
+
+    private var pod: CoreV1.Pod { index.pod }
 
     /// Why a container's configuration cannot be generated.
     private struct ConfigError: Error {
@@ -17,13 +19,14 @@ struct ContainerChecks {
 
     /// Stands for a value that is not empty, or may not be.
     private static let anyValue = "value"
+    /// Linux's PATH_MAX.
+    private static let pathBytesMax: Int = 4096
 
     /// Returns the first reason why the container cannot be created; nil if it can.
     func creationProblem(_ sources: inout PodSources) -> PodProblem? {
-        let mounted: [CoreV1.Volume] = pod.spec.volumes.filter { volume in
-            volume.volumeSource.image != nil && container.volumeMounts.contains { $0.name == volume.name }
-        }
-        for image in [container.image] + mounted.compactMap({ $0.volumeSource.image?.reference }) {
+        let images = index.volumeImages
+        let mounted: [String] = images.isEmpty ? [] : container.volumeMounts.compactMap { images[$0.name] }
+        for image in [container.image] + mounted where Budget.spend(steps: image.utf8.count) {
             guard let reason = ImageReference.problem(image) else { continue }
             let message =
                 "Failed to apply default image tag \(image.quoted): couldn't parse image name \(image.quoted): \(reason)"
@@ -48,6 +51,7 @@ struct ContainerChecks {
     private func environment(_ sources: inout PodSources) throws(ConfigError) -> [String: String]? {
         var variables: [String: String] = [:]
         var isComplete = true
+        let sourcesMatter = !container.envFrom.isEmpty && container.volumeMounts.contains { !$0.subPathExpr.isEmpty }
         for source in container.envFrom {
             let reference: PodSources.Reference
             if let map = source.configMapRef {
@@ -61,7 +65,10 @@ struct ContainerChecks {
             switch sources.content(of: reference) {
             case .unknown: isComplete = false
             case .missing: if !isOptional { throw ConfigError(message: reference.notFound) }
-            case .found(let data, _): for (key, value) in data { variables[source.prefix + key] = value }
+            case .found(let data, _):
+                let prefix = source.prefix
+                guard sourcesMatter, Budget.spend(bytes: data.count * (prefix.utf8.count + 256)) else { continue }
+                for (key, value) in data { variables[prefix + key] = value }
             }
         }
         for variable in container.env {
@@ -81,13 +88,14 @@ struct ContainerChecks {
             let reference = PodSources.Reference(kind: .secret, name: secret.localObjectReference.name)
             return try value(of: secret.key, in: reference, isOptional: secret.optional == true, &sources)
         }
-        if let name = source.resourceFieldRef?.containerName, !name.isEmpty, let error = pod.errorOfReference(to: name)
+        if let name = source.resourceFieldRef?.containerName, !name.isEmpty,
+            let error = index.errorOfReference(to: name)
         {
             throw ConfigError(message: error)
         }
         guard let path = source.fieldRef?.fieldPath, path.hasSuffix("']") else { return Self.anyValue }
         let key = String(path.drop { $0 != "'" }.dropFirst().dropLast(2))
-        return (path.hasPrefix("metadata.labels") ? pod.metadata.label(key) : pod.metadata.annotation(key)) ?? ""
+        return (path.hasPrefix("metadata.labels") ? index.labels[key] : index.annotations[key]) ?? ""
     }
 
     private func value(
@@ -116,8 +124,15 @@ struct ContainerChecks {
                 if value.isEmpty { missing.insert(name) }
                 return value
             }
+            guard Budget.spend(steps: path.utf8.count) else { return }
             guard missing.isEmpty else {
                 throw ConfigError(message: "missing value for \(missing.sorted().joined(separator: ", "))")
+            }
+            guard path.utf8.count <= Self.pathBytesMax else {
+                throw ConfigError(
+                    message:
+                        "a subPathExpr expands to more than the limit of \(Self.pathBytesMax) bytes: shorten it or its variables"
+                )
             }
             if path.hasPrefix("/") {
                 throw ConfigError(message: "error SubPath `\(path)` must not be an absolute path")
@@ -133,7 +148,7 @@ struct ContainerChecks {
         var expanded = ""
         var rest = text[...]
         let lastClose = text.lastIndex(of: ")") ?? text.startIndex
-        while let character = rest.popFirst() {
+        while expanded.utf8.count <= pathBytesMax, let character = rest.popFirst() {
             if character == "$", rest.first == "(", rest.startIndex < lastClose {
                 let name = rest.dropFirst().prefix { $0 != ")" }
                 expanded += value(String(name))
@@ -149,8 +164,7 @@ struct ContainerChecks {
     /// The user of the image is not known, so only an explicit user 0 is found.
     private func checkUser() throws(ConfigError) {
         let own = container.securityContext
-        let shared = pod.spec.securityContext
-        guard (own?.runAsNonRoot ?? shared?.runAsNonRoot) == true, (own?.runAsUser ?? shared?.runAsUser) == 0 else {
+        guard (own?.runAsNonRoot ?? index.runAsNonRoot) == true, (own?.runAsUser ?? index.runAsUser) == 0 else {
             return
         }
         throw ConfigError(

@@ -48,11 +48,16 @@ final class PodExaminer: Sendable {
     func examine(_ pod: CoreV1.Pod, client: any APIClient, pods: Informer) async throws(APIError) -> Result {
         guard pod.metadata.deletionTimestamp == nil, !pod.status.hasEnded else { return Result() }
         let claims = try await ClaimStates(of: pod, client)
-        var problems = claims.problems
-        if pod.status.startTime == nil, let rejection = try await admissionProblem(pod, client, pods) {
-            problems.insert(rejection, at: 0)
+        let budget = Budget()
+        var problems = try await budget.run { () async throws(APIError) -> [PodProblem] in
+            let rejection = pod.status.startTime == nil ? try await admissionProblem(pod, client, pods) : nil
+            let ofStart = try await startProblems(pod)
+            return (rejection.map { [$0] } ?? []) + claims.problems + ofStart
         }
-        problems += try await startProblems(pod)
+        if let limit = budget.exceeded {
+            guard limit != .cancelled else { throw .noResponse("the check of the pod \(limit)") }
+            problems = [PodProblem(exceeding: limit, pod)]
+        }
         var isStrict = false
         if problems.contains(where: { $0.effect != .eventOnly }) {
             var setting = Self.strictSetting(pod.metadata)
@@ -95,7 +100,7 @@ final class PodExaminer: Sendable {
         var sources = PodSources()
         while true {
             let problems = StartChecks(pod: pod).problems(&sources)
-            if sources.wanted.isEmpty { return problems }
+            if sources.wanted.isEmpty || !Budget.spend() { return problems }
             for reference in sources.wanted {
                 let content: PodSources.Content
                 switch reference.kind {
@@ -106,6 +111,7 @@ final class PodExaminer: Sendable {
                     content = try await read(CoreV1.Secret.self, namespace, reference.name, reader)
                         .content { PodSources.Content($0) }
                 }
+                guard Budget.spend(bytes: content.byteCount) else { return problems }
                 sources.record(content, of: reference)
             }
         }
@@ -145,7 +151,8 @@ final class PodExaminer: Sendable {
         guard !problems.isEmpty else { return }
         let uid = pod.metadata.uid
         let new = reported.withLock { reported in problems.filter { reported[uid, default: []].insert($0).inserted } }
-        for problem in new { warnings.record(problem.note(about: pod)) }
+        let index = PodIndex(pod)
+        for problem in new { warnings.record(problem.note(about: index)) }
         // The pod's deletion may have been noticed since it was read.
         if pods.view(CoreV1.Pod.self, ObjectKey(pod.metadata))?.metadata.uid != uid { forget(uid) }
     }

@@ -27,20 +27,23 @@ struct PodProblem: Hashable, Sendable {
     var container: String?
 
     /// The Warning event about a pod.
-    func note(about pod: CoreV1.Pod) -> EventNote {
+    func note(about pod: PodIndex) -> EventNote {
         pod.note(.warning, reason, message, container: container)
+    }
+}
+
+extension PodProblem {
+    /// Replaces the problems of a pod whose checks did not finish.
+    init(exceeding limit: Budget.Exceeded, _ pod: CoreV1.Pod) {
+        self.init(
+            effect: pod.status.hasSandbox ? .eventOnly : .rejectsPod, reason: "LimitExceeded",
+            message: "The check of the pod \(limit): use fewer or smaller variables, mounts and ports")
     }
 }
 
 extension CoreV1.Pod {
     /// `web_default(UID)`, as in a kubelet's messages.
     var kubeletName: String { "\(metadata.name)_\(metadata.namespace)(\(metadata.uid))" }
-
-    /// A kubelet's message if a `resourceFieldRef` names a container that the pod does not have.
-    func errorOfReference(to container: String) -> String? {
-        (spec.containers + spec.initContainers).contains { $0.name == container }
-            ? nil : "container \(container) not found"
-    }
 
     /// The ephemeral containers, which have the same fields as others.
     var debugContainers: [CoreV1.Container] {
@@ -49,19 +52,4 @@ extension CoreV1.Pod {
 
     var allContainers: [CoreV1.Container] { spec.initContainers + spec.containers + debugContainers }
 
-    /// An event from the pod's node about the pod, or about one of its containers.
-    func note(_ severity: EventNote.Severity, _ reason: String, _ message: String, container: String? = nil)
-        -> EventNote
-    {
-        var reference = CoreV1.ObjectReference(to: tree)
-        if let container { reference.fieldPath = "spec.\(list(of: container)){\(container)}" }
-        var note = EventNote(severity, about: reference, reason, message)
-        note.host = spec.nodeName
-        return note
-    }
-
-    private func list(of container: String) -> String {
-        if spec.containers.contains(where: { $0.name == container }) { return "containers" }
-        return spec.initContainers.contains { $0.name == container } ? "initContainers" : "ephemeralContainers"
-    }
 }

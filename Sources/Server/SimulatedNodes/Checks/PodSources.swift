@@ -45,6 +45,12 @@ struct PodSources: Sendable {
 }
 
 extension PodSources.Content {
+    /// An estimate of its memory.
+    var byteCount: Int {
+        guard case .found(let data, let binaryKeys) = self else { return 0 }
+        return data.values.reduce((data.count + binaryKeys.count) * 256) { $0 + $1.utf8.count }
+    }
+
     init(_ map: CoreV1.ConfigMap) { self = .found(data: map.data, binaryKeys: Set(map.binaryData.keys)) }
 
     init(_ secret: CoreV1.Secret) {

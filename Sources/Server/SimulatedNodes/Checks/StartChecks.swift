@@ -10,15 +10,17 @@ struct StartChecks {
 
     func problems(_ sources: inout PodSources) -> [PodProblem] {
         let status = pod.status
+        let index = PodIndex(pod)
         var problems: [PodProblem] = []
         if !status.hasSandbox {
-            problems += VolumeChecks(pod: pod).problems(&sources)
+            problems += VolumeChecks(index: index).problems(&sources)
             problems += [pullSecretProblem(&sources), hostnameProblem].compactMap { $0 }
         }
         let statuses = status.initContainerStatuses + status.containerStatuses + status.ephemeralContainerStatuses
+        let byName = statuses.byName
         for container in pod.allContainers {
-            let known = statuses.first { $0.name == container.name }
-            let checks = ContainerChecks(container: container, pod: pod)
+            let known = byName[container.name]
+            let checks = ContainerChecks(container: container, index: index)
             let isToBeCreated = known.map { $0.state.waiting != nil || $0.runsOtherImage(than: container) } ?? true
             if isToBeCreated, let problem = checks.creationProblem(&sources) {
                 problems.append(problem)

@@ -6,7 +6,9 @@ import Wire
 ///
 /// - Source: pkg/volume/{configmap,secret,projected} and pkg/kubelet/volumemanager of Kubernetes v1.36.
 struct VolumeChecks {
-    let pod: CoreV1.Pod
+    let index: PodIndex
+
+    private var pod: CoreV1.Pod { index.pod }
 
     /// Admission adds this volume to every pod, and a controller publishes its ConfigMap in every namespace.
     private static let tokenVolumePrefix = "kube-api-access-"
@@ -17,10 +19,13 @@ struct VolumeChecks {
         for volume in pod.spec.volumes where !volume.name.hasPrefix(Self.tokenVolumePrefix) {
             let projections = volume.volumeSource.projections
             let containers = volume.volumeSource.referencedContainers
-            guard !projections.isEmpty || !containers.isEmpty, isMounted(volume.name) else { continue }
+            guard !projections.isEmpty || !containers.isEmpty, index.mountedVolumes.contains(volume.name) else {
+                continue
+            }
             var errors: [String] = []
-            for error in projections.map({ $0.error(&sources) }) + containers.map(pod.errorOfReference) {
-                if let error, !errors.contains(error) { errors.append(error) }
+            var seen: Set<String> = []
+            for error in projections.map({ $0.error(&sources) }) + containers.map(index.errorOfReference) {
+                if let error, seen.insert(error).inserted { errors.append(error) }
             }
             guard !errors.isEmpty else { continue }
             let text = errors.count == 1 ? errors[0] : "[\(errors.joined(separator: ", "))]"
@@ -39,20 +44,10 @@ struct VolumeChecks {
 
     /// Finds a block device that is mounted, or a file system that is used as a device.
     func modeProblem(of volume: String, mode: String) -> PodProblem? {
-        let isWrong = mode == "Block" ? isMounted(volume) : isDevice(volume)
+        let isWrong = mode == "Block" ? index.mountedVolumes.contains(volume) : index.deviceVolumes.contains(volume)
         let list = mode == "Block" ? "volumeMounts" : "volumeDevices"
         return isWrong
             ? Self.unprocessed(volume, "volume \(volume) has volumeMode \(mode), but is specified in \(list)") : nil
-    }
-
-    private var containers: [CoreV1.Container] { pod.spec.initContainers + pod.spec.containers }
-
-    private func isMounted(_ volume: String) -> Bool {
-        containers.contains { $0.volumeMounts.contains { $0.name == volume } }
-    }
-
-    private func isDevice(_ volume: String) -> Bool {
-        containers.contains { $0.volumeDevices.contains { $0.name == volume } }
     }
 
     private static func unprocessed(_ volume: String, _ error: String) -> PodProblem {
