@@ -34,15 +34,17 @@ extension Taint {
 extension ResourceAmounts {
     init(_ amounts: [String: Quantity]) {
         self.init()
+        var others: [ExtendedAmount] = []
         for (name, quantity) in amounts {
             switch name {
             case "cpu": milliCPU = quantity.milliunits
             case "memory": memoryBytes = quantity.units
             case "ephemeral-storage": ephemeralStorageBytes = quantity.units
             case "pods": pods = quantity.units
-            default: self[name] = quantity.units
+            default: others.append(ExtendedAmount(name, quantity.units))
             }
         }
+        for other in others.sorted(by: { $0.name < $1.name }) { self[other.name] = other.amount }
     }
 }
 
@@ -98,6 +100,7 @@ extension PodDescription {
         deviceClaims = PodDeviceClaims(pod)
         containerDevices = traits.containerDevices
         mobility = PodMobility(pod, owner: owner, volumes: volumes, self)
+        enforceLimits()
     }
 }
 
@@ -262,10 +265,11 @@ extension ContainerDeviceRequests {
     fileprivate convenience init?(_ spec: CoreV1.PodSpec) {
         let all = spec.initContainers + spec.containers
         guard all.contains(where: { $0.resources.requests.keys.contains { $0.contains("/") } }) else { return nil }
+        let initCount = spec.initContainers.count
         self.init(
             all.enumerated().map { index, container in
                 Container(
-                    container.name, endsEarly: index < spec.initContainers.count && !container.isSidecar,
+                    container.name, endsEarly: index < initCount && !container.isSidecar,
                     requests: container.resources.requests.mapValues(\.units))
             })
     }

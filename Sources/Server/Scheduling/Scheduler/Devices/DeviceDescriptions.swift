@@ -237,13 +237,13 @@ extension PodDeviceClaims {
     convenience init?(_ pod: CoreV1.Pod) {
         let requests = pod.spec.resourceClaims
         guard !requests.isEmpty else { return nil }
-        let made = pod.status.resourceClaimStatuses
+        let made = Dictionary(grouping: pod.status.resourceClaimStatuses, by: \.name)
         self.init(
             requests.compactMap { request in
                 guard let template = request.resourceClaimTemplateName else {
                     return Claim(label: request.name, name: request.resourceClaimName)
                 }
-                let status = made.first { $0.name == request.name }
+                let status = made[request.name]?.first
                 // The pod does not need this claim.
                 if let status, status.resourceClaimName == nil { return nil }
                 return Claim(label: request.name, name: status?.resourceClaimName, template: template)

@@ -136,8 +136,8 @@ struct VolumeBindings: Sendable {
             if let volume = attached(claim, name.claim(user)) { description.volumes.attached.insert(volume) }
         }
         guard description.nodeName == nil else { return description }
-        if let obstacle = obstacle(pod) {
-            description.demand.obstacle = description.demand.obstacle ?? obstacle
+        if let obstacle = description.demand.obstacle ?? obstacle(pod) {
+            description.demand.obstacle = obstacle
             return description
         }
         var demand = VolumeDemand()

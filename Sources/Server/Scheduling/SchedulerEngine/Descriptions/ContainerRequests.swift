@@ -82,12 +82,18 @@ public struct PodRequests: Hashable, Sendable {
         var sidecars = ResourceAmounts()
         var starting = ResourceAmounts()
         for container in initContainers {
-            var moment = sidecars
-            moment.add(amounts(container))
+            let own = amounts(container)
             if container.isSidecar {
-                running.add(amounts(container))
-                sidecars = moment
+                running.add(own)
+                sidecars.add(own)
+                continue
             }
+            // `running` covers the extended resources that only sidecars request.
+            var moment = ResourceAmounts(
+                milliCPU: sidecars.milliCPU, memoryBytes: sidecars.memoryBytes,
+                ephemeralStorageBytes: sidecars.ephemeralStorageBytes, pods: sidecars.pods,
+                extended: own.extended.map { ExtendedAmount($0.name, sidecars[$0.name]) })
+            moment.add(own)
             starting.raise(to: moment)
         }
         running.raise(to: starting)

@@ -31,6 +31,10 @@ public struct Labels: Hashable, Sendable, ExpressibleByDictionaryLiteral {
 
     /// Returns the value of `key`, or nil. O(*n*) in labels, of which an object has about a dozen.
     public subscript(key: String) -> String? {
+        if sorted.count > 32 {
+            let index = sorted.lowerBound { $0.key < key }
+            return index < sorted.count && sorted[index].key == key ? sorted[index].value : nil
+        }
         for label in sorted where label.key == key { return label.value }
         return nil
     }

@@ -33,9 +33,12 @@ public struct ResourceAmounts: Hashable, Sendable {
 
     /// The amount of an extended resource. Setting it adds the name if it is new.
     public subscript(name: String) -> Int64 {
-        get { extended.first { $0.name == name }?.amount ?? 0 }
+        get {
+            let index = extended.lowerBound { $0.name < name }
+            return index < extended.count && extended[index].name == name ? extended[index].amount : 0
+        }
         set {
-            let index = extended.firstIndex { $0.name >= name } ?? extended.count
+            let index = extended.lowerBound { $0.name < name }
             if index < extended.count, extended[index].name == name {
                 extended[index].amount = newValue
             } else {

@@ -19,15 +19,17 @@ extension VolumeDemand {
     /// Returns the volume for each missing one, in their order; nil for a volume that must be made.
     public func plan(on node: NodeDescription) -> Result<[String?], Shortage> {
         var plan: [String?] = []
+        var taken: Set<String> = []
         if missing.contains(where: { $0.selectedNode != nil && $0.selectedNode != node.name }) {
             return .failure(.noVolume)
         }
         for volume in missing {
             let candidate = volume.candidates.first { candidate in
-                !plan.contains(candidate.name) && candidate.nodes?.matches(node) ?? true
+                !taken.contains(candidate.name) && candidate.nodes?.matches(node) ?? true
             }
             if volume.selectedNode == nil, let candidate {
                 plan.append(candidate.name)
+                if missing.count > 1 { taken.insert(candidate.name) }
                 continue
             }
             guard let provisioning = volume.provisioning, provisioning.nodes?.matches(node) ?? true else {

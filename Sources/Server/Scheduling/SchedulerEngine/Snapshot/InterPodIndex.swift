@@ -77,10 +77,10 @@ struct TermIndex {
         guard carriers.byNode.isEmpty else { return false }
         byKey[key] = nil
         if let label = Self.label(of: term) {
-            byLabel[label]?.removeAll { $0 === carriers }
+            if let index = byLabel[label]?.firstIndex(where: { $0 === carriers }) { byLabel[label]?.remove(at: index) }
             if byLabel[label]?.isEmpty == true { byLabel[label] = nil }
-        } else {
-            others.removeAll { $0 === carriers }
+        } else if let index = others.firstIndex(where: { $0 === carriers }) {
+            others.remove(at: index)
         }
         return true
     }

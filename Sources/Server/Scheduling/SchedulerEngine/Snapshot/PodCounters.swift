@@ -69,6 +69,7 @@ final class PodCounter {
             sums.remove(at: index)
         }
         let pods = sum(in: topology, where: nil)
+        if sums.count >= Topologies.topologiesMax { sums.removeFirst() }
         sums.append(Sums(topology: topology, version: topology.version, pods: pods))
         return pods
     }
