@@ -94,9 +94,10 @@ extension CoreV1.PodSpec {
             if container.isSidecar {
                 total.merge(own, uniquingKeysWith: +)
                 sidecars.merge(own, uniquingKeysWith: +)
-                most.merge(sidecars, uniquingKeysWith: larger)
             } else {
-                most.merge(own.merging(sidecars, uniquingKeysWith: +), uniquingKeysWith: larger)
+                // `total` covers the resources that only sidecars have.
+                let moment = own.map { name, amount in (name, sidecars[name].map { amount + $0 } ?? amount) }
+                most.merge(moment, uniquingKeysWith: larger)
             }
         }
         return total.merging(most, uniquingKeysWith: larger)

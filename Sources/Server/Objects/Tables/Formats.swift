@@ -34,7 +34,8 @@ extension MetaV1.LabelSelector? {
 
 extension [String] {
     /// Returns the first elements, and the number of others.
-    func shown(max: Int) -> String {
+    func shown(max: Int, of total: Int? = nil) -> String {
+        let count = total ?? count
         let first = prefix(max).joined(separator: ",")
         return count > max ? "\(first) + \(count - max) more..." : first
     }

@@ -62,8 +62,9 @@ public struct LimitedResource: Hashable, Sendable {
         }
         let parts = limits.filter { $0.resource == new.type.resource?.name && $0.group == new.type.group }
             .flatMap(\.nameParts)
+        let covered = Set(covering.flatMap { $0.status.hard.keys })
         let uncovered = used.keys.filter { name in
-            parts.contains { name.contains($0) } && !covering.contains { $0.status.hard[name] != nil }
+            parts.contains { name.contains($0) } && !covered.contains(name)
         }
         guard uncovered.isEmpty else {
             return .resources(uncovered.sorted { $0.precedes($1) }.joined(separator: ","))

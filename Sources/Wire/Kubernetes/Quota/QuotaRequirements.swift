@@ -29,7 +29,8 @@ public enum QuotaRequirements {
         if let pod = CoreV1.Pod(object), let missing = missing(in: pod, of: names) {
             return "failed quota: \(quota.metadata.name): must specify \(missing)"
         }
-        guard names.contains(where: { status.used[$0] == nil }) else { return nil }
+        let used = status.used
+        guard names.contains(where: { used[$0] == nil }) else { return nil }
         return "status unknown for quota: \(quota.metadata.name), resources: \(names.joined(separator: ","))"
     }
 

@@ -2,7 +2,11 @@ public import Wire
 
 extension CoreV1.ResourceQuota {
     /// Whether an object is in all scopes of the quota.
-    public func includes(_ object: Message) -> Bool { scopeRequirements.allSatisfy { $0.includes(object) } }
+    public func includes(_ object: Message) -> Bool {
+        // A scope can be repeated, and some read all containers.
+        let requirements = scopeRequirements
+        return (requirements.count > 8 ? Array(Set(requirements)) : requirements).allSatisfy { $0.includes(object) }
+    }
 
     var scopeRequirements: [CoreV1.ScopedResourceSelectorRequirement] {
         let scopes = spec.scopes.map { scope in

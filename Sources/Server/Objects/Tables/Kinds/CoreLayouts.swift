@@ -121,7 +121,9 @@ extension CoreV1.ComponentStatus {
 extension CoreV1.ResourceQuotaStatus {
     /// Returns `pods: 1/10, ...` for the selected resources.
     fileprivate func shown(_ isWanted: (String) -> Bool) -> String {
-        hard.keys.filter(isWanted).sorted { $0.precedes($1) }.map { name in
+        let hard = hard
+        let used = used
+        return hard.keys.filter(isWanted).sorted { $0.precedes($1) }.map { name in
             "\(name): \(used[name]?.text ?? "0")/\(hard[name]?.text ?? "0")"
         }.joined(separator: ", ")
     }
@@ -148,16 +150,19 @@ extension CoreV1.ServicePort {
 extension CoreV1.Endpoints {
     /// The first addresses with their ports.
     fileprivate var shown: String {
-        let all = subsets.flatMap { subset in
-            subset.ports.isEmpty
-                ? subset.addresses.map(\.ip)
-                : subset.ports.flatMap { port in
-                    subset.addresses.map { address in
-                        address.ip.contains(":")
-                            ? "[\(address.ip)]:\(port.port)" : "\(address.ip):\(port.port)"
-                    }
-                }
+        var first: [String] = []
+        var count = 0
+        for subset in subsets {
+            let addresses = subset.addresses
+            let ports = subset.ports
+            count += addresses.count * max(1, ports.count)
+            guard first.count < 3 else { continue }
+            let ips = addresses.prefix(3).map(\.ip)
+            if ports.isEmpty { first += ips }
+            for port in ports.prefix(3) {
+                first += ips.map { $0.contains(":") ? "[\($0)]:\(port.port)" : "\($0):\(port.port)" }
+            }
         }
-        return subsets.isEmpty ? nothing : all.shown(max: 3)
+        return subsets.isEmpty ? nothing : first.shown(max: 3, of: count)
     }
 }

@@ -69,6 +69,7 @@ extension TableLayout {
 
 extension NetworkingV1.IngressSpec {
     fileprivate var hosts: String {
+        let rules = rules
         let named = rules.indices.filter { !rules[$0].host.isEmpty }
         let hosts = named.prefix(3).map { rules[$0].host }.joined
         // All rules after the third host count, also those without one.
