@@ -2,6 +2,10 @@
 # Fetches the real clients that Tests/EndToEnd uses. Sourced after tools/dependencies.sh; `here` is the checkout.
 
 clients=${here:?is the checkout}/.build/clients
+# The version of Kubernetes' components and of the newer kubectl. The Debian releases fix the versions of etcd and of
+# kubectl 1.20, and the requirements file those of the Python packages.
+kubernetes_version=1.34.3
+python_requirements=$here/Tests/EndToEnd/requirements.txt
 
 need_client_packages() {
     need_packages curl python3-venv python3-yaml nghttp2-client iproute2 nftables gcc libc6-dev binutils chromium \
@@ -14,30 +18,43 @@ missing_client() { # name
     say "$1 could not be fetched: its tests are skipped"
 }
 
-# Installs packages from PyPI unless their modules can be imported.
-need_python() { # modules package...
-    "$clients/venv/bin/python" -c "import $1" 2>/dev/null || "$clients/venv/bin/pip" install -q "${@:2}"
+# Makes the virtual environment again unless it has exactly the pinned packages.
+fetch_python_clients() {
+    local pip=("$clients/venv/bin/python" -m pip --disable-pip-version-check)
+    if cmp -s <("${pip[@]}" freeze --all --exclude pip 2>/dev/null | sort) <(grep -v '^#' "$python_requirements" | sort)
+    then return 0
+    fi
+    python3 -m venv --clear "$clients/venv" && "${pip[@]}" install -q --no-deps -r "$python_requirements" || return 1
+    # Without this, the next run would accept an environment that lacks a dependency.
+    "${pip[@]}" check || { rm -rf "$clients/venv"; return 1; }
 }
 
-# Kubernetes' own components, from conda-forge.
+# Installs Kubernetes' components and kubectl from conda-forge, in place of any other version.
 fetch_kubernetes() {
-    [ -z "${MARTLET_KUBERNETES:-}" ] && [ ! -x "$clients/kubernetes/bin/kube-apiserver" ] || return 0
-    command -v micromamba >/dev/null \
-        && micromamba create --yes --quiet --prefix "$clients/kubernetes" --override-channels --channel conda-forge \
-            'kubernetes-server=1.34' >/dev/null
+    local prefix=$clients/kubernetes
+    [ -z "${MARTLET_KUBERNETES:-}" ] && ! grep -qsxF "$kubernetes_version" "$prefix/version" || return 0
+    command -v micromamba >/dev/null && rm -rf "$prefix" \
+        && micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge \
+            kubernetes-{server,node,client}=="$kubernetes_version" >/dev/null \
+        && echo "$kubernetes_version" >"$prefix/version"
+}
+
+# The kubectl that came with Kubernetes. Many tests need one, so a developer without it gets Debian's newest.
+fetch_new_kubectl() {
+    local pinned=${MARTLET_KUBERNETES:-$clients/kubernetes/bin}/kubectl directory=$clients/kubectl-new
+    if [ -x "$pinned" ]; then
+        install -D --compare "$pinned" "$directory/kubectl"
+    else
+        [ -z "${CI:-}" ] && say "$pinned is missing: using another version" && fetch_kubectl sid kubectl "$directory"
+    fi
 }
 
 fetch_clients() {
     local suite program
     fetch_kubectl bookworm kubernetes-client "$clients/kubectl-1.20" || missing_client "kubectl 1.20"
-    fetch_kubectl sid kubectl "$clients/kubectl-new" || missing_client "a newer kubectl"
-    [ -x "$clients/venv/bin/python" ] || python3 -m venv "$clients/venv"
-    need_python "pytest, pytest_timeout, xdist, kubernetes, yaml" pytest pytest-timeout pytest-xdist kubernetes pyyaml
-    need_python "grpc_tools, grpc_health, grpc_reflection" \
-        grpcio grpcio-tools grpcio-health-checking grpcio-reflection || missing_client "the gRPC client"
-    need_python "helm_python, kopf, kr8s, lightkube" helm-python-sdk kopf kr8s lightkube \
-        || missing_client "Helm or an operator library"
+    fetch_python_clients || fail "the packages in $python_requirements could not be installed"
     fetch_kubernetes || missing_client "Kubernetes (put micromamba on the PATH, or set MARTLET_KUBERNETES)"
+    fetch_new_kubectl || missing_client "a newer kubectl"
     for suite in bookworm:3.4 trixie:3.5; do
         for program in server:etcd client:etcdctl; do
             fetch_program "${suite%:*}" "etcd-${program%:*}" "$clients/etcd-${suite#*:}" "${program#*:}" \

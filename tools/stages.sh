@@ -42,6 +42,18 @@ finish_stage() { # function
     return "$status"
 }
 
+# Adds the skipped Swift suites and tests to the summary. CI may skip only those whose recordings are not in the
+# repository.
+report_skipped_tests() { # log
+    local skipped
+    skipped=$(sed -En 's/^[^ ]+ +((Suite|Test) (".*"|[^ ]+)) skipped(\.|(: ".*"))$/SKIPPED: \1\5/p' "$1")
+    [ -n "$skipped" ] || return 0
+    printf '%s\n' "$skipped" >>"$stage_logs/summary"
+    if [ -n "${CI:-}" ] && grep -v ': "MARTLET_SHARED is not set"$' <<<"$skipped" >&2; then
+        fail "CI must not skip these tests"
+    fi
+}
+
 end_stages() {
     local group
     for group in "${background[@]}"; do kill -- "-$group" 2>/dev/null || true; done

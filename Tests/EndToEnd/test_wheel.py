@@ -29,8 +29,8 @@ class Account:
         self.options = {"user": NOBODY, "group": NOBODY, "extra_groups": []} if os.geteuid() == 0 else {}
         # The user who runs the tests has this machine's settings for pip.
         subprocess.run([sys.executable, "-m", "pip", "--python", PYTHON, "download", "--quiet", "--dest",
-                        home / "dependencies", wheel, "kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv"],
-                       check=True)
+                        home / "dependencies", "--constraint", ROOT / "Tests/EndToEnd/requirements.txt",
+                        wheel, "kubernetes", "pytest", "pytest-timeout", "pytest-xdist", "uv==0.13.15"], check=True)
         (home / "dependencies" / wheel.name).unlink()
         shutil.copytree(ROOT / "Tests/Wheel", home / "tests")
         (home / "tmp").mkdir()

@@ -14,7 +14,8 @@ struct Fixture: CustomStringConvertible, Sendable {
             .map { Fixture(name: String($0.dropLast(3))) }
     }()
 
-    static let areThere = !all.isEmpty
+    /// A directory that is named but lacks the fixtures fails the tests.
+    static let areExpected: Bool = Recordings.shared != nil
 
     func bytes(_ suffix: String) throws -> [UInt8] {
         [UInt8](try Data(contentsOf: Fixture.folder.appending(path: "\(name).\(suffix)")))

@@ -3,11 +3,11 @@ import Wire
 
 @Suite(
     "An object of every kind, between JSON, YAML and protobuf",
-    .enabled(if: Fixture.areThere, "MARTLET_SHARED has no kubernetes/roundtrip"))
+    .enabled(if: Fixture.areExpected, "MARTLET_SHARED is not set"))
 struct RoundTripTests {
     @Test("are 91 kinds in three encodings")
     func count() throws {
-        #expect(Fixture.all.count == 91)
+        #expect(Fixture.all.count == 91, "MARTLET_SHARED must have them in kubernetes/roundtrip")
         for fixture in Fixture.all {
             for suffix in ["json", "yaml", "pb"] { #expect(!(try fixture.bytes(suffix)).isEmpty) }
         }

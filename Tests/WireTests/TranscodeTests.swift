@@ -183,7 +183,7 @@ func transcoded(_ bytes: [UInt8], _ type: MessageType, version: Int64?) throws -
 
 @Suite(
     "Stored bytes of every kind",
-    .enabled(if: Fixture.areThere, "MARTLET_SHARED has no kubernetes/roundtrip"))
+    .enabled(if: Fixture.areExpected, "MARTLET_SHARED is not set"))
 struct TranscodeFixtureTests {
     @Test("become the JSON that the tree becomes", arguments: Fixture.all, [nil, 99])
     func transcodes(_ fixture: Fixture, version: Int64?) throws {
