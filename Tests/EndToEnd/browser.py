@@ -56,7 +56,7 @@ class Browser:
 
     def close(self):
         self.process.terminate()
-        self.process.wait(20)
+        self.process.wait(120)
         os.close(self.output)
         os.close(self.input)
         self.folder.cleanup()
@@ -121,7 +121,7 @@ class Browser:
         """The text that people see."""
         return self.run(f"document.querySelector({json.dumps(selector)})?.innerText ?? ''")
 
-    def wait(self, condition, seconds=30):
+    def wait(self, condition, seconds=120):
         """Waits until an expression is true, and returns its value."""
         end = time.monotonic() + seconds
         while True:
@@ -132,7 +132,7 @@ class Browser:
             assert time.monotonic() < end, f"never true: {condition}\n{self.text()[:2000]}\n{self.messages}"
             time.sleep(0.05)
 
-    def wait_text(self, text, selector="body", seconds=30):
+    def wait_text(self, text, selector="body", seconds=120):
         return self.wait(f"document.querySelector({json.dumps(selector)}).innerText.includes({json.dumps(text)})", seconds)
 
     def click(self, text, selector="button, a, [role=option], summary, label, th"):

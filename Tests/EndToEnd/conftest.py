@@ -3,15 +3,20 @@
 MARTLET_CLIENTS is the folder with the clients; tools/test sets it.
 """
 import json
+import os
 import re
 import subprocess
-import time
+import zlib
 
 import pytest
 
+import evidence
+import skips
 from etcd import Etcd
+from members import ask, connect
 from plane import CLIENTS, ControlPlane
-from skips import pytest_make_collect_report, pytest_runtest_makereport  # noqa: F401
+from production import is_populated, shared_plane
+from waiting import eventually
 
 KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-new/kubectl"}
 
@@ -19,6 +24,18 @@ KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-
 def pytest_configure(config):
     config.addinivalue_line("markers", "release: needs the optimized binary; only `tools/test release` runs it")
     config.addinivalue_line("markers", "smoke: `tools/test release` runs it too")
+    config.pluginmanager.register(skips)
+    # The backtrace of a crash takes so long in a debug build that it looks like a hang.
+    os.environ["SWIFT_BACKTRACE"] = "enable=no"
+    os.environ["KUBERC"] = "off"
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport():
+    report = yield
+    if report.failed:
+        report.sections += evidence.sections()
+    return report
 
 
 class Kubectl:
@@ -26,9 +43,12 @@ class Kubectl:
         self.program, self.plane = program, plane
 
     def run(self, *words, stdin=None):
-        return subprocess.run(
-            [self.program, "--kubeconfig", self.plane.kubeconfig, *words], input=stdin,
-            capture_output=True, text=True, timeout=120)
+        # kubectl 1.20 does not read the variable.
+        done = subprocess.run(
+            [self.program, "--kubeconfig", self.plane.kubeconfig, "--cache-dir", os.environ["KUBECACHEDIR"], *words],
+            input=stdin, capture_output=True, text=True, timeout=300)
+        evidence.note_response(f"kubectl {' '.join(map(str, words))}", done.stdout + done.stderr)
+        return done
 
     def __call__(self, *words, stdin=None):
         """Standard output of a call that succeeds."""
@@ -40,32 +60,27 @@ class Kubectl:
         return json.loads(self(*words, "-o", "json"))
 
 
-def eventually(check, seconds=60):
-    """Calls `check` until it returns something true; its last failure is the test's.
-
-    What it looks for in an object may not be there yet."""
-    deadline = time.monotonic() + seconds
-    while True:
-        try:
-            found = check()
-            if found:
-                return found
-        except (AssertionError, LookupError, TypeError):
-            if time.monotonic() > deadline:
-                raise
-        assert time.monotonic() < deadline, "it did not happen in time"
-        time.sleep(0.1)
+def end_servers_afterwards():
+    shared, logs = len(ControlPlane.made), len(evidence.LOGS)
+    evidence.RESPONSES.clear()
+    yield
+    for plane in ControlPlane.made[shared:]:
+        if plane.process and plane.process.poll() is None:
+            plane.kill()
+    del ControlPlane.made[shared:], evidence.LOGS[logs:]
 
 
 @pytest.fixture(autouse=True)
 def no_servers_are_left():
     """Ends the test's own servers, which would take time from all further tests."""
-    shared = len(ControlPlane.made)
-    yield
-    for plane in ControlPlane.made[shared:]:
-        if plane.process and plane.process.poll() is None:
-            plane.kill()
-    del ControlPlane.made[shared:]
+    yield from end_servers_afterwards()
+
+
+@pytest.fixture(autouse=True, scope="module")
+def files_share_nothing(tmp_path_factory):
+    # kubectl and Helm cache discovery by address, which an earlier server may have had.
+    os.environ["KUBECACHEDIR"] = str(tmp_path_factory.mktemp("kube-cache"))
+    yield from end_servers_afterwards()
 
 
 @pytest.fixture
@@ -81,11 +96,11 @@ def etcd(tmp_path):
         one.stop()
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def plane(tmp_path_factory):
-    plane = ControlPlane(tmp_path_factory.mktemp("plane"), "--simulated-nodes", "3").start()
-    yield plane
-    assert plane.stop() == 0, "SIGTERM is a clean end"
+    """A server with production settings. A test that needs other settings starts its own ControlPlane."""
+    with shared_plane(tmp_path_factory.mktemp("plane")) as plane:
+        yield plane
 
 
 @pytest.fixture(params=list(KUBECTLS))
@@ -98,7 +113,12 @@ def kubectl(request, plane, tmp_path):
 
 @pytest.fixture
 def namespace(kubectl, request):
-    name = re.sub(r"[^a-z0-9]+", "-", request.node.name.lower())[:50].strip("-")
-    kubectl("create", "namespace", name)
+    # Long names differ only in their parameters, and the previous namespace may still be terminating.
+    start = re.sub(r"[^a-z0-9]+", "-", request.node.name.lower())[:41].strip("-")
+    name = f"{start}-{zlib.crc32(request.node.name.encode()):08x}"
+    status, response = ask(connect(kubectl.plane), "POST", "/api/v1/namespaces", {"metadata": {"name": name}})
+    assert status == 201, response
+    eventually(lambda: is_populated(kubectl.plane, name))
     yield name
-    kubectl("delete", "namespace", name, "--wait=false")
+    status, response = ask(connect(kubectl.plane), "DELETE", f"/api/v1/namespaces/{name}")
+    assert status == 200, response

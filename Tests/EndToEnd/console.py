@@ -67,7 +67,7 @@ class Console:
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
-        assert self.process.wait(20) == 0
+        assert self.process.wait(120) == 0
 
     def __enter__(self):
         return self

@@ -7,6 +7,7 @@ import subprocess
 import time
 import urllib.request
 
+from evidence import open_log
 from members import free_ports
 from plane import CLIENTS
 
@@ -45,7 +46,7 @@ class Etcd:
 
     def start(self, member=0, *flags):
         client = f"{self.scheme}://127.0.0.1:{self.clients[member]}"
-        with open(self.folder / f"etcd-{member}.txt", "ab") as output:
+        with open_log(self.folder / f"etcd-{member}.txt") as output:
             self.processes[member] = subprocess.Popen(
                 [self.programs / "etcd", *self.identity_flags(member),
                  "--listen-client-urls", client, "--advertise-client-urls", client,

@@ -7,6 +7,7 @@ import threading
 import urllib.parse
 import uuid
 
+from ports import free_ports
 from test_envtest import make_authority
 
 GROUP = "widgets.example.org"
@@ -104,7 +105,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Extension(http.server.ThreadingHTTPServer):
     def __init__(self, folder):
-        super().__init__(("127.0.0.1", 0), Handler)
+        super().__init__(("127.0.0.1", *free_ports(1)), Handler)
         self.widgets, self.events, self.changed, self.is_stopped = {}, [], threading.Condition(), False
         make_authority(folder, "extension")
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -76,7 +76,7 @@ class Member:
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(30)
+        return self.process.wait(120)
 
     def ask(self, method, path, body=None, context=None):
         """The answer's text; None if there is none."""

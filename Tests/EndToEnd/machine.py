@@ -4,6 +4,7 @@ import subprocess
 
 from conftest import KUBECTLS
 from etcd import Etcd
+from evidence import open_log
 from members import free_ports
 from plane import BIN
 from test_envtest import make_authority, openssl, sign
@@ -50,7 +51,7 @@ users: [{{name: it, user: {{client-certificate: {pki}/{name}.crt, client-key: {p
         program = self.folder / "programs" / name
         if not program.exists():
             program.symlink_to((BIN / "martlet").resolve())
-        with open(self.folder / f"{name}.txt", "ab") as output:
+        with open_log(self.folder / f"{name}.txt") as output:
             self.processes[name] = subprocess.Popen([program, *flags], stdout=output, stderr=output)
 
     def server_flags(self):
@@ -144,6 +145,6 @@ users: [{{name: it, user: {{client-certificate: {pki}/{name}.crt, client-key: {p
     def stop(self):
         for process in self.processes.values():
             process.terminate()
-        statuses = [process.wait(30) for process in self.processes.values()]
+        statuses = [process.wait(120) for process in self.processes.values()]
         self.etcd.stop()
         return statuses

@@ -14,30 +14,21 @@ import http.client
 import json
 import pathlib
 import random
-import socket
 import ssl
 import sys
 import tempfile
 import threading
 import time
 
+from evidence import note_response
 from plane import ControlPlane
+from ports import free_ports
 
 CLIENTS = 3
 NAMES_PER_CLIENT = 20
 COLLECTION = "/api/v1/namespaces/default/configmaps"
 SELECTED = "?labelSelector=by%3Dmembers"
 PATIENCE_SECONDS = 60
-
-
-def free_ports(count):
-    sockets = [socket.socket() for _ in range(count)]
-    for one in sockets:
-        one.bind(("127.0.0.1", 0))
-    ports = [one.getsockname()[1] for one in sockets]
-    for one in sockets:
-        one.close()
-    return ports
 
 
 class Members:
@@ -94,7 +85,7 @@ def is_leader(plane):
         return False
 
 
-def connect(plane, seconds=15):
+def connect(plane, seconds=PATIENCE_SECONDS):
     context = ssl.create_default_context(cafile=plane.data / "pki/ca.crt")
     host, port = plane.url.removeprefix("https://").split(":")
     return http.client.HTTPSConnection(host, int(port), context=context, timeout=seconds)
@@ -104,7 +95,9 @@ def ask(connection, method, path, body=None):
     headers = {"Authorization": "Bearer admin-token", "Content-Type": "application/json"}
     connection.request(method, path, None if body is None else json.dumps(body), headers)
     answer = connection.getresponse()
-    return answer.status, json.loads(answer.read())
+    text = answer.read().decode()
+    note_response(f"{method} {path}: {answer.status}", text)
+    return answer.status, json.loads(text)
 
 
 class Unknown(Exception):
@@ -200,7 +193,7 @@ class Client(threading.Thread):
         """The answer of the member at hand, or of none: then another one is at hand next."""
         try:
             if self.connection is None:
-                self.connection = connect(self.random.choice(self.members.planes))
+                self.connection = connect(self.random.choice(self.members.planes), 15)
             status, answer = ask(self.connection, method, path, body)
         except (OSError, http.client.HTTPException, ValueError) as error:
             self.connection = None

@@ -12,6 +12,8 @@ import stat
 import subprocess
 import tempfile
 
+from evidence import note_response, open_log
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BIN = pathlib.Path(os.environ.get("MARTLET_BIN", ROOT / ".build/debug"))
 CLIENTS = pathlib.Path(os.environ.get("MARTLET_CLIENTS", ROOT / ".build/clients"))
@@ -38,6 +40,14 @@ def hand_over(folder, user):
         for name in ["", *folders, *files]:
             with contextlib.suppress(FileNotFoundError):  # What another server has just removed.
                 os.chown(os.path.join(inner, name), user, user, follow_symlinks=False)
+
+
+def make_key_and_certificate(folder, name):
+    key, certificate = folder / f"{name}.key", folder / f"{name}.crt"
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                    "-days", "2", "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1",
+                    "-keyout", key, "-out", certificate], check=True, capture_output=True)
+    return key, certificate
 
 
 class ControlPlane:
@@ -76,7 +86,7 @@ class ControlPlane:
             self.kill()
 
     def launch(self):
-        with open(self.folder / "stderr.txt", "ab") as errors:
+        with open_log(self.folder / "stderr.txt") as errors:
             if "user" in self.options:
                 for folder in (self.folder, self.data):  # A test may have its data elsewhere.
                     hand_over(folder, self.options["user"])
@@ -89,7 +99,7 @@ class ControlPlane:
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(30)
+        return self.process.wait(120)
 
     def kill(self):
         """As kill -9 and the kernel's out-of-memory killer do it."""
@@ -101,6 +111,7 @@ class ControlPlane:
         out = subprocess.run(
             ["curl", "-sk", "-w", "\n%{http_code}", "-H", f"Authorization: Bearer {token}", *flags,
              self.url + path], capture_output=True, text=True, check=True).stdout
+        note_response(f"curl {path}", out)
         body, status = out.rsplit("\n", 1)
         return int(status), body
 

@@ -42,7 +42,8 @@ def audited(tmp_path):
 
 def events(log, **fields):
     """The events whose objectRef, verb and stage have these values."""
-    found = [json.loads(line) for line in log.read_text().splitlines()]
+    # The last line may be incomplete.
+    found = [json.loads(line) for line in log.read_bytes().split(b"\n")[:-1]]
     return [event for event in found
             if all({**event.get("objectRef", {}), **event}.get(key) == value for key, value in fields.items())]
 
@@ -73,6 +74,9 @@ def test_the_audit_log_has_watches_and_insecure_pods(audited):
     (made,) = events(log, resource="pods", verb="create", name="web")
     assert made["annotations"]["pod-security.kubernetes.io/audit-violations"] == (
         'would violate PodSecurity "baseline:latest": host namespaces (hostNetwork=true)')
+
+    # kubectl wait need not watch a pod that is ready already.
+    kubectl("get", "--raw", "/api/v1/pods?watch=1&timeoutSeconds=1")
 
     def watched():
         own = [event for event in events(log, resource="pods", verb="watch")

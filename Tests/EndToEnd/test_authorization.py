@@ -7,6 +7,7 @@ import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import ControlPlane
+from ports import free_ports
 from test_envtest import make_authority, sign
 
 CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
@@ -32,7 +33,7 @@ class Desk:
             def log_message(self, *words):
                 pass
 
-        self.server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        self.server = ThreadingHTTPServer(("127.0.0.1", *free_ports(1)), Handler)
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     @staticmethod
@@ -66,7 +67,7 @@ def write(path, desk, folder, **webhook):
     authorizers = [{"type": "Node", "name": "node"}, {"type": "RBAC", "name": "rbac"}]
     if desk:
         authorizers.insert(0, {"type": "Webhook", "name": "desk", "webhook": {
-            "timeout": "3s", "unauthorizedTTL": "1s", "authorizedTTL": "1s", "failurePolicy": "Deny",
+            "timeout": "29s", "unauthorizedTTL": "1s", "authorizedTTL": "1s", "failurePolicy": "Deny",
             "subjectAccessReviewVersion": "v1", "matchConditionSubjectAccessReviewVersion": "v1",
             "matchConditions": [{"expression": "request.user == 'nobody'"}],
             "connectionInfo": {"type": "KubeConfigFile", "kubeConfigFile": str(desk.kubeconfig(folder / "desk.json"))},
@@ -99,7 +100,7 @@ def test_a_webhook_decides_about_some_requests(tmp_path, desk):
     for verb, answer in (("list", "yes"), ("create", "no")):
         can = kubectl.run("auth", "can-i", verb, "configmaps", "--as", "nobody")
         assert can.stdout.split()[0] == answer
-    assert kubectl("get", "configmaps", "--as", "nobody", "-o", "name").startswith("configmap/")
+    eventually(lambda: kubectl("get", "configmaps", "--as", "nobody", "-o", "name").startswith("configmap/"))
     kubectl("create", "clusterrolebinding", "writers", "--clusterrole=edit", "--user=nobody")
     kubectl("create", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": [
         {"apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicy", "metadata": {"name": "p"},
@@ -127,7 +128,7 @@ def test_a_webhook_decides_about_some_requests(tmp_path, desk):
     # Without an answer, failurePolicy decides.
     desk.stop()
     status, body = eventually(lambda: (lambda found: found[0] == 500 and found)(ask(CONFIGMAPS)))
-    assert "Internal Server Error: Post" in body and "/ask?timeout=3s" in body
+    assert "Internal Server Error: Post" in body and "/ask?timeout=29s" in body
 
     # A changed file is used within seconds, unless it is invalid.
     write(file, None, tmp_path)

@@ -325,14 +325,16 @@ def test_limits(bulk, stub):
     with pytest.raises(grpc.RpcError) as error:
         stub.Write(big)
     assert error.value.code() == grpc.StatusCode.RESOURCE_EXHAUSTED and "4194304" in error.value.details()
+    over = threading.Event()
     with pytest.raises(grpc.RpcError) as error:
-        list(stub.Submit(endless(), timeout=0.5))
+        list(stub.Submit(endless(over), timeout=0.5))
+    over.set()
     assert error.value.code() == grpc.StatusCode.DEADLINE_EXCEEDED
 
 
-def endless():
+def endless(over):
     """Requests that never come, until the call is over."""
-    threading.Event().wait(5)
+    over.wait()
     yield from ()
 
 

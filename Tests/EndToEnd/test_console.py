@@ -12,6 +12,7 @@ from conftest import eventually
 from console import Console, Page, install_strategies
 from kubelet import Kubelet
 from plane import BIN, ControlPlane
+from ports import free_ports
 from test_settings import make_key_and_certificate
 
 pytestmark = pytest.mark.skipif(not browser.program(), reason="there is no chromium")
@@ -96,7 +97,7 @@ def test_the_browser_gets_the_key_in_a_file_for_this_user_only(console, tmp_path
     assert f"url={address}\"" in (tmp_path / "page").read_text()
     assert (tmp_path / "mode").read_text().strip() == "600"
     process.terminate()
-    assert process.wait(20) == 0
+    assert process.wait(120) == 0
     assert not name.parent.exists()
 
 
@@ -328,14 +329,12 @@ def test_log_and_terminal_on_a_real_node(shown, tmp_path):
 
 
 def test_a_lost_connection_is_shown_and_comes_back(page, tmp_path):
-    plane = ControlPlane(tmp_path, "--simulated-nodes", "1", "--listen", "127.0.0.1:0").start()
+    plane = ControlPlane(tmp_path, "--simulated-nodes", "1", "--listen", f"127.0.0.1:{free_ports(1)[0]}").start()
     with Console(plane.kubeconfig) as console:
         page.show(console)
         page.wait("document.querySelector('.gauge')")
-        address = plane.url.removeprefix("https://")
         plane.kill()
         page.wait_text("may be out of date", "#banner")
-        plane.flags = ("--simulated-nodes", "1", "--listen", address)
         plane.start()
         page.wait("!document.querySelector('#banner').innerText.includes('out of date')", 60)
 

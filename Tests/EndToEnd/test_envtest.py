@@ -1,4 +1,5 @@
 """The programs etcd and kube-apiserver, started as Kubernetes' envtest (controller-runtime) starts them."""
+import functools
 import json
 import re
 import ssl
@@ -25,11 +26,18 @@ def make_authority(folder, name):
     return folder / f"{name}.crt", folder / f"{name}.key"
 
 
+@functools.cache
+def leaf_key(name):
+    """An RSA key takes a quarter of a second, so certificates with the same name share one. CAs do not."""
+    return subprocess.run(["openssl", "genrsa", "2048"], check=True, capture_output=True).stdout
+
+
 def sign(folder, authority, name, subject, extensions):
     certificate, key = authority
     (folder / f"{name}.ext").write_text(extensions)
-    openssl("req", "-newkey", "rsa:2048", "-nodes", "-subj", subject, "-keyout", folder / f"{name}.key",
-            "-out", folder / f"{name}.csr")
+    (folder / f"{name}.key").touch(0o600)
+    (folder / f"{name}.key").write_bytes(leaf_key(name))
+    openssl("req", "-new", "-subj", subject, "-key", folder / f"{name}.key", "-out", folder / f"{name}.csr")
     openssl("x509", "-req", "-in", folder / f"{name}.csr", "-CA", certificate, "-CAkey", key, "-days", 7,
             "-CAcreateserial", "-extfile", folder / f"{name}.ext", "-out", folder / f"{name}.crt")
     return folder / f"{name}.crt", folder / f"{name}.key"
@@ -107,7 +115,7 @@ class Environment:
         while self.processes:
             process = self.processes.pop()
             process.terminate()
-            assert process.wait(20) == 0, process.stderr.read()
+            assert process.wait(120) == 0, process.stderr.read()
             process.stderr.close()
 
     def kubectl(self, *words, stdin=None):
@@ -167,7 +175,7 @@ def test_a_second_server_finds_the_objects_of_the_first(environment):
     environment.kubectl("create", "configmap", "kept")
     server = environment.processes.pop()
     server.terminate()
-    assert server.wait(20) == 0
+    assert server.wait(120) == 0
     server.stderr.close()
     environment.start_server()
     assert environment.kubectl("get", "configmap", "kept", "-o", "name") == "configmap/kept\n"

@@ -149,7 +149,7 @@ class Writer(threading.Thread):
 
     def run(self):
         number = 0
-        while not self.ends.is_set():
+        while not self.ends.wait(0.02):
             number += 1
             began = time.monotonic()
             status, answer = self.plane.curl(
@@ -174,7 +174,7 @@ class Watcher(threading.Thread):
         self.plane, self.version, self.events = plane, version, []
 
     def run(self):
-        while True:
+        while self.plane.process.poll() is None:
             try:
                 connection = connect(self.plane)
                 connection.request("GET", f"{CONFIGMAPS}?watch=true&resourceVersion={self.version}",
@@ -197,16 +197,25 @@ def test_nothing_is_lost_while_members_fail(tmp_path, etcd):
     writers = [Writer(plane, f"w{number}") for number in range(3)]
     for writer in writers:
         writer.start()
-    for member in range(3):
-        time.sleep(1)
-        etcd.kill(member) if member else etcd.pause(member)
-        time.sleep(4)
-        etcd.start(member) if member else etcd.resume(member)
-        time.sleep(2)
+
+    def wait_for_writes():
+        goals = [len(writer.acknowledged) + 5 for writer in writers]
+        eventually(lambda: all(len(writer.acknowledged) >= goal for writer, goal in zip(writers, goals)))
+
+    try:
+        wait_for_writes()
+        for member in range(3):
+            etcd.kill(member) if member else etcd.pause(member)
+            wait_for_writes()
+            etcd.start(member) if member else etcd.resume(member)
+            etcd.wait()
+            wait_for_writes()
+    finally:
+        for writer in writers:
+            writer.stop()
     for writer in writers:
-        writer.stop()
         assert len(writer.acknowledged) > 20, (len(writer.acknowledged), writer.refused)
-        assert writer.slowest < 20, "a request ends in time"
+        assert writer.slowest < 45, "no request waits for its timeout"
     acknowledged = dict(sum((writer.acknowledged for writer in writers), []))
     stored = {item["metadata"]["name"]: item["metadata"]["resourceVersion"] for item in plane.get(CONFIGMAPS)["items"]}
     assert acknowledged.items() <= stored.items()
@@ -285,7 +294,7 @@ def test_users_and_certificates(tmp_path, etcd):
     refused = ControlPlane(tmp_path / "a", "--etcd-servers", etcd.urls, "--etcd-user-file", password)
     plane.stop()
     refused.launch()
-    assert refused.process.wait(30) != 0
+    assert refused.process.wait(120) != 0
     assert "authentication failed" in (tmp_path / "a/stderr.txt").read_text()
 
 

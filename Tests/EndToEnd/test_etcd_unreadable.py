@@ -59,7 +59,7 @@ def test_an_object_that_becomes_unreadable_is_not_deleted(tmp_path, etcd, value)
     version = plane.get(SECRETS)["metadata"]["resourceVersion"]
     etcd.put(KEY, value)
     check_that_the_owner_exists(plane)
-    events = plane.curl(f"{SECRETS}?watch=1&resourceVersion={version}&timeoutSeconds=1")[1]
+    events = plane.curl(f"{SECRETS}?watch=1&resourceVersion={version}&timeoutSeconds=120")[1]
     assert [json.loads(line)["type"] for line in events.splitlines()] == ["ERROR"]
     assert (
         plane.curl(f"{SECRETS}/owner?ignoreStoreReadErrorWithClusterBreakingPotential=true", "-X", "DELETE")[0] == 200

@@ -6,6 +6,7 @@ import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import BIN, ControlPlane
+from production import has_settled
 
 VERSION = "scheduling.k8s.io/v1alpha2"
 
@@ -71,7 +72,7 @@ def test_pods_of_a_group_get_nodes_together_or_none(kubectl_with_groups):
         eventually(lambda: state(kubectl, "large") == ["large", "Gang", "<none>", "Scheduled"])
     finally:
         nodes.terminate()
-        nodes.wait(30)
+        nodes.wait(120)
 
 
 def test_jobs_form_groups_in_one_domain(tmp_path):
@@ -123,6 +124,7 @@ def test_pods_share_the_devices_of_their_group(tmp_path):
         tmp_path, "--simulated-nodes", "3", "--runtime-config", f"{VERSION}=true",
         "--feature-gates", "GenericWorkload=true,GangScheduling=true,DRAWorkloadResourceClaims=true").start()
     kubectl = Kubectl(KUBECTLS["new"], plane)
+    eventually(lambda: has_settled(plane))
     kubectl("label", "nodes", "--all", "simulated.martlet.dev/gpus=4")
     refused = kubectl.run("create", "-f", "-", stdin=json.dumps({
         "apiVersion": VERSION, "kind": "PodGroup", "metadata": {"name": "wrong"},

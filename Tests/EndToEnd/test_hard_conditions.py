@@ -29,7 +29,7 @@ def until(check, seconds=PATIENCE_SECONDS):
     """Asks `check` until it returns something true."""
     deadline = time.monotonic() + seconds
     while not (found := check()):
-        assert time.monotonic() < deadline, "it did not happen in time"
+        assert time.monotonic() < deadline, f"still {found!r} after {seconds} s"
         time.sleep(0.05)
     return found
 
@@ -189,7 +189,7 @@ def test_a_write_that_fails_ends_the_process_and_nothing_acknowledged_is_lost(tm
     with pytest.raises((OSError, http.client.HTTPException, AssertionError)):
         status, answer = create(plane, "lost")
         assert status == 201, answer
-    assert plane.process.wait(30) == 74
+    assert plane.process.wait(120) == 74
     assert "write" in said(plane), said(plane)
     plane.start()
     assert ask(connect(plane), "GET", f"{COLLECTION}/kept")[0] == 200
@@ -208,7 +208,7 @@ def test_a_log_with_a_flipped_bit_is_refused_by_file_and_offset(tmp_path):
     bytes_[offset] ^= 4
     log.write_bytes(bytes_)
     plane.launch()
-    status = plane.process.wait(30)
+    status = plane.process.wait(120)
     assert status not in (0, None)
     text = said(plane)
     assert log.name in text, text

@@ -72,7 +72,7 @@ def test_scale_and_wait(kubectl, namespace):
     rollout(kubectl, namespace)
     kubectl("-n", namespace, "wait", "--for=condition=available", "deployment/web", "--timeout=60s")
     pods = kubectl.json("-n", namespace, "get", "pods", "-l", "app=web")["items"]
-    assert len(pods) == 5 and all(p["spec"]["nodeName"].startswith("node-") or p["spec"]["nodeName"] for p in pods)
+    assert len(pods) == 5 and all(p["spec"]["nodeName"].startswith("node-") for p in pods)
 
 
 def test_label_patch_replace_delete(kubectl, namespace):
@@ -95,11 +95,12 @@ def test_get_as_yaml_and_describe(kubectl, namespace):
     apply(kubectl, namespace, DEPLOYMENT)
     rollout(kubectl, namespace)
     assert "kind: Deployment" in kubectl("-n", namespace, "get", "deployment", "web", "-o", "yaml")
-    described = kubectl("-n", namespace, "describe", "deployment", "web")
-    assert "RollingUpdateStrategy" in described and "ScalingReplicaSet" in described
+    # Events are written in the background.
+    eventually(lambda: "ScalingReplicaSet" in (text := kubectl("-n", namespace, "describe", "deployment", "web"))
+               and "RollingUpdateStrategy" in text)
     pod = kubectl.json("-n", namespace, "get", "pods")["items"][0]["metadata"]["name"]
-    described = kubectl("-n", namespace, "describe", "pod", pod)
-    assert "Scheduled" in described and "example.com/web:1" in described
+    eventually(lambda: " Scheduled " in (text := kubectl("-n", namespace, "describe", "pod", pod))
+               and "example.com/web:1" in text)
 
 
 def test_watch_sees_changes(kubectl, namespace):
@@ -310,7 +311,7 @@ def test_what_a_simulated_pod_lacks_is_said(kubectl, namespace):
     kubectl("-n", namespace, "run", "one", "--image=x", "--restart=Never")
     kubectl("-n", namespace, "wait", "--for=condition=Ready", "pod/one", "--timeout=60s")
     assert "A real node would run x" in kubectl("-n", namespace, "logs", "one")
-    for words in (["exec", "one", "--", "ls"], ["port-forward", "one", "8080:80"], ["attach", "one"]):
+    for words in (["exec", "one", "--", "ls"], ["port-forward", "one", ":80"], ["attach", "one"]):
         said = kubectl.run("-n", namespace, *words)
         assert said.returncode != 0 and "simulated" in said.stderr
     assert 'the server doesn\'t have a resource type "nope"' in kubectl.run("get", "nope").stderr

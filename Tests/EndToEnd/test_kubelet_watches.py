@@ -6,6 +6,7 @@ import subprocess
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import BIN, ControlPlane, ordinary_user
+from ports import free_ports
 
 
 def watches(plane):
@@ -18,7 +19,7 @@ def watches(plane):
 
 
 def test_nodes_watch_what_their_pods_need(tmp_path):
-    plane = ControlPlane(tmp_path).start()
+    plane = ControlPlane(tmp_path, "--listen", f"127.0.0.1:{free_ports(1)[0]}").start()
     kubectl = Kubectl(KUBECTLS["new"], plane)
     command = [BIN / "martlet-nodes", "--kubeconfig", plane.kubeconfig, "--count", "3", "--like-kubelets"]
     nodes = subprocess.Popen(command, **ordinary_user())
@@ -32,7 +33,6 @@ def test_nodes_watch_what_their_pods_need(tmp_path):
         # The volume with a pod's token has the ConfigMap kube-root-ca.crt.
         eventually(lambda: watches(plane)["configmaps"] == len(used))
 
-        plane.flags = ("--listen", plane.url.removeprefix("https://"))
         assert plane.stop() == 0
         plane.start()
         kubectl("delete", "deployment", "web", "--cascade=foreground")

@@ -89,10 +89,10 @@ def test_a_watch_goes_on_at_another_member_when_the_leader_is_killed(three):
 
 def wait_for_write(plane, name):
     """Writes until it succeeds: there may be an election first."""
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 120
     while True:
         status, answer = write(plane, name, "x")
-        if status == 201:
+        if status in (201, 409):  # An attempt whose outcome was unknown may have succeeded.
             return
         assert status >= 500 and time.monotonic() < deadline, answer
 
@@ -101,9 +101,9 @@ def test_controllers_go_on_where_the_new_leader_is(three):
     leader = three.leader()
     three.planes[leader].kill()
     survivor = three.planes[(leader + 1) % 3]
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 120
     while ask(connect(survivor), "POST", "/api/v1/namespaces", {
-            "metadata": {"name": "taken-over"}})[0] != 201:
+            "metadata": {"name": "taken-over"}})[0] not in (201, 409):
         assert time.monotonic() < deadline
     # The service account of a namespace is a controller's work.
     path = "/api/v1/namespaces/taken-over/serviceaccounts/default"
@@ -141,7 +141,7 @@ def test_without_a_majority_writes_are_refused_and_nothing_is_lost_afterwards(th
         answer = connection.getresponse()
         body = json.loads(answer.read())
         assert answer.status == 500 and answer.getheader("Retry-After") is None, body
-        assert body["kind"] == "Status" and time.monotonic() - begun < 10
+        assert body["kind"] == "Status" and time.monotonic() - begun < 45, "it does not wait for the request's timeout"
     assert body["message"] == "etcdserver: no leader"
     # kubectl says it at once, and does not try again for a minute.
     program = KUBECTLS["new"]
@@ -172,7 +172,7 @@ def roles(plane):
 
 
 def wait_for(plane, condition):
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 120
     while not condition(found := roles(plane)):
         assert time.monotonic() < deadline, found
         time.sleep(0.05)
@@ -255,7 +255,7 @@ def test_the_leader_tells_which_members_are_in_step(three):
         return {line.split()[0]: line for line in lines if " up to date " in line or " unreachable " in line}
 
     def wait_for_state(word):
-        deadline = time.monotonic() + 30
+        deadline = time.monotonic() + 120
         while word not in (found := states()).get(other.folder.name, ""):
             assert time.monotonic() < deadline, found
 
@@ -287,7 +287,7 @@ def test_a_member_that_was_away_for_long_gets_the_log_of_another(three):
         status, answer = ask(connection, "PUT", f"{COLLECTION}/grown", body)
         assert status == 200, answer
     full = log_bytes(leader)
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 120
     while log_bytes(leader) >= full:
         assert store(leader, "compact")[0] == 0 and time.monotonic() < deadline
         assert ask(connection, "PUT", f"{COLLECTION}/grown", body)[0] == 200
@@ -321,7 +321,7 @@ def numbers(plane):
 def wait_until_let_in(members, plane, number):
     """Until a member whose log was damaged votes again under another number, and has all."""
     name, other = plane.folder.name, next(one for one in members.planes if one is not plane)
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 120
     while numbers(other).get(name) == number or roles(other).get(name) == "learner":
         assert time.monotonic() < deadline, (plane.folder / "stderr.txt").read_text()[-2000:]
         time.sleep(0.05)

@@ -66,7 +66,7 @@ def test_an_operator_of_kopf_follows_its_objects(plane, kubectl, tmp_path):
         assert "drained" in (tmp_path / "operator.log").read_text()
     finally:
         operator.terminate()
-        operator.wait(30)
+        operator.wait(120)
 
 
 def test_clients_that_read_discovery_find_custom_kinds(plane, kubectl):

@@ -9,6 +9,7 @@ import pytest
 import yaml
 
 from plane import ROOT
+from ports import free_ports
 from upstream import KUBERNETES, SCHEDULER, SERVER, MixedCluster, needs_kubernetes
 
 pytestmark = needs_kubernetes
@@ -128,7 +129,7 @@ class Extender(http.server.ThreadingHTTPServer):
                 self.end_headers()
                 self.wfile.write(json.dumps(getattr(extender, verb)(asked)).encode())
 
-        super().__init__(("127.0.0.1", 0), Handler)
+        super().__init__(("127.0.0.1", *free_ports(1)), Handler)
         self.cluster, self.url = cluster, f"http://127.0.0.1:{self.server_address[1]}/e"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 

@@ -6,6 +6,7 @@ import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import BIN, ControlPlane
+from production import has_settled
 
 SELF = {"matchLabels": {"app": "web"}}
 
@@ -40,6 +41,8 @@ def test_rules_between_pods_are_kept_and_explained(kubectl, namespace):
         "0/3 nodes are available: 3 node(s) didn't match pod anti-affinity rules. no new claims to deallocate, "
         "preemption: 0/3 nodes are "
         "available: 3 No preemption victims found for incoming pod."]
+    # The bindings may be written after the fourth pod's condition.
+    eventually(lambda: nodes_of(kubectl, namespace, "web").count(None) == 1)
     placed = [node for node in nodes_of(kubectl, namespace, "web") if node]
     assert len(placed) == len(set(placed)) == 3
 
@@ -49,7 +52,7 @@ def test_rules_between_pods_are_kept_and_explained(kubectl, namespace):
     assert len(eventually(lambda: len(found := waiting(kubectl, namespace, "follower")) == 3 and found)) == 3
     kubectl("-n", namespace, "apply", "-f", "-", stdin=deployment("leader", 1))
     followers = eventually(lambda: all(found := nodes_of(kubectl, namespace, "follower")) and found)
-    assert set(followers) == set(nodes_of(kubectl, namespace, "leader"))
+    eventually(lambda: set(followers) == set(nodes_of(kubectl, namespace, "leader")))
 
 
 def test_a_more_important_pod_makes_room(kubectl, namespace):
@@ -119,6 +122,7 @@ def plane_with_strategies(tmp_path):
         shutil.copyfile(BIN / library, plugins / library)
         (plugins / library).chmod(0o755)
     plane = ControlPlane(tmp_path, "--simulated-nodes", "3", "--plugin-dir", plugins).start()
+    eventually(lambda: has_settled(plane))
     yield plane, Kubectl(program, plane)
     if plane.process.poll() is None:
         plane.stop()

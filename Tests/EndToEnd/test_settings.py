@@ -7,19 +7,11 @@ import pytest
 
 from conftest import KUBECTLS, Kubectl
 from members import free_ports
-from plane import BIN, ControlPlane
+from plane import BIN, ControlPlane, make_key_and_certificate
 
 
 def serve(*flags):
     return subprocess.run([BIN / "martlet", "serve", *flags], capture_output=True, text=True, timeout=60)
-
-
-def make_key_and_certificate(folder, name):
-    key, certificate = folder / f"{name}.key", folder / f"{name}.crt"
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                    "-days", "2", "-subj", f"/CN={name}", "-addext", "subjectAltName=IP:127.0.0.1",
-                    "-keyout", key, "-out", certificate], check=True, capture_output=True)
-    return key, certificate
 
 
 @pytest.mark.parametrize("flag, value, said", [

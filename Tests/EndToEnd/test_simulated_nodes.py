@@ -7,6 +7,7 @@ import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import ControlPlane
+from production import is_populated
 
 PREFIX = "simulated.martlet.dev/"
 NEEDS_SECRET = {"env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}}]}
@@ -106,6 +107,7 @@ def test_the_simulated_nodes_user_cannot_read_what_the_checks_read(plane):
 
 def test_the_flag_makes_all_pods_strict(tmp_path):
     plane = ControlPlane(tmp_path, "--simulated-nodes", "1", "--simulated-strict").start()
+    eventually(lambda: is_populated(plane, "default"))
     kubectl = Kubectl(KUBECTLS["new"], plane)
     create(kubectl, "default", "web", {"volumeMounts": [{"name": "v", "mountPath": "/v"}]},
            volumes=[{"name": "v", "configMap": {"name": "settings"}}])

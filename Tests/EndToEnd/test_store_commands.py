@@ -196,7 +196,7 @@ def test_restore_into_three_members(backed_up, tmp_path):
     # It is a cluster like any other: one may be killed.
     members.planes[members.leader()].kill()
     alive = [plane for plane in members.planes if plane.process.poll() is None]
-    deadline = time.monotonic() + 30
+    deadline = time.monotonic() + 120
     while True:
         status, answer = ask(connect(alive[0]), "POST", COLLECTION, {"metadata": {"name": "newer"}})
         if status == 201:

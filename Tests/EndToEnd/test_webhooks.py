@@ -106,7 +106,7 @@ def test_objects_are_changed_and_refused(kubectl, namespace, webhooks, configure
     ("close", "EOF"),
 ])
 def test_webhooks_that_do_not_answer_fail_their_requests(kubectl, namespace, webhooks, configure, path, why):
-    configure("Validating", path, webhooks(path), timeoutSeconds=1)
+    configure("Validating", path, webhooks(path), timeoutSeconds=1 if path == "hang" else 30)
     failed = kubectl.run("create", "configmap", "x", "-n", namespace)
     assert failed.returncode == 1
     assert f'failed calling webhook "{path}.example.com": failed to call webhook: ' in failed.stderr

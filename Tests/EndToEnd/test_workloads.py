@@ -8,6 +8,7 @@ import time
 import pytest
 
 from conftest import CLIENTS, KUBECTLS, Kubectl, eventually
+from members import connect
 from plane import ControlPlane
 
 NODES = 3
@@ -184,11 +185,14 @@ def test_an_update_keeps_enough_pods_available_at_every_moment(kubectl, namespac
 
     # The history of all changes in between, each of which is a moment.
     start = before["metadata"]["resourceVersion"]
-    status, events = plane.curl(f"{path}?watch=1&timeoutSeconds=1&resourceVersion={start}")
-    assert status == 200
+    here("run", "end-of-history", "--image=example.com/main:1")
+    watch = connect(plane)
+    watch.request("GET", f"{path}?watch=1&resourceVersion={start}", headers={"Authorization": "Bearer admin-token"})
+    events = watch.getresponse()
+    assert events.status == 200
     pods = {pod["metadata"]["name"]: pod for pod in before["items"]}
     updated = set()
-    for event in map(json.loads, events.splitlines()):
+    for event in map(json.loads, events):
         pod = event["object"]
         if int(pod["metadata"]["resourceVersion"]) > after:
             break
@@ -204,6 +208,7 @@ def test_an_update_keeps_enough_pods_available_at_every_moment(kubectl, namespac
         assert len(lasting) <= wanted + surplus, f"{name}: {event['type']} {pod['metadata']['name']}"
         if pod["spec"]["containers"][0]["image"].endswith(":2"):
             updated.add(name)
+    watch.close()
     assert updated == set(PROMISES)
 
 

@@ -12,6 +12,7 @@ import subprocess
 import pytest
 
 from conftest import KUBECTLS, eventually
+from evidence import note_response, open_log
 from machine import Machine
 from members import free_ports
 from plane import BIN, CLIENTS, hand_over, ordinary_user
@@ -37,7 +38,7 @@ class Process:
         self.start()
 
     def start(self):
-        with open(self.log, "ab") as output:
+        with open_log(self.log) as output:
             self.process = subprocess.Popen(self.words, stdout=output, stderr=output, env=self.environment, **self.user)
 
     def revive(self):
@@ -121,6 +122,7 @@ class MixedCluster(Machine):
         connection.request(method, path, body and json.dumps(body), {"Content-Type": kind})
         response = connection.getresponse()
         text = response.read()
+        note_response(f"{method} {path}: {response.status}", text.decode(errors="replace"))
         return response.status, json.loads(text) if text.startswith(b"{") else text
 
     def must(self, method, path, body=None):
