@@ -377,7 +377,7 @@ targets += group(
         module("FakeAPI", uses: "APIClient APIErrors Kubernetes Wire"),
         module("LogTape", uses: "Raft StoreCore"),
         module("RaftChecks", uses: "Raft", simulating),
-        module("SchedulerScript", uses: "SchedulerEngine StrategyHost"),
+        module("SchedulerScript", uses: "CaseFiles SchedulerEngine StrategyHost"),
         module("SeededRandomness"),
         module("CrashPoints", uses: "Raft Replica SeededRandomness Store StoreCore"),
         module("StoreHistory", uses: "StoreCore"),
@@ -450,7 +450,7 @@ targets += group(
             "ControllersWithAPI",
             uses: """
                 API APIClient APIErrors Authentication Authorization Controllers FakeAPI InProcess Kubernetes Logging
-                PKI Registry Store Wire
+                PKI Registry SeededRandomness Store Wire
                 """),
         tests("Crashes", uses: "Crashes Posix"),
         tests("Discovery", uses: "Discovery Examples Kubernetes Wire"),

@@ -10,8 +10,9 @@ import Wire
     /// for the resource.
     @Test("say how much of a request is logged", arguments: try Case.load("decisions"))
     func decisions(_ example: Case) throws {
-        let policy = try Self.policy(example.script.filter { $0.verb != "request" })
-        let decisions = example.script.filter { $0.verb == "request" }.map { policy.decision(on: Self.request($0)) }
+        let script = example.script
+        let policy = try Self.policy(script.filter { $0.verb != "request" })
+        let decisions = script.filter { $0.verb == "request" }.map { policy.decision(on: Self.request($0)) }
         #expect(decisions.map(\.text) == example.expected)
     }
 

@@ -36,7 +36,7 @@ import Wire
     func costs(_ example: Case) throws {
         var variables: [String: CELValue] = [:]
         for (line, expected) in zip(example.script.map(\.text).dropFirst(), example.expected) {
-            let data = try #require(example.script.first).text.dropFirst(4)
+            let data = try #require(example.given.first).dropFirst(4)
             variables["x"] = try CELValue(Value(yaml: Array(data.utf8)))
             var cost = 0
             _ = try Program(line, in: Environment(variables: ["x": .dyn])).run(variables, cost: &cost)

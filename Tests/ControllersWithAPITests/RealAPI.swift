@@ -10,6 +10,7 @@ import Kubernetes
 import Logging
 import PKI
 import Registry
+import SeededRandomness
 import Store
 import Synchronization
 import Testing
@@ -41,11 +42,12 @@ final class RealAPI: Sendable {
         guard let range = ServiceRange("10.0.0.0/24") else {
             preconditionFailure("the range is well formed")
         }
+        let random = Mutex(SeededRandom(seed: 1))
         let registry = try Registry(
             store: store,
             environment: Registry.Environment(
                 now: { [time] in time.now }, makeUID: { UUID().uuidString.lowercased() },
-                random: { UInt64.random(in: .min ... .max) }, isTimeZone: { $0 == "UTC" }),
+                random: { random.withLock { $0.next() } }, isTimeZone: { $0 == "UTC" }),
             serviceRange: range, authorizer: Authorizer(),
             tokens: TokenRequests(issuer: "tests", audiences: ["tests"]) { _ in "a.b.c" }, optionalAPIs: optionalAPIs)
         server = APIServer(

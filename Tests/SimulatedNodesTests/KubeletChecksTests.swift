@@ -16,9 +16,8 @@ struct KubeletChecksTests {
         var sources = PodSources()
         var problems = StartChecks(pod: pod).problems(&sources)
         while let reference = sources.wanted.first {
-            let line = example.script.first {
-                $0.verb == reference.kind.rawValue.lowercased() && $0.name == reference.name
-            }
+            let start = "\(reference.kind.rawValue.lowercased()) \(reference.name) "
+            let line = example.given.first { "\($0) ".hasPrefix(start) }.map(Line.init)
             let content: PodSources.Content? = line.map {
                 .found(data: $0.settings.filter { $0.key != "binary" }, binaryKeys: Set($0.list("binary")))
             }

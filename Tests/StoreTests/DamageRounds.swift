@@ -1,3 +1,4 @@
+import SeededRandomness
 import Store
 import StoreCore
 import Testing
@@ -67,6 +68,9 @@ private struct DiskDamage {
     private var known: [String: String] = [:]
     private var revision = Revision.none
     private var written = 0
+    private var random = SeededRandom(seed: UInt64(DamageRounds.rounds))
+    /// The number of reads depends on timing, and must not change the other choices.
+    private var readRandom = SeededRandom(seed: 1)
 
     init(_ cluster: Cluster) { self.cluster = cluster }
 
@@ -74,8 +78,8 @@ private struct DiskDamage {
     mutating func write() async throws {
         for _ in 0..<5 {
             written += 1
-            let key = "k\(Int.random(in: 0..<80))"
-            let value = "\(written) " + String(repeating: "v", count: .random(in: 0..<1500))
+            let key = "k\(random.below(80))"
+            let value = "\(written) " + String(repeating: "v", count: random.below(1500))
             revision = try await put(key, value)
             known[key] = value
         }
@@ -99,11 +103,11 @@ private struct DiskDamage {
         try await cluster.becomeWhole()
         try await write()
         try await cluster.becomeWhole()
-        let (place, runs) = (Int.random(in: 0..<3), Bool.random())
+        let (place, runs) = (random.below(3), Bool.random(using: &random))
         guard let store = cluster.store(place) else { throw StoreError.closed }
         let (number, told) = (store.memberStatus?.me, cluster.damage.count)
         if !runs { cluster.stop(store) }
-        let target = try Target(in: cluster.scratches[place], runs: runs)
+        let target = try Target(in: cluster.scratches[place], runs: runs, using: &random)
         try cluster.scratches[place].flip(target.file, at: target.offset)
         let begun = ContinuousClock.now
         if runs {
@@ -137,7 +141,8 @@ private struct DiskDamage {
     /// Reads a key at some member, as it was at the newest revision.
     private mutating func read() async {
         await Task.yield()
-        guard let store = cluster.stores.randomElement(), let (key, value) = known.randomElement()
+        guard let store = cluster.stores.randomElement(using: &readRandom),
+            let (key, value) = known.randomElement(using: &readRandom)
         else { return }
         figures.reads += 1
         do throws(StoreError) {
@@ -171,19 +176,20 @@ private struct Target: CustomStringConvertible {
     var description: String { "byte \(offset) of \(file)" }
 
     /// Any byte of the log, each as likely as any other, or now and then of the identity.
-    init(in scratch: Scratch, runs: Bool) throws {
-        let names = try scratch.names()
+    init(in scratch: Scratch, runs: Bool, using random: inout SeededRandom) throws {
+        let names = try scratch.names().sorted()
         let segments = names.filter { $0.hasSuffix(".log") && !$0.hasPrefix("damaged") }
-        if !runs, Int.random(in: 0..<20) == 0,
+        if !runs, random.below(20) == 0,
             let name = names.filter({ $0.hasPrefix("member") })
-                .randomElement()
+                .randomElement(using: &random)
         {
             (file, isMeaningless) = (name, false)
-            offset = .random(in: 0..<(try scratch.bytes(name).count))
+            offset = random.below(try scratch.bytes(name).count)
             return
         }
-        file = try #require(segments.randomElement())
-        offset = .random(in: 0..<(try scratch.bytes(file).count))
+        try #require(!segments.isEmpty)
+        file = random.pick(segments)
+        offset = random.below(try scratch.bytes(file).count)
         let records = try LogFilesOnDisk(scratch).records
         let name = file
         let end = records.last { $0.file == name }?.end ?? SegmentHeader.byteCount

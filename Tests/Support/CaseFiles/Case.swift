@@ -1,4 +1,5 @@
 import Foundation
+import Testing
 
 /// One test case: the input, and the expected output.
 public struct Case: Sendable, CustomStringConvertible {
@@ -8,7 +9,7 @@ public struct Case: Sendable, CustomStringConvertible {
     public let expected: [String]
 
     public var description: String { title }
-    /// The input as commands.
+    /// The input as commands. Each call makes new lines, whose settings must all be read.
     public var script: [Line] { given.map(Line.init) }
 
     /// Reads Cases/`name`.txt beside the calling test. A case is a title marked by `#`, the input, a line `----`, and the
@@ -46,22 +47,33 @@ public struct CaseError: Error {
     let text: String
 }
 
-/// A line of a script: words, and settings `key=value`.
+/// A line of a script: words, and settings `key=value`. A setting that is never read fails the test.
 public struct Line: Sendable {
-    /// The unchanged line.
-    public let text: String
+    let source: String
     public let words: [String]
-    public let settings: [String: String]
+    private let pairs: [(key: String, value: String)]
+    private let unread: UnreadSettings
 
     public init(_ text: String) {
-        self.text = text
+        source = text
         let parts = text.split(separator: " ").map(String.init)
         words = parts.filter { !$0.contains("=") }
-        let pairs = parts.filter { $0.contains("=") }.map { part in
+        pairs = parts.filter { $0.contains("=") }.map { part in
             let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             return (String(pair[0]), String(pair[1]))
         }
-        settings = Dictionary(pairs) { _, last in last }
+        unread = UnreadSettings(pairs.map(\.key), line: text)
+    }
+
+    /// The unchanged line. The caller interprets all of it.
+    public var text: String {
+        unread.removeAll()
+        return source
+    }
+
+    /// All settings. The caller rejects those that it does not know.
+    public var settings: [String: String] {
+        Dictionary(pairs.map { ($0.key, self[$0.key] ?? "") }) { _, last in last }
     }
 
     /// The first word, which is the command.
@@ -70,10 +82,22 @@ public struct Line: Sendable {
     public var name: String { words.count > 1 ? words[1] : "" }
     /// Whether the line contains a word.
     public func says(_ word: String) -> Bool { words.contains(word) }
-    public subscript(key: String) -> String? { settings[key] }
-    public func int(_ key: String) -> Int? { settings[key].flatMap { Int($0) } }
+
+    public subscript(key: String) -> String? {
+        unread.remove(key)
+        let found = pairs.filter { $0.key == key }
+        if found.count > 1 { Issue.record("`\(key)` is repeated in `\(source)`: keep one") }
+        return found.last?.value
+    }
+
+    public func int(_ key: String) -> Int? {
+        guard let value = self[key] else { return nil }
+        if Int(value) == nil { Issue.record("`\(key)` in `\(source)` must be an integer") }
+        return Int(value)
+    }
+
     /// The parts of a setting `key=a,b,c`.
     public func list(_ key: String) -> [String] {
-        (settings[key] ?? "").split(separator: ",").map(String.init)
+        (self[key] ?? "").split(separator: ",").map(String.init)
     }
 }

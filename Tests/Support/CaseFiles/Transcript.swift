@@ -24,7 +24,7 @@ public struct Transcript: Sendable {
         var text: String {
             switch self {
             case .text(let text): text
-            case .command(let command): command.line.text
+            case .command(let command): command.line.source
             }
         }
     }

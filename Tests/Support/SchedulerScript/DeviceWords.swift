@@ -85,7 +85,7 @@ extension Words {
                     let parts = text.split(separator: "/", maxSplits: 1).map(String.init)
                     return DeviceRequest(parts[0], try parts[1].split(separator: "|").map(Self.choice))
                 }, constraints: constraints))
-        claim.isBeingDeleted = flags.contains("deleting")
+        claim.isBeingDeleted = says("deleting")
         claim.users = Set(list("users"))
         return claim
     }

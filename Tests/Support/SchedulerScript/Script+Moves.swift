@@ -75,8 +75,8 @@ extension Words {
             "runs-once": .runsOnce,
         ]
         var mobility = PodMobility()
-        mobility.anchor = flags.compactMap { anchors[$0] }.first
-        mobility.isReady = flags.contains("ready")
+        mobility.anchor = anchors.first { says($0.key) }?.value
+        mobility.isReady = says("ready")
         mobility.ownerKind = all("kind").last ?? ""
         return mobility
     }

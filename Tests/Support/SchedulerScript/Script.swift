@@ -1,3 +1,4 @@
+import CaseFiles
 import SchedulerEngine
 public import StrategyHost
 
@@ -175,7 +176,8 @@ func podName(_ text: some StringProtocol) -> PodName {
 /// One line of a script, parsed as a description.
 struct Words {
     let name: String
-    let flags: Set<String>
+    private let flags: Set<String>
+    private let unread: UnreadSettings
     private let values: [(key: String, value: String)]
 
     init(_ words: [String]) {
@@ -185,10 +187,17 @@ struct Words {
             let split = word.firstIndex(of: "=") ?? word.endIndex
             return (String(word[..<split]), String(word[word.index(after: split)...]))
         }
+        unread = UnreadSettings(flags.union(values.map { "\($0.key)=" }), line: words.joined(separator: " "))
+    }
+
+    func says(_ flag: String) -> Bool {
+        unread.remove(flag)
+        return flags.contains(flag)
     }
 
     func all(_ key: String) -> [String] {
-        values.filter { $0.key == key }.map(\.value)
+        unread.remove("\(key)=")
+        return values.filter { $0.key == key }.map(\.value)
     }
 
     func amount(_ key: String, _ unit: Int64 = 1) throws -> Int64? {
@@ -234,9 +243,9 @@ struct Words {
         }
         var node = NodeDescription(
             name: name, labels: Labels(host + zone + labels("label")), taints: taints,
-            isUnschedulable: flags.contains("cordoned"),
+            isUnschedulable: says("cordoned"),
             allocatable: try amounts(try amount("pods") ?? 110), features: Set(all("feature")))
-        node.isOptedOut = flags.contains("opted-out")
+        node.isOptedOut = says("opted-out")
         return node
     }
 
@@ -251,13 +260,13 @@ struct Words {
             labels: labels, nodeName: all("node").last,
             schedulerName: all("scheduler").last ?? "default-scheduler",
             priority: Int32(try amount("priority") ?? 0),
-            mayPreempt: !flags.contains("never-preempts"),
+            mayPreempt: !says("never-preempts"),
             createdAtSeconds: try amount("created") ?? 0, startedAtSeconds: try amount("started"),
-            nominatedNode: all("nominated").last, isGated: flags.contains("gated"),
-            isTerminating: flags.contains("terminating") || flags.contains("preempted"),
-            isPreempted: flags.contains("preempted"), isFinished: flags.contains("finished"), demand: demand,
+            nominatedNode: all("nominated").last, isGated: says("gated"),
+            isTerminating: says("terminating") || says("preempted"),
+            isPreempted: says("preempted"), isFinished: says("finished"), demand: demand,
             requests: PodRequests(containers: [container]), hostPorts: try ports(),
-            owner: all("owner").last, isReplica: flags.contains("replica"),
+            owner: all("owner").last, isReplica: says("replica"),
             interPodRules: InterPodRules(
                 affinity: try all("affinity").map(affinityTerm),
                 antiAffinity: try all("anti-affinity").map(affinityTerm),
