@@ -437,6 +437,7 @@ targets += group(
             "Bulk",
             uses: "API APIErrors Authentication Authorization Bulk CaseFiles GRPC Kubernetes Registry Wire",
             data: ["Cases"]),
+        tests("CaseFiles", uses: "CaseFiles"),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),
         tests("ControlPlane", uses: "ControlPlane Joining Logging PKI Posix Store TemporaryFiles Wire"),

@@ -28,6 +28,8 @@ def pytest_configure(config):
     # The backtrace of a crash takes so long in a debug build that it looks like a hang.
     os.environ["SWIFT_BACKTRACE"] = "enable=no"
     os.environ["KUBERC"] = "off"
+    # kubectl spends up to a quarter of its CPU time on garbage collection.
+    os.environ["GOGC"] = "300"
 
 
 @pytest.hookimpl(wrapper=True)

@@ -28,10 +28,13 @@ def audited(folder, resource, name):
 
     def find():
         events = map(json.loads, (folder / "audit.log").read_bytes().split(b"\n")[:-1])
-        wanted = {"resource": resource, "name": name}.items()
-        return [one for one in events if one["verb"] == "create" and wanted <= one.get("objectRef", {}).items()]
+        for event in events:
+            target = [event.get("objectRef", {}).get(key) for key in ("resource", "name", "subresource")]
+            if event["verb"] == "create" and target == [resource, name, None]:
+                return event
+        return None
 
-    return eventually(find)[-1]
+    return eventually(find)
 
 
 def check_secrets(kubectl, folder, store):

@@ -56,7 +56,7 @@ def configmaps(plane):
 def watch_status(plane, version):
     """What a watch from a version of old is told: its status, or that of its first event."""
     connection = connect(plane)
-    connection.request("GET", f"{COLLECTION}?watch=true&resourceVersion={version}&timeoutSeconds=2",
+    connection.request("GET", f"{COLLECTION}?watch=true&resourceVersion={version}&timeoutSeconds=50",
                        headers={"Authorization": "Bearer admin-token"})
     answer = connection.getresponse()
     if answer.status != 200:
