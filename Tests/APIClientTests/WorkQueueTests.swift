@@ -15,6 +15,17 @@ struct WorkQueueTests {
         #expect(queue.next(now: .zero) == nil)
     }
 
+    @Test("takes turns among namespaces")
+    func turns() {
+        var queue = WorkQueue<ObjectKey>()
+        for name in ["a1", "a2", "a3", "a4", "b1", "b2", "c1"] {
+            queue.add(ObjectKey(namespace: String(name.prefix(1)), name: name))
+        }
+        #expect(queue.depth == 7)
+        let names = (0..<8).compactMap { _ in queue.next(now: .zero)?.name }
+        #expect(names == ["a1", "b1", "c1", "a2", "b2", "a3", "a4"])
+    }
+
     @Test("gives out a key again only after the work on it has ended")
     mutating func atWork() {
         queue.add("a")

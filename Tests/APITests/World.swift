@@ -195,7 +195,7 @@ struct Call: Sendable {
         return call
     }
 
-    fileprivate var request: APIRequest {
+    var request: APIRequest {
         let body = Array(body.utf8)
         var request = APIRequest(
             method: method, target: target, headers: HeaderFields(headers.map { ($0.key, $0.value) }),

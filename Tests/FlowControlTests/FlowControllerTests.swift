@@ -135,6 +135,22 @@ struct FlowControllerTests {
         #expect(controller.pages.map(\.name) == ["catch-all", "exempt", "new"])
     }
 
+    @Test("leaves a seat to a level that may lend all, whatever exempt requests have used")
+    func lastSeat() async {
+        let controller = FlowController(serverSeats: 4)
+        let lender = PriorityLevel(name: "lender", uid: "", limit: .limited(nil), shares: 10, lendablePercent: 100)
+        controller.use([schema("all", "lender", subjects: [.everyone])], [lender])
+        var exempt: [Admission] = []
+        for _ in 0..<20 {
+            exempt.append(await controller.admit(get("pods", by: "root", "system:masters"), waitNanosecondsMax: 0))
+        }
+        controller.adjust()
+        if case .refused = await controller.admit(get("pods", by: "alice"), waitNanosecondsMax: 0).result {
+            Issue.record("the level has no seat")
+        }
+        #expect(exempt.allSatisfy { $0.isExempt })
+    }
+
     @Test("goes by what requests cost")
     func estimates() {
         typealias Stored = WorkEstimate.StoredObjects

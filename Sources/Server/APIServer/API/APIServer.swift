@@ -15,7 +15,8 @@ public final class APIServer: Sendable {
     let metrics: Metrics
     let limits: RequestLimits
     let longRequests: LongRequests
-    let responseMemory = ResponseMemory()
+    let responseMemory: UserPool = UserPool(ResponseDelivery.limits)
+    let uploadMemory: UserPool = UserPool(SlowUpload.limits)
     let operatorPaths: (any OperatorPaths)?
     let forwarding: ForwardingSettings
     /// Nil if requests are not logged.
@@ -78,13 +79,14 @@ extension APIServer {
             response = ResponseEncoder.encode(error, accept: request.header("accept"))
         }
         if let warning = request.credentials.warning { response.warn(warning) }
-        if let admission = context.admission { response.add(admission) }
+        if let admission = context.place?.admission { response.add(admission) }
         let audit = context.request.audit
         response.addCommonHeaders {
             let asked = request.headers.values("audit-id").first ?? ""
             return asked.isEmpty ? audit?.id ?? registry.environment.makeUID() : asked
         }
         if request.wantsIndentation(context.query) { response.indent() }
+        if let place = context.place.take() { response.charge(to: responseMemory, place) }
         response.isForUnauthenticated = ["", UserInfo.Name.anonymous].contains(context.caller.name)
         response.hold(metrics.observe(requestClass(of: context), code: response.status, since: arrival))
         // The audit log may wait for its webhook.
@@ -97,16 +99,19 @@ extension APIServer {
     private func responseOrRefusal(to context: inout RequestContext) async throws(APIError) -> APIResponse {
         context.caller = try await identity(of: context.request)  // 401
         observeCertificate(of: context.request.credentials)
-        let place = await admit(context.target, by: context.caller, context.query)
-        context.slot = place.slot
-        context.admission = place.admission
-        if let seconds = place.retryAfterSeconds {  // 429
+        context.place = await admit(context.target, by: context.caller, context.query)
+        context.slot = context.place?.slot
+        if let upload = context.request.upload, let slow = context.place.map(slowUpload) {
+            context.request.body = { () async throws(APIError) in try await upload(slow) }
+        }
+        if let seconds = context.place?.retryAfterSeconds {  // 429
             metrics.recordTermination(requestClass(of: context), code: 429)
             return .refusal(retryAfterSeconds: seconds)
         }
         try await authorize(context.target, context.caller, context.request.audit?.ifLogged, context.slot)  // 403
         var response = try await response(to: &context)
         if context.target.verb == "watch" || context.target.subresource == "log" {
+            if let place = context.place { response.chargeWatch(to: responseMemory, place) }
             response = try response.overWebSocket(context.request, context.target)
         }
         if let slot = context.slot { response.hold(slot) }
@@ -129,6 +134,7 @@ extension APIServer {
         case .remote(let api):
             // The other server does the work, and may itself wait for requests to this one.
             context.slot?.release()
+            context.place?.reservation = nil
             return await forward(context, to: api)
         case .health: return health(context.target, context.query)
         case .debuggingPage(let page): return try show(page, context.target, context.request)
@@ -181,17 +187,14 @@ extension APIServer {
             return response
         }
         let encoder = ResponseEncoder(form: form, operation: operation, now: registry.environment.now)
-        guard outcome.isLong else {
-            let response = try encoder.encode(outcome)  // 500
-            if case .watch(let feed) = response.body { feed.limit(by: responseMemory) }
-            return response
-        }
-        try await responseMemory.waitForSpace()  // 504
+        guard outcome.isLong else { return try encoder.encode(outcome) }  // 500
         var response =
             operation.verb == .get
             ? try await longRequests.run { () throws(APIError) in try encoder.encode(outcome) }
             : try encoder.encode(outcome)
-        response.limit(by: responseMemory, longRequests)
+        if case .stream(let write) = response.body {
+            response.body = .stream { [longRequests] body in try await longRequests.run { try await write(body) } }
+        }
         return response
     }
 

@@ -8,8 +8,7 @@ import Wire
 
 extension BulkService {
     /// Sends the selected objects and then their changes, or the changes since the client's last position.
-    func follow(_ call: GRPCCall) async throws(GRPCStatus) {
-        let caller = try await caller(of: call)
+    func follow(_ call: GRPCCall, by caller: UserInfo) async throws(GRPCStatus) {
         let request = try Self.selectionRequest(try await call.onlyMessage())
         let resources = try SelectedResource.all(of: request)
         let position = try FollowPosition(request.resourceVersion, count: resources.count)

@@ -1,5 +1,6 @@
 import API
 import APIErrors
+import Authentication
 import GRPC
 import Registry
 import StoreCore
@@ -7,8 +8,7 @@ import Threads
 
 extension BulkService {
     /// Sends the selected objects at one revision.
-    func read(_ call: GRPCCall) async throws(GRPCStatus) {
-        let caller = try await caller(of: call)
+    func read(_ call: GRPCCall, by caller: UserInfo) async throws(GRPCStatus) {
         let request = try Self.selectionRequest(try await call.onlyMessage())
         let resources = try SelectedResource.all(of: request)
         var revision = request.resourceVersion
@@ -19,6 +19,7 @@ extension BulkService {
             revision = "\(list.revision)"
             var pages = list.pages
             while let page = try Self.nextPage(&pages) {
+                if Task.isCancelled { throw GRPCStatus(.unavailable, "the server is stopping: call again") }
                 for object in page {
                     if let full = try objects.add(object, of: resource.selection) {
                         try await call.send(full.adding(revision), holding: response)

@@ -4,8 +4,7 @@ import Transport
 
 extension BulkService {
     /// Executes one batch, and responds with one message.
-    func write(_ call: GRPCCall) async throws(GRPCStatus) {
-        let caller = try await caller(of: call)
+    func write(_ call: GRPCCall, by caller: UserInfo) async throws(GRPCStatus) {
         let message = try await call.onlyMessage()
         let batch = try Self.batch(message)
         let (events, inbox) = AsyncStream<BatchRunner.Event>.makeStream()
@@ -14,13 +13,13 @@ extension BulkService {
         }
         inbox.yield(.received(batch, bytes: message.count, caller))
         inbox.yield(.ended)
-        try await Task { await runner.result(events, inbox) }.value.get()
+        let running = Task { await runner.result(events, inbox) }
+        call.whenAbandoned { running.cancel() }
+        try await running.value.get()
     }
 
     /// Executes batches as they arrive, and responds to each when it is finished.
     func submit(_ call: GRPCCall) async throws(GRPCStatus) {
-        // Refuses the call before anything is read.
-        _ = try await caller(of: call)
         let (events, inbox) = AsyncStream<BatchRunner.Event>.makeStream()
         let (permits, permit) = AsyncStream<Void>.makeStream()
         let runner = runner(for: call, read: { permit.yield() }) { result throws(GRPCStatus) in
@@ -30,6 +29,7 @@ extension BulkService {
             defer { permit.finish() }
             return await runner.result(events, inbox)
         }
+        call.whenAbandoned { running.cancel() }
         var end: GRPCStatus?
         do throws(GRPCStatus) {
             var messages = call.messages
@@ -72,6 +72,10 @@ extension BatchRunner {
     func result(
         _ events: AsyncStream<Event>, _ inbox: AsyncStream<Event>.Continuation
     ) async -> Result<Void, GRPCStatus> {
-        do throws(GRPCStatus) { return .success(try await run(events, inbox)) } catch { return .failure(error) }
+        await withDiscardingTaskGroup(returning: Result<Void, GRPCStatus>.self) { tasks in
+            do throws(GRPCStatus) { return .success(try await run(events, inbox, &tasks)) } catch {
+                return .failure(error)
+            }
+        }
     }
 }

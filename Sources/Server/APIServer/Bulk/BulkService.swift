@@ -24,6 +24,9 @@ public struct BulkService: Sendable {
     let authenticate: Authenticate
     let limits = OperationSchedule.Limits()
     let running = OperationLimit()
+    /// The open calls. Each holds a few messages at most, so this also limits a user's memory.
+    private let calls: UserPool = UserPool(
+        UserLedger.Limits(userMax: 128, tenantMax: 160, scarceFrom: 128, guaranteed: 4))
 
     public init(server: APIServer, authenticate: @escaping Authenticate) {
         (self.server, self.authenticate) = (server, authenticate)
@@ -33,13 +36,29 @@ public struct BulkService: Sendable {
         GRPCService(
             Self.name,
             [
-                "Write": GRPCMethod { call throws(GRPCStatus) in try await write(call) },
-                "Submit": GRPCMethod(
+                "Write": method { call, caller throws(GRPCStatus) in try await write(call, by: caller) },
+                "Submit": method(
                     initialMetadata: ["martlet-operations-in-flight": "\(limits.unansweredMax)"]
-                ) { call throws(GRPCStatus) in try await submit(call) },
-                "Read": GRPCMethod { call throws(GRPCStatus) in try await read(call) },
-                "Follow": GRPCMethod { call throws(GRPCStatus) in try await follow(call) },
+                ) { call, _ throws(GRPCStatus) in try await submit(call) },
+                "Read": method { call, caller throws(GRPCStatus) in try await read(call, by: caller) },
+                "Follow": method { call, caller throws(GRPCStatus) in try await follow(call, by: caller) },
             ])
+    }
+
+    /// Returns a method whose calls are authenticated and counted before anything is read.
+    private func method(
+        initialMetadata: HTTPHeaders = [:],
+        _ run: @escaping @Sendable (GRPCCall, UserInfo) async throws(GRPCStatus) -> Void
+    ) -> GRPCMethod {
+        GRPCMethod(initialMetadata: initialMetadata, limitsCalls: true) { call throws(GRPCStatus) in
+            let user = try await caller(of: call)
+            let account = UserAccount(user: user.name, isExempt: user.groups.contains(UserInfo.Group.masters))
+            guard let share = calls.take(1, for: account) else {
+                throw GRPCStatus(.resourceExhausted, "this user has too many open calls: close some, and call again")
+            }
+            defer { extendLifetime(share) }
+            try await run(call, user)
+        }
     }
 
     /// - Throws: UNAUTHENTICATED, or PERMISSION_DENIED for an impersonation that is not allowed.

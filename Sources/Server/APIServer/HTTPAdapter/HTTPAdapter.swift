@@ -24,8 +24,8 @@ struct HTTPAdapter: RequestHandler {
         for head in known.heads {
             guard let (name, path) = head.match(request), server.isCurrent(head.prepared) else { continue }
             return HTTPResponse(
-                await server.respond(to: head.prepared, name: name, path: path) { () async throws(APIError) in
-                    try await Self.collect(request.body)
+                await server.respond(to: head.prepared, name: name, path: path) { slow async throws(APIError) in
+                    try await Self.collect(request.body) { slow.begin(bytes: $0) }
                 })
         }
         return await respond(toUnprepared: request, known)
@@ -39,6 +39,11 @@ struct HTTPAdapter: RequestHandler {
             method: request.method.name, target: request.target, headers: request.headers,
             credentials: Credentials(request.headers, request.connection, frontProxies),
             body: { [body = request.body] () async throws(APIError) in try await Self.collect(body) })
+        if !request.body.isEmpty {
+            asked.upload = { [body = request.body] slow async throws(APIError) in
+                try await Self.collect(body) { slow.begin(bytes: $0) }
+            }
+        }
         asked.stream = { ClientStream(request) }
         asked.remoteAddress = request.connection.remoteAddress
         let response = await server.respond(to: asked)
@@ -51,11 +56,15 @@ struct HTTPAdapter: RequestHandler {
         return HTTPResponse(response)
     }
 
-    private static func collect(_ body: RequestBody) async throws(APIError) -> [UInt8] {
-        do throws(RequestBodyError) { return try await body.collect(upTo: bodyBytesMax) } catch {
+    private static func collect(
+        _ body: RequestBody, whenSlow: RequestBody.SlowHandler? = nil
+    ) async throws(APIError) -> [UInt8] {
+        do throws(RequestBodyError) { return try await body.collect(upTo: bodyBytesMax, whenSlow: whenSlow) } catch {
             switch error {
             case .tooLarge(let bytesMax): throw .requestEntityTooLarge(bytesMax: bytesMax)
             case .disconnected: throw .badRequest("the request's body ended early")
+            case .tooSlow:
+                throw .tooManyRequests("too many request bodies of this user arrive slowly: send fewer at a time")
             }
         }
     }
@@ -69,6 +78,11 @@ struct HTTPAdapter: RequestHandler {
 }
 
 extension HTTPHeaders: RequestHeaders {}
+
+extension ResponseDelivery: ResponseObserver {
+    /// The memory is released with this object.
+    package func clientIsGone() {}
+}
 
 extension HTTPRequest {
     fileprivate var query: QueryParameters {
@@ -163,7 +177,7 @@ extension HTTPResponse {
             isCompressible: answer.isCompressible)
         isLongRunning = answer.isLongRunning
         isLastOverHTTP2 = answer.isForUnauthenticated
-        attachment = answer.memoryShare
+        observer = answer.delivery
     }
 }
 

@@ -30,7 +30,7 @@ package struct RequestRouter: RequestHandler {
 }
 
 extension GRPCServer {
-    /// Concurrent calls of all clients.
+    /// Concurrent health and reflection calls of all clients.
     private static let callsMax = 128
 
     /// The services on the API's port.

@@ -14,6 +14,8 @@ public struct Admission: Sendable {
 
     /// The UID of the flow schema that the request matches.
     public var schemaUID: String { route.schema.uid }
+    /// Whether its priority level has no limit.
+    public var isExempt: Bool { route.level.isExempt }
     /// The UID of its priority level.
     public var levelUID: String { route.level.uid }
 }

@@ -134,7 +134,9 @@ extension FlowController.State {
         fairFraction = fraction
         for (var level, share) in zip(all, shares) {
             level.share = share
-            level.gate.limit(to: share.seats, serverSeats: serverSeats)
+            // Without a seat, the level's requests would wait for a later period even while the server is idle.
+            if !level.settings.isExempt, level.bounds.nominal > 0 { level.share.seats = max(1, share.seats) }
+            level.gate.limit(to: level.share.seats, serverSeats: serverSeats)
             levels[level.settings.name] = level
         }
     }

@@ -10,9 +10,14 @@ public struct GRPCCall: Sendable {
     let writer: any ResponseWriter
     /// Whether messages are compressed that are large enough.
     let usesGzip: Bool
+    let abandonment: CallAbandonment
 
     /// Smaller messages are not compressed.
     private static let gzipBytesMin = 1_024
+
+    /// Calls `handler` when the client has disconnected or its deadline has passed, but not when the server begins to
+    /// stop.
+    public func whenAbandoned(_ handler: @escaping @Sendable () -> Void) { abandonment.notify(handler) }
 
     /// Sends a message, and returns when the client can receive more.
     ///

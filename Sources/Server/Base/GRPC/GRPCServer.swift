@@ -5,15 +5,18 @@ public import Transport
 public struct GRPCMethod: Sendable {
     /// Header fields of every response.
     let initialMetadata: HTTPHeaders
+    /// Whether the method limits the number of its calls itself. They do not count towards the server's limit then.
+    let limitsCalls: Bool
     let run: @Sendable (GRPCCall) async throws(GRPCStatus) -> Void
 
     /// - Parameter run: Reads the client's messages and responds. Returns after the last message. Its task is cancelled
     ///   when the client disconnects, at the client's deadline, and when the server stops.
     public init(
-        initialMetadata: HTTPHeaders = [:],
+        initialMetadata: HTTPHeaders = [:], limitsCalls: Bool = false,
         run: @escaping @Sendable (GRPCCall) async throws(GRPCStatus) -> Void
     ) {
         self.initialMetadata = initialMetadata
+        self.limitsCalls = limitsCalls
         self.run = run
     }
 }
@@ -79,17 +82,20 @@ public final class GRPCServer: Sendable {
         if usesGzip { headers.add("grpc-encoding", "gzip") }
         let messages = GRPCMessages(
             request.body, isGzip: encoding == "gzip", messageBytesMax: Self.messageBytesMax)
-        return HTTPResponse(
+        let abandonment = CallAbandonment()
+        var response = HTTPResponse(
             status: 200, headers: headers,
             body: .streamWithTrailers { [self, timeout] writer in
                 let call = GRPCCall(
                     metadata: request.headers, connection: request.connection, messages: messages,
-                    writer: writer, usesGzip: usesGzip)
+                    writer: writer, usesGzip: usesGzip, abandonment: abandonment)
                 // Away from the event loop, which serves other connections too.
                 return await withTaskExecutorPreference(globalConcurrentExecutor) {
                     await self.run(method, call, within: timeout).trailers
                 }
             })
+        response.observer = abandonment
+        return response
     }
 
     /// - Throws: UNIMPLEMENTED for a method that does not exist.
@@ -108,8 +114,9 @@ public final class GRPCServer: Sendable {
     }
 
     private func run(_ method: GRPCMethod, _ call: GRPCCall, within timeout: Duration?) async -> GRPCStatus {
-        defer { callCount.subtract(1, ordering: .relaxed) }
-        guard callCount.add(1, ordering: .relaxed).newValue <= callsMax else {
+        let count = method.limitsCalls ? 0 : 1
+        defer { callCount.subtract(count, ordering: .relaxed) }
+        guard method.limitsCalls || callCount.add(count, ordering: .relaxed).newValue <= callsMax else {
             return GRPCStatus(.resourceExhausted, "\(callsMax) calls are open, which is the limit")
         }
         guard let timeout else { return await Self.status(of: method, call) }
@@ -120,6 +127,7 @@ public final class GRPCServer: Sendable {
                 return GRPCStatus(.deadlineExceeded, "the client's deadline of \(timeout) has passed")
             }
             let first = await group.next()
+            if first?.code == .deadlineExceeded { call.abandonment.clientIsGone() }
             group.cancelAll()
             return first ?? .disconnected
         }

@@ -15,7 +15,7 @@ public struct GarbageCollector: Controller {
 
     private let context: ControllerContext
     private let state = GraphState()
-    private let tasks: Workers<OwnerGraph.Task>
+    private let tasks: Workers<QueuedTask>
 
     public init(_ context: ControllerContext) {
         self.context = context
@@ -34,7 +34,7 @@ public struct GarbageCollector: Controller {
                         areKindsKnown.open()
                         continue
                     }
-                    for task in state.setKind(types, name) { tasks.add(task) }
+                    for task in state.setKind(types, name) { tasks.add(state.queued(task)) }
                     followers.set(name, types.first { $0.serves("list", "watch", "delete") }, followCustom)
                 }
             }
@@ -70,7 +70,7 @@ public struct GarbageCollector: Controller {
             ResourceAddress(type), client: context.client, time: context.time,
             logger: context.logger)
         await reflector.runIfServed { effect throws(APIError) in
-            for task in try state.apply(effect, type) { tasks.add(task) }
+            for task in try state.apply(effect, type) { tasks.add(state.queued(task)) }
             if case .page(_, _, completesAt: nil) = effect { return }
             isComplete.open()
         }
@@ -81,7 +81,7 @@ public struct GarbageCollector: Controller {
         while true {
             await follow(type, isComplete)
             // The type is not served, so its objects are gone. An extension API server may come back with them.
-            for task in state.forget(type) { tasks.add(task) }
+            for task in state.forget(type) { tasks.add(state.queued(task)) }
             do { try await context.time.sleep(for: Self.firstListsMax) } catch { return }
         }
     }
@@ -100,9 +100,9 @@ public struct GarbageCollector: Controller {
 
     // MARK: Carrying out
 
-    private func work(on task: OwnerGraph.Task) async -> Workers<OwnerGraph.Task>.Outcome {
+    private func work(on queued: QueuedTask) async -> Workers<QueuedTask>.Outcome {
         do throws(APIError) {
-            switch task {
+            switch queued.task {
             case .examine(let uid): try await examine(uid)
             case .orphan(let uid): try await leaveOrphans(uid)
             }
@@ -141,7 +141,7 @@ public struct GarbageCollector: Controller {
                 return try await change(node, uid) { object in
                     object.objectMeta.finalizers.removeAll { $0 == OwnerGraph.Node.foreground }
                 }
-            case .examine(let dependent): return tasks.add(.examine(dependent))
+            case .examine(let dependent): return tasks.add(state.queued(.examine(dependent)))
             }
         }
     }
@@ -293,10 +293,22 @@ private final class GraphState: Sendable {
         }
     }
 
+    func queued(_ task: OwnerGraph.Task) -> QueuedTask {
+        QueuedTask(task: task, queueNamespace: graph.withLock { $0.node(task.subject.name)?.key.namespace ?? "" })
+    }
+
     func markAbsent(_ owner: OwnerAddress) { graph.withLock { $0.markAbsent(owner) } }
 }
 
-extension OwnerGraph.Task: WorkKey {
+/// A task with the namespace of its object.
+private struct QueuedTask: WorkKey {
+    let task: OwnerGraph.Task
+    let queueNamespace: String
+
+    var subject: ObjectKey { task.subject }
+}
+
+extension OwnerGraph.Task {
     var subject: ObjectKey {
         switch self {
         case .examine(let uid), .orphan(let uid): ObjectKey(name: uid)

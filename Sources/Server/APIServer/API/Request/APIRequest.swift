@@ -21,6 +21,8 @@ public struct APIRequest: Sendable {
     public var stream: @Sendable () -> ClientStream? = { nil }
     /// Returns the whole body, or throws why there is none. Called only if the operation reads a body.
     public var body: @Sendable () async throws(APIError) -> [UInt8]
+    /// Replaces ``body`` once the request has seats, if the body may still be arriving.
+    package var upload: (@Sendable (SlowUpload) async throws(APIError) -> [UInt8])?
 
     public init(
         method: String, target: String, headers: any RequestHeaders, credentials: Credentials,
@@ -87,8 +89,8 @@ public struct APIResponse: Sendable {
     public var isForUnauthenticated = false
     /// Whether another server wrote the body, which is passed on unchanged.
     public var isForwarded = false
-    /// To release when the client has received the body. Nil for a small or streamed one.
-    public internal(set) var memoryShare: (any Sendable)?
+    /// To release when the client has received the body. Nil for a small one.
+    package internal(set) var delivery: ResponseDelivery?
 
     public init(
         status: Int, contentType: String, headers: [(name: String, value: String)] = [], body: Body

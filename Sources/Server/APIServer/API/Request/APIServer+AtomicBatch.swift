@@ -45,6 +45,7 @@ extension APIServer {
         do throws(APIError) {
             try await registry.confirmNewest()
             for (index, request) in requests.enumerated() {
+                if Task.isCancelled { throw .timeout() }
                 let result = await execute(request, in: batch)
                 if case .failure(let error) = result.result {
                     _ = await response(to: result)

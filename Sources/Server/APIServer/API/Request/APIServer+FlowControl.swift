@@ -4,6 +4,7 @@ import Authorization
 import FlowControl
 import Kubernetes
 import Registry
+import Timeouts
 import Wire
 
 extension Seats: RequestSlot {}
@@ -22,29 +23,62 @@ private final class WatchSlot: RequestSlot {
 
 /// The place of an HTTP request among those in flight.
 struct RequestPlace {
+    let account: UserAccount
     /// Nil for a request that does not count, or is refused.
     var slot: (any RequestSlot)?
     /// What priority and fairness decided; nil for a request that does not count.
     var admission: Admission?
     /// Nil unless the request is refused.
     var retryAfterSeconds: Int?
+    /// The memory of the response, until its size is known.
+    var reservation: UserPool.Share?
 }
 
 extension APIServer {
     /// Returns when a request may be executed, or is refused.
+    ///
+    /// Lists and watches also need response memory, as do all requests of a user that is far above its limit. A request
+    /// waits for memory without seats, and then queues for seats again.
     func admit(_ target: RequestTarget, by caller: UserInfo, _ query: QueryParameters) async -> RequestPlace {
-        guard let flow = limits.flow else {
-            let slot = limits.slot(for: target, of: caller)
-            return RequestPlace(slot: slot, retryAfterSeconds: slot == nil ? 1 : nil)
+        var place = await seat(target, by: caller, query)
+        let account = place.account
+        let isLong = target.verb == "list" || target.verb == "watch" || target.verb == "deletecollection"
+        guard place.retryAfterSeconds == nil, isLong || responseMemory.isOverdrawn(account) else { return place }
+        place.reservation = responseMemory.take(ResponseDelivery.reservedBytes, for: account)
+        guard place.reservation == nil else { return place }
+        place.slot.take()?.release()
+        let waited = await within(.nanoseconds(query.waitNanosecondsMax)) { [responseMemory] in
+            await responseMemory.wait(toTake: ResponseDelivery.reservedBytes, for: account)
         }
+        guard case let reservation?? = waited else {
+            place.retryAfterSeconds = 1
+            return place
+        }
+        place = await seat(target, by: caller, query)
+        place.reservation = reservation
+        return place
+    }
+
+    private func seat(_ target: RequestTarget, by caller: UserInfo, _ query: QueryParameters) async -> RequestPlace {
         // Connections to pods last as long as their clients like.
-        guard !target.isLongRunning || target.verb == "watch" else { return RequestPlace() }
+        guard let flow = limits.flow, !target.isLongRunning || target.verb == "watch" else {
+            let account = UserAccount(user: caller.name, isExempt: caller.groups.contains(UserInfo.Group.masters))
+            let slot = limits.slot(for: target, of: caller)
+            return RequestPlace(account: account, slot: slot, retryAfterSeconds: slot == nil ? 1 : nil)
+        }
         let digest = RequestDigest(target, by: caller, listLimit: target.listLimit(query))
         let admission = await flow.admit(digest, waitNanosecondsMax: query.waitNanosecondsMax)
+        let account = UserAccount(user: caller.name, isExempt: admission.isExempt)
         switch admission.result {
-        case .refused(let seconds): return RequestPlace(admission: admission, retryAfterSeconds: seconds)
-        case .admitted(let seats): return RequestPlace(slot: slot(seats, flow, target, digest), admission: admission)
+        case .refused(let seconds):
+            return RequestPlace(account: account, admission: admission, retryAfterSeconds: seconds)
+        case .admitted(let seats):
+            return RequestPlace(account: account, slot: slot(seats, flow, target, digest), admission: admission)
         }
+    }
+
+    func slowUpload(at place: RequestPlace) -> SlowUpload {
+        SlowUpload(memory: uploadMemory, account: place.account, slot: place.slot)
     }
 
     private func slot(

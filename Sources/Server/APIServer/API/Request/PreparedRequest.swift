@@ -67,7 +67,8 @@ extension APIServer {
     ///
     /// - Parameter name: Needs no percent-decoding.
     public func respond(
-        to prepared: PreparedRequest, name: String?, path: String, body: () async throws(APIError) -> [UInt8]
+        to prepared: PreparedRequest, name: String?, path: String,
+        body: (SlowUpload) async throws(APIError) -> [UInt8]
     ) async -> APIResponse {
         let arrival: Metrics.RequestStart = metrics.begin(method: prepared.method)
         var target: RequestTarget = prepared.target
@@ -81,20 +82,24 @@ extension APIServer {
                 of: prepared.credentials, path: path, now: registry.environment.now())
             isAuthenticated = caller.name != UserInfo.Name.anonymous
             observeCertificate(of: prepared.credentials)
-            place = await admit(target, by: caller, prepared.query)
+            let admitted: RequestPlace = await admit(target, by: caller, prepared.query)
+            place = admitted
             if let seconds = place?.retryAfterSeconds {
                 metrics.recordTermination(prepared.counted, code: 429)
                 response = .refusal(retryAfterSeconds: seconds)
             } else {
                 try await permit(target, caller, place?.slot)
                 var operation: Operation = prepared.operation
-                operation.reuse(by: caller, name: name, body: operation.verb == .get ? [] : try await body())
+                operation.reuse(
+                    by: caller, name: name, body: operation.verb == .get ? [] : try await body(slowUpload(at: admitted))
+                )
                 operation.slot = place?.slot
                 response = try await self.response(
                     to: operation, by: prepared.handler, prepared.form, accept: prepared.accept, nil)
             }
         } catch { response = ResponseEncoder.encode(error, accept: prepared.accept) }
         if let admission = place?.admission { response.add(admission) }
+        if let place { response.charge(to: responseMemory, place) }
         response.addCommonHeaders { registry.environment.makeUID() }
         response.isForUnauthenticated = !isAuthenticated
         response.hold(metrics.observe(prepared.counted, code: response.status, since: arrival))

@@ -1,6 +1,5 @@
 import Authentication
 import Authorization
-import FlowControl
 import Registry
 
 /// What is known of an HTTP request while it is answered.
@@ -14,8 +13,8 @@ struct RequestContext: Sendable {
     var caller = UserInfo(name: "")
     /// Nil for a request that does not count.
     var slot: (any RequestSlot)?
-    /// What priority and fairness decided; nil before, and for requests that do not count.
-    var admission: Admission?
+    /// Nil before the request is admitted or refused, and for requests of this process.
+    var place: RequestPlace?
     /// How metrics count the request; nil until its resource is known.
     var counted: RequestClass?
 

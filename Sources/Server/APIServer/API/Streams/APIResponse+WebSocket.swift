@@ -19,7 +19,9 @@ extension APIResponse {
             guard contentType.hasPrefix("application/json") else {
                 throw .badRequest("a watch over a WebSocket needs application/json in the header field Accept")
             }
-            return handshake.response(to: request) { socket in try await feed.send(to: socket) }
+            var response = handshake.response(to: request) { socket in try await feed.send(to: socket) }
+            response.delivery = delivery
+            return response
         }
         guard target.subresource == "log",
             let handshake = try WebSocketHandshake(request, Self.logCodings, standard: .binary)
@@ -63,7 +65,7 @@ extension WatchFeed {
         let bell = Bell()
         onWake { bell.ring() }
         while true {
-            switch next() {
+            switch next(isCopied: true) {
             case .bytes(let bytes):
                 for event in bytes.split(separator: UInt8(ascii: "\n")) { try await socket.send(Array(event) + [0x0A]) }
             case .wait: await bell.wait()

@@ -19,15 +19,13 @@ public final class WatchFeed: Sendable {
         /// Items from the session that are not encoded yet.
         var items: ArraySlice<WatchSession.Item> = []
         var hasBegun = false
-        /// Nil for a watch without limit.
-        var memory: ResponseMemory?
-        /// The memory of the last part, until the reader asks for the next one.
-        var share: ResponseMemory.Share?
-        var wake: (@Sendable () -> Void)?
+        /// An encoded event that is too large to be copied into the previous part.
+        var deferred: [UInt8]?
+        /// Nil for a watch that is not charged to a user.
+        var delivery: ResponseDelivery?
+        /// Whether the items are new changes, whose bytes all watches share.
+        var isLive: Bool = false
     }
-
-    /// Smaller parts are not counted: thousands of watches share the bytes of one event.
-    private static let countedBytesMin = 16 * 1024
 
     private let session: WatchSession
     private let writer: ResponseEncoder
@@ -43,42 +41,58 @@ public final class WatchFeed: Sendable {
     /// Holds an object for the lifetime of the feed.
     func hold(_ observation: Metrics.Observation) { state.withLock { $0.held = observation } }
 
-    /// Makes the feed wait with the existing objects while clients hold too much memory. Changes are never delayed.
-    func limit(by memory: ResponseMemory) { state.withLock { $0.memory = memory } }
+    /// Counts the memory that this watch does not share with others.
+    func charge(_ delivery: ResponseDelivery) { state.withLock { $0.delivery = delivery } }
 
     /// Sets a function to call, on any thread, when events are available after ``next()`` returned ``Step/wait``.
-    public func onWake(_ wake: @escaping @Sendable () -> Void) {
-        state.withLock { $0.wake = wake }
-        session.onWake(wake)
-    }
+    public func onWake(_ wake: @escaping @Sendable () -> Void) { session.onWake(wake) }
 
     /// Ends the watch after the pending events.
     public func stop() { session.end() }
 
     /// Returns the next events: one, or several up to the size of a chunk.
-    public func next() -> Step {
+    ///
+    /// - Parameter isCopied: Whether the reader keeps a copy of the bytes until it has sent them.
+    public func next(isCopied: Bool = false) -> Step {
         state.withLock { state in
-            state.share = nil
-            if state.items.isEmpty {
-                if session.isBeginning, let wake = state.wake, state.memory?.wait(wake) != nil { return .wait }
+            let isPrivate = isCopied || writer.form.shape == .table
+            if isPrivate || !state.isLive { state.delivery?.count(partBytes: 0) }
+            if state.items.isEmpty, state.deferred == nil {
+                endReservationIfLive(&state)
                 guard let items = session.drain() else { return .end }
-                if items.isEmpty { return .wait }
+                guard !items.isEmpty else {
+                    endReservationIfLive(&state)
+                    return .wait
+                }
                 state.items = items[...]
             }
             do throws(APIError) {
                 let bytes = try write(&state)
-                if bytes.count >= Self.countedBytesMin { state.share = state.memory?.share(bytes.count) }
+                guard isPrivate || !state.isLive, let delivery = state.delivery else { return .bytes(bytes) }
+                // Changes never wait for memory. The client resumes after the last event that it has received.
+                if state.isLive, bytes.count >= ResponseEncoder.chunkBytes, delivery.isOverdrawn { return .end }
+                delivery.count(partBytes: bytes.count)
                 return .bytes(bytes)
             } catch { return .broken }
         }
     }
 
+    private func endReservationIfLive(_ state: inout State) {
+        guard !state.isLive, !session.isBeginning else { return }
+        state.isLive = true
+        state.delivery?.endReservation()
+    }
+
     /// Encodes items. A single event is not copied, since all watches share its bytes.
     private func write(_ state: inout State) throws(APIError) -> [UInt8] {
-        var chunk: [UInt8] = []
+        var chunk: [UInt8] = state.deferred.take() ?? []
         while chunk.count < ResponseEncoder.chunkBytes, let item = state.items.popFirst() {
             let bytes = try writer.rendered(item, isFirst: !state.hasBegun)
             state.hasBegun = true
+            guard chunk.isEmpty || bytes.count < ResponseEncoder.chunkBytes else {
+                state.deferred = bytes
+                break
+            }
             if chunk.isEmpty { chunk = bytes } else { chunk += bytes }
         }
         return chunk

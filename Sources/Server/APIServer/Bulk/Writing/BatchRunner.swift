@@ -9,7 +9,8 @@ import Wire
 
 /// Executes the batches of one stream, and sends their results.
 ///
-/// Its task is not cancelled with the call, so that what was begun is finished and reported.
+/// Its task is cancelled when the client abandons the call. When the server stops, what was begun is finished and
+/// reported.
 struct BatchRunner: Sendable {
     enum Event: Sendable {
         case received(Batch, bytes: Int, UserInfo)
@@ -56,20 +57,23 @@ struct BatchRunner: Sendable {
 
     /// Returns when all results are sent.
     ///
-    /// - Throws: UNAVAILABLE if the client disconnects. The operations that were begun are finished then.
-    func run(_ events: AsyncStream<Event>, _ inbox: AsyncStream<Event>.Continuation) async throws(GRPCStatus) {
+    /// - Parameter tasks: Executes the operations.
+    /// - Throws: UNAVAILABLE if the client disconnects.
+    func run(
+        _ events: AsyncStream<Event>, _ inbox: AsyncStream<Event>.Continuation, _ tasks: inout DiscardingTaskGroup
+    ) async throws(GRPCStatus) {
         var schedule = OperationSchedule(limits)
         var batches: [Int: OpenBatch] = [:]
         var (count, isEnded) = (0, false)
         var failure: GRPCStatus?
         var actions = schedule.begin()[...]
         var iterator = events.makeAsyncIterator()
-        while true {
+        while !Task.isCancelled {
             while let action = actions.popFirst() {
                 switch action {
                 case .read: read()
                 case .run(let position) where batches[position.batch]?.isAtomic == true:
-                    if let batch = batches[position.batch] { start(atomic: batch, position.batch, inbox) }
+                    if let batch = batches[position.batch] { start(atomic: batch, position.batch, inbox, &tasks) }
                     batches[position.batch]?.operations = []
                 case .run(let position):
                     guard let operation = batches[position.batch]?.operations[position.index] else {
@@ -78,7 +82,7 @@ struct BatchRunner: Sendable {
                     }
                     // Releases the object's bytes when the operation is finished.
                     batches[position.batch]?.operations[position.index] = nil
-                    if let batch = batches[position.batch] { start(operation, position, of: batch, inbox) }
+                    if let batch = batches[position.batch] { start(operation, position, of: batch, inbox, &tasks) }
                 case .answer(let number):
                     if let batch = batches.removeValue(forKey: number), failure == nil {
                         do throws(GRPCStatus) { try await send(batch.result) } catch { failure = error }
@@ -131,10 +135,10 @@ struct BatchRunner: Sendable {
 
     private func start(
         _ operation: PlannedOperation, _ position: OperationSchedule.Position, of batch: OpenBatch,
-        _ inbox: AsyncStream<Event>.Continuation
+        _ inbox: AsyncStream<Event>.Continuation, _ tasks: inout DiscardingTaskGroup
     ) {
         let (id, view, encoding) = (batch.outcomes[position.index].id, batch.view, batch.encoding)
-        Task {
+        tasks.addTask {
             // Other streams do not wait for the turn of this client.
             var request = await server.admitted(operation.request)
             request.prepared = prepared
@@ -154,14 +158,17 @@ struct BatchRunner: Sendable {
 
 extension BatchRunner {
     /// Executes the operations of an atomic batch together, or none if one of them cannot be.
-    private func start(atomic batch: OpenBatch, _ number: Int, _ inbox: AsyncStream<Event>.Continuation) {
+    private func start(
+        atomic batch: OpenBatch, _ number: Int, _ inbox: AsyncStream<Event>.Continuation,
+        _ tasks: inout DiscardingTaskGroup
+    ) {
         let (ids, view, encoding) = (batch.outcomes.map(\.id), batch.view, batch.encoding)
         if let index = batch.outcomes.firstIndex(where: { $0.error != nil }), let error = batch.outcomes[index].error {
             inbox.yield(.finishedAtomic(batch: number, .refused(ids, at: index, error)))
             return
         }
         let (requests, isDryRun) = (batch.operations.compactMap { $0?.request }, batch.isDryRun)
-        Task {
+        tasks.addTask {
             // Seats come first, as for single operations. In the other order, each could wait for the other.
             var requests = requests
             if let first = requests.first { requests[0] = await server.admitted(first) }

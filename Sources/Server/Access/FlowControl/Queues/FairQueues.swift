@@ -232,6 +232,7 @@ extension FairQueues {
     mutating func pause(_ id: RequestID, now: Moment) {
         advance(to: now)
         let entry = requests.entries[id.index]
+        requests.entries[id.index].isPaused = true
         take(-entry.seats, of: entry.queue, entry.request.schemaIndex)
         executeNext()
     }
@@ -240,6 +241,7 @@ extension FairQueues {
     mutating func resume(_ id: RequestID, now: Moment) {
         advance(to: now)
         let entry = requests.entries[id.index]
+        requests.entries[id.index].isPaused = false
         take(entry.seats, of: entry.queue, entry.request.schemaIndex)
     }
 
@@ -312,7 +314,7 @@ extension FairQueues {
             begin(queue)
             requests.entries[id.index].queue = queue
             queues[queue].executingCount += 1
-            queues[queue].seatsInUse += seats
+            if !requests.entries[id.index].isPaused { queues[queue].seatsInUse += seats }
             queues[queue].next += request.work.seatSeconds
         }
     }

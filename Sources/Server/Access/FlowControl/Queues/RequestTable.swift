@@ -19,6 +19,8 @@ struct RequestTable: Sendable {
         var start: Moment?
         /// The seats that it takes.
         var seats = 0
+        /// Whether it leaves its seats to others at present.
+        var isPaused: Bool = false
         /// 0 for a free place.
         fileprivate var number: UInt64 = 0
 

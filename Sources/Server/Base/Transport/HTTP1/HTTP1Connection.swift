@@ -123,7 +123,7 @@ final class HTTP1Connection: ProtocolDriver {
             limits: scope.limits, owner: self)
         self.exchange = exchange
         exchange.start(request, handler: scope.handler)
-        if let deadline = exchange.deadline { host.checkDeadlines(by: deadline) }
+        if let deadline = exchange.nextCheck { host.checkDeadlines(by: deadline) }
     }
 
     private func process(_ bytes: Span<UInt8>) {
@@ -196,10 +196,8 @@ final class HTTP1Connection: ProtocolDriver {
     }
 
     func endOverdue(now: NIODeadline) -> NIODeadline? {
-        if let exchange, let deadline = exchange.deadline, deadline <= now {
-            exchange.timeOut()
-        }
-        return exchange?.deadline
+        exchange?.endIfOverdue(now: now, on: self)
+        return exchange?.nextCheck
     }
 
     func shutDown() {
@@ -264,6 +262,11 @@ extension HTTP1Connection: Exchange.Owner {
         isKeepAlive = false
         isFinished = true
         host.outputIsReady()
+    }
+
+    func drop(_ exchange: Exchange) {
+        abort(exchange)
+        exchange.abandon()
     }
 
     func taskEnded(of exchange: Exchange) {}

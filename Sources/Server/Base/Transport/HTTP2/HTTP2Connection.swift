@@ -17,7 +17,7 @@ final class HTTP2Connection: ProtocolDriver {
         var restDeadline: NIODeadline?
         var discardedCount = 0
 
-        var deadline: NIODeadline? { restDeadline ?? exchange?.deadline }
+        var deadline: NIODeadline? { restDeadline ?? exchange?.nextCheck }
     }
 
     private static let host = Array("host".utf8)
@@ -83,7 +83,7 @@ final class HTTP2Connection: ProtocolDriver {
         for (id, stream) in Array(streams) {
             guard let deadline = stream.deadline, deadline <= now else { continue }
             if stream.restDeadline == nil {
-                stream.exchange?.timeOut()
+                stream.exchange?.endIfOverdue(now: now, on: self)
             } else {
                 stream.restDeadline = nil
                 session.reset(id, .none)
@@ -265,6 +265,15 @@ extension HTTP2Connection: Exchange.Owner {
         guard streams[exchange.streamID]?.exchange === exchange else { return }
         session.reset(exchange.streamID, .internalError)
         host.outputIsReady()
+    }
+
+    func drop(_ exchange: Exchange) {
+        abort(exchange)
+        // The session may have fixed the length of the next frame already, and sends that frame before the reset.
+        var promised: [UInt8] = []
+        exchange.output.move(upTo: HTTP2Session.dataBytesMax, to: &promised)
+        exchange.abandon()
+        exchange.output.append(promised)
     }
 
     func taskEnded(of exchange: Exchange) {

@@ -35,7 +35,7 @@ internal import CNghttp2
     /// Largest frame from the client, as in kube-apiserver.
     private static let frameBytesMax = 262_144
     /// With its header of 9 bytes, a DATA frame of this size fills one TLS record exactly.
-    private static let dataBytesMax: Int = TLSSession.recordBytesMax - 9
+    static let dataBytesMax: Int = TLSSession.recordBytesMax - 9
 
     private var raw: OpaquePointer?
     /// Set during `receive` and `send` only.

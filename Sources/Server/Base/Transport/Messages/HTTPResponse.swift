@@ -23,12 +23,12 @@ public struct HTTPResponse: Sendable {
     public var body: Body
     /// Whether the body may be gzipped if the client accepts that and the body is large enough.
     public var isCompressible: Bool
-    /// Whether a streamed body may last as long as it likes, and the client may pause while it reads it.
+    /// Whether a streamed body may last as long as it likes. A client that stops reading is still dropped.
     public var isLongRunning = false
     /// Whether an HTTP/2 connection takes no further requests. Connections over HTTP/1.1 are not concerned.
     public var isLastOverHTTP2 = false
     /// Released when the client has received the response or has gone.
-    public var attachment: (any Sendable)?
+    public var observer: (any ResponseObserver)?
 
     public init(
         status: Int, headers: HTTPHeaders = [:], body: Body = .none,
@@ -39,6 +39,16 @@ public struct HTTPResponse: Sendable {
         self.body = body
         self.isCompressible = isCompressible
     }
+}
+
+/// Follows how a client receives a response. Called on the connection's event loop.
+public protocol ResponseObserver: Sendable {
+    /// Whether the response holds memory that others need. A client that stops reading is then dropped sooner.
+    var holdsScarceMemory: Bool { get }
+    /// Called at most once, after ``ServerLimits/slowClientDelay``.
+    func clientIsSlow()
+    /// Nothing more can be sent. Unlike a cancellation, this is not called because the server begins to shut down.
+    func clientIsGone()
 }
 
 /// Sends a streamed body.

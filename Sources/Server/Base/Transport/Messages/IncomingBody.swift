@@ -22,6 +22,8 @@ final class IncomingBody: @unchecked Sendable {
     private var isDiscarding = false
     /// Set while `collect` runs: received bytes count as consumed immediately, up to this limit.
     private var collectBytesMax: Int?
+    /// The result of a ``RequestBody/SlowHandler``.
+    private var heldWhileSlow: (any Sendable)?
     private var waiter: CheckedContinuation<Void, Never>?
 
     init(executor: EventLoopExecutor, bytesAnnounced: Int?, flowControl: any FlowControl) {
@@ -79,11 +81,12 @@ final class IncomingBody: @unchecked Sendable {
 
     // MARK: The handler's side
 
-    func collect(upTo bytesMax: Int) async throws(RequestBodyError) -> [UInt8] {
+    func collect(upTo bytesMax: Int, whenSlow: RequestBody.SlowHandler? = nil) async throws(RequestBodyError) -> [UInt8]
+    {
         guard executor.eventLoop.inEventLoop else {
             return try await hop {
                 await self.outcome { () throws(RequestBodyError) in
-                    try await self.collect(upTo: bytesMax)
+                    try await self.collect(upTo: bytesMax, whenSlow: whenSlow)
                 }
             }.get()
         }
@@ -93,10 +96,23 @@ final class IncomingBody: @unchecked Sendable {
         defer { collectBytesMax = nil }
         if waiting > 0 { flowControl.bodyWasConsumed(count: waiting) }
         if let bytesAnnounced, end == .open { received.reserveCapacity(bytesAnnounced) }
+        let timer = end == .open ? whenSlow.map { schedule($0, bytes: bytesAnnounced ?? bytesMax) } : nil
+        defer {
+            timer?.cancel()
+            heldWhileSlow = nil
+        }
         while end == .open && received.count <= bytesMax { await more() }
         guard received.count <= bytesMax else { throw .tooLarge(bytesMax: bytesMax) }
         if case .failed(let error) = end { throw error }
         return drainReceived()
+    }
+
+    private func schedule(_ whenSlow: @escaping RequestBody.SlowHandler, bytes: Int) -> Scheduled<Void> {
+        executor.eventLoop.scheduleTask(in: TimeAmount(ServerLimits.slowClientDelay)) { [self] in
+            guard end == .open, collectBytesMax != nil else { return }
+            heldWhileSlow = whenSlow(bytes)
+            if heldWhileSlow == nil { executor.turn { fail(.tooSlow) } }
+        }
     }
 
     func next() async throws(RequestBodyError) -> [UInt8]? {

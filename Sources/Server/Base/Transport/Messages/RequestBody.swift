@@ -5,6 +5,10 @@ public struct RequestBody: Sendable {
         case incoming(IncomingBody)
     }
 
+    /// Gets the most bytes that the body may have. Returns an object to hold until the body has ended, or nil to stop
+    /// waiting with ``RequestBodyError/tooSlow``.
+    public typealias SlowHandler = @Sendable (Int) -> (any Sendable)?
+
     let source: Source
 
     public static let empty = RequestBody([])
@@ -20,20 +24,21 @@ public struct RequestBody: Sendable {
 
     /// Returns the whole body.
     ///
+    /// - Parameter whenSlow: Called if the body is not complete after ``ServerLimits/slowClientDelay``.
     /// - Throws: ``RequestBodyError/tooLarge(bytesMax:)`` as soon as more than `bytesMax` bytes are announced
     ///   or received.
-    public func collect(upTo bytesMax: Int) async throws(RequestBodyError) -> [UInt8] {
+    public func collect(upTo bytesMax: Int, whenSlow: SlowHandler? = nil) async throws(RequestBodyError) -> [UInt8] {
         switch source {
         case .bytes(let bytes):
             guard bytes.count <= bytesMax else { throw .tooLarge(bytesMax: bytesMax) }
             return bytes
         case .incoming(let incoming):
-            return try await incoming.collect(upTo: bytesMax)
+            return try await incoming.collect(upTo: bytesMax, whenSlow: whenSlow)
         }
     }
 
     /// Returns the body in chunks, as they arrive. Flow control stops the client while chunks are not read. A
-    /// body can be read once, by this method or by ``collect(upTo:)``.
+    /// body can be read once, by this method or by ``collect(upTo:whenSlow:)``.
     public func chunks() -> Chunks { Chunks(source: source) }
 
     public struct Chunks: Sendable {
@@ -62,11 +67,13 @@ public enum RequestBodyError: Error, Equatable, CustomStringConvertible {
     case tooLarge(bytesMax: Int)
     /// The client disconnected, reset the stream or sent invalid framing before the end.
     case disconnected
+    case tooSlow
 
     public var description: String {
         switch self {
         case .tooLarge(let bytesMax): "more than \(bytesMax) bytes"
         case .disconnected: "the connection ended early"
+        case .tooSlow: "the body arrives too slowly"
         }
     }
 }

@@ -7,6 +7,8 @@ struct BodyQueue {
     private var firstOffset = 0
     /// Number of queued bytes.
     private(set) var count = 0
+    /// Number of bytes that were moved out.
+    private(set) var movedCount: Int = 0
     /// No more bytes will be added.
     var isEnded = false
 
@@ -41,6 +43,7 @@ struct BodyQueue {
             }
         }
         count -= total
+        movedCount += total
         return total
     }
 }

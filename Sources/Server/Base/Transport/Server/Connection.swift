@@ -38,6 +38,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     private var phase: ConnectionPhase?
     /// When the connection ends unless it makes progress.
     private var deadline: NIODeadline?
+    /// When the connection ends unless its socket becomes writable again.
+    private var writeDeadline: NIODeadline?
     private var lastInfo: ConnectionInfo?
     /// The last result of verifying the client's certificate, and its verifier.
     private var lastVerdict: (verifier: ClientVerifier, ClientVerifier.Verdict)?
@@ -182,7 +184,8 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if context.channel.isWritable { loop.executor.turn { outputIsReady() } }
+        writeDeadline = context.channel.isWritable ? nil : loop.now + TimeAmount(loop.limits.stalledAnswerTimeout)
+        if let writeDeadline { loop.checkDeadlines(by: writeDeadline) } else { loop.executor.turn { outputIsReady() } }
     }
 
     func channelInactive(context: ChannelHandlerContext) {
@@ -228,7 +231,14 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     /// Ends whatever has exceeded its deadline. Returns the next deadline, if any.
     func endOverdue(now: NIODeadline) -> NIODeadline? {
         if let deadline, deadline <= now { deadlineHasPassed() }
-        return [deadline, driver?.endOverdue(now: now)].compactMap { $0 }.min()
+        let wasAnswering = phase == .answering
+        let next = driver?.endOverdue(now: now)
+        // A client that was just dropped would not read the last bytes either.
+        if let writeDeadline, writeDeadline <= now || wasAnswering && driver?.isFinished == true {
+            close()
+            return nil
+        }
+        return [deadline, writeDeadline, next].compactMap { $0 }.min()
     }
 
     private func deadlineHasPassed() {

@@ -10,6 +10,8 @@ final class Exchange: @unchecked Sendable {
         func outputGrew(of exchange: Exchange)
         /// The body cannot be completed, and the client must detect that.
         func abort(_ exchange: Exchange)
+        /// Like ``abort(_:)``, but abandons the exchange now, because the client may never read again.
+        func drop(_ exchange: Exchange)
         /// The handler's task has ended.
         func taskEnded(of exchange: Exchange)
     }
@@ -31,21 +33,22 @@ final class Exchange: @unchecked Sendable {
     /// The time limit was reached and its response sent: the handler's response is ignored.
     private var isTimedOut = false
     /// Deadline for the end of the response.
-    private(set) var deadline: NIODeadline?
+    private var deadline: NIODeadline?
+    private var nextSample: NIODeadline = .distantFuture
     /// Makes the response to a request that is not answered by its deadline.
     private var timeoutResponse: (() -> HTTPResponse)?
     private var isHead = false
     private var isShuttingDown = false
     private var isStreaming = false
-    /// The response has no time limits.
-    private var isLongRunning = false
     private var task: Task<Void, Never>?
     /// The source of the rest of the response, if it is a feed.
     private var feed: (any ResponseFeed)?
     /// The feed is paused until the client has received more.
     private var isFeedHeldUp = false
-    /// ``HTTPResponse/attachment``, which lives as long as the exchange.
-    private var attachment: (any Sendable)?
+    private var observer: (any ResponseObserver)?
+    private var progress: ReadProgress = ReadProgress()
+    /// False while a check is scheduled, and after the client was found slow.
+    private var needsSlowCheck: Bool = true
     private var waiters: [CheckedContinuation<Void, Never>] = []
 
     init(
@@ -62,8 +65,10 @@ final class Exchange: @unchecked Sendable {
     func start(_ request: HTTPRequest, handler: any RequestHandler) {
         isRunning = true
         isHead = request.method == .head
+        let now = executor.eventLoop.now
+        nextSample = ReadProgress.nextSample(after: now)
         if let limit = handler.timeLimit(of: request) {
-            deadline = executor.eventLoop.now + TimeAmount(limit)
+            deadline = now + TimeAmount(limit)
             timeoutResponse = { handler.timeoutResponse(to: request) }
         }
         task = Task(executorPreference: executor) {
@@ -82,21 +87,34 @@ final class Exchange: @unchecked Sendable {
         owner = nil
     }
 
+    /// The latest time for the next call of ``endIfOverdue(now:)``.
+    var nextCheck: NIODeadline? { isGone ? nil : min(deadline ?? nextSample, nextSample) }
+
+    /// Ends the exchange if its time limit is reached, or if its client has stopped reading.
+    func endIfOverdue(now: NIODeadline, on owner: any Owner) {
+        if let deadline, deadline <= now { timeOut(on: owner) }
+        guard !isGone, nextSample <= now else { return }
+        nextSample = ReadProgress.nextSample(after: now)
+        let stalled = progress.sample(output, now: now)
+        guard stalled > .zero else { return }
+        let timeout = observer?.holdsScarceMemory == true ? limits.scarceMemoryTimeout : limits.stalledAnswerTimeout
+        if stalled >= TimeAmount(timeout) { owner.drop(self) }
+    }
+
     /// Called when the time limit is reached. Cancels the handler and sends the handler's response to this, or aborts a
     /// response that has begun.
-    func timeOut() {
+    private func timeOut(on owner: any Owner) {
         deadline = nil
         guard !isGone else { return }
         let response = timeoutResponse?()
         timeoutResponse = nil
         guard !isHeadSent, let response, case .bytes(let body) = response.body else {
-            owner?.abort(self)
+            owner.drop(self)
             return
         }
         isTimedOut = true
         task?.cancel()
         incoming?.fail(.disconnected)
-        deadline = executor.eventLoop.now + TimeAmount(limits.stalledAnswerTimeout)
         let head = ResponseHead(status: response.status, headers: response.headers)
         finish(head, pieces: isHead ? [] : [body], count: body.count)
     }
@@ -106,6 +124,9 @@ final class Exchange: @unchecked Sendable {
         guard !isGone else { return }
         isGone = true
         output.removeAll()
+        // The body must not look complete.
+        output.isEnded = false
+        observer.take()?.clientIsGone()
         incoming?.fail(.disconnected)
         task?.cancel()
         endFeed { _ in }
@@ -122,9 +143,27 @@ final class Exchange: @unchecked Sendable {
     /// Bytes were removed from `output`.
     func outputShrank() {
         guard output.count < limits.responseBytesWaitingMax else { return }
+        if output.isEmpty { progress.catchUp() }
+        if progress.isBlocked { progress.unblock(now: executor.eventLoop.now) }
         wakeWriters()
         // Deferred, because the connection is removing bytes from `output`.
         if isFeedHeldUp { executor.wake(self) }
+    }
+
+    /// Records that the producer waits for the client, and tells the observer once that has taken long in total.
+    private func waitForClient() {
+        guard let observer else { return }
+        let now = executor.eventLoop.now
+        progress.block(now: now)
+        guard needsSlowCheck else { return }
+        needsSlowCheck = false
+        let left = TimeAmount(ServerLimits.slowClientDelay) - progress.blockedTime(now: now)
+        guard left > .zero else { return observer.clientIsSlow() }
+        executor.eventLoop.scheduleTask(in: left) { [weak self] in
+            guard let self else { return }
+            needsSlowCheck = true
+            if progress.isBlocked { waitForClient() }
+        }
     }
 
     private func wakeWriters() {
@@ -138,7 +177,7 @@ final class Exchange: @unchecked Sendable {
 
     private func send(_ response: HTTPResponse, to request: HTTPRequest) async {
         guard !isGone, !isTimedOut else { return }
-        attachment = response.attachment
+        observer = response.observer
         var head = ResponseHead(status: response.status, headers: response.headers)
         head.isLastOverHTTP2 = response.isLastOverHTTP2
         if head.changesProtocol, request.upgrade == nil {
@@ -148,8 +187,7 @@ final class Exchange: @unchecked Sendable {
         if isHead || !head.mayHaveBody {
             return finish(head, pieces: [], count: response.body.countKnown)
         }
-        isLongRunning = response.isLongRunning
-        if isLongRunning { removeTimeLimit() }
+        if response.isLongRunning { removeTimeLimit() }
         let isLarge: Bool = response.body.countKnown.map { $0 > limits.gzipBytesMin } ?? true
         let gzip = response.isCompressible && isLarge && acceptsGzip(request.headers)
         switch response.body {
@@ -238,6 +276,7 @@ final class Exchange: @unchecked Sendable {
             }
         }
         isFeedHeldUp = true
+        waitForClient()
     }
 
     private func endFeed(_ say: (Exchange) -> Void) {
@@ -261,6 +300,12 @@ final class Exchange: @unchecked Sendable {
         owner?.send(head.shortened(to: limits.responseHeaderBytesMax), bodyCount: nil, of: self)
     }
 
+    /// Like ``sendHead(_:)``, for a task that may run on another thread.
+    func writeHead(_ head: ResponseHead) async {
+        guard !executor.eventLoop.inEventLoop else { return sendHead(head) }
+        await withTaskExecutorPreference(executor) { await self.writeHead(head) }
+    }
+
     func write(_ bytes: [UInt8]) async throws(ResponseWriteError) {
         guard executor.eventLoop.inEventLoop else {
             let written = await withTaskExecutorPreference(executor) {
@@ -276,15 +321,8 @@ final class Exchange: @unchecked Sendable {
         output.append(bytes)
         owner?.outputGrew(of: self)
         while output.count >= limits.responseBytesWaitingMax && !isGone {
-            let timeout = TimeAmount(limits.stalledAnswerTimeout)
-            let stalled =
-                isLongRunning
-                ? nil
-                : executor.eventLoop.scheduleTask(in: timeout) {
-                    self.executor.turn { self.owner?.abort(self) }
-                }
+            waitForClient()
             await withCheckedContinuation { waiters.append($0) }
-            stalled?.cancel()
         }
         if isGone { throw .disconnected }
     }

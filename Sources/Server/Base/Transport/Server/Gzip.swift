@@ -28,7 +28,7 @@ final class GzipWriter: ResponseWriter, @unchecked Sendable {
             head.headers.set("content-encoding", "gzip")
             head.headers.add("vary", "Accept-Encoding")
         }
-        exchange.sendHead(head)
+        await exchange.writeHead(head)
         for piece in drainHeld() {
             if deflater == nil { try await exchange.write(piece) } else { try await deflate(piece) }
         }

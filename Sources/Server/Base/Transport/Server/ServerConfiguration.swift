@@ -101,9 +101,13 @@ public struct ServerLimits: Sendable {
     public var readHeaderTimeout = Duration.seconds(32)
     /// Longest time of a connection without a request. The default is kube-apiserver's.
     public var idleTimeout = Duration.seconds(90)
-    /// Longest time without progress while a client receives a streamed response. The response's data stays in
-    /// memory until then.
+    /// Longest time without progress while a client receives a response. The response's data stays in memory until
+    /// then.
     public var stalledAnswerTimeout = Duration.seconds(60)
+    /// The same while ``ResponseObserver/holdsScarceMemory``.
+    public var scarceMemoryTimeout: Duration = .seconds(5)
+    /// A client is slow once its request's body, or its reading of the response, has delayed the handler this long.
+    public static let slowClientDelay: Duration = .milliseconds(250)
     /// Time for a client to read the last bytes of a connection and to close it.
     public var closeTimeout = Duration.seconds(30)
 

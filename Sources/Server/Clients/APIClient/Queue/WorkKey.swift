@@ -2,6 +2,12 @@
 public protocol WorkKey: Hashable, Sendable {
     /// The object that the work is about, by which a crash is recorded.
     var subject: ObjectKey { get }
+    /// The namespace in whose turn the key is processed.
+    var queueNamespace: String { get }
+}
+
+extension WorkKey {
+    public var queueNamespace: String { subject.namespace }
 }
 
 extension ObjectKey: WorkKey {

@@ -1,4 +1,3 @@
-import DequeModule
 import HeapModule
 internal import Monitoring
 
@@ -6,8 +5,8 @@ internal import Monitoring
 ///
 /// A key is in the queue at most once and is processed by one worker at a time. If it is added during its processing,
 /// it is processed again. Failed keys are retried after a delay that doubles each time. Times are `uptime`s
-/// (``TimeSource/uptime``).
-public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
+/// (``TimeSource/uptime``). Namespaces take turns, so that many keys of one do not delay the others.
+public struct WorkQueue<Key: WorkKey>: Sendable {
     public struct Limits: Sendable {
         /// Maximum number of waiting, delayed and failed keys. Further keys are dropped, and ``hasDropped`` is set.
         public var keysMax: Int
@@ -32,8 +31,8 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     }
 
     private let limits: Limits
-    /// Waiting keys in order of arrival, with the time of arrival.
-    private var ready: Deque<(key: Key, since: Duration)> = []
+    /// Waiting keys, with the time of arrival.
+    private var ready: NamespaceTurns<(key: Key, since: Duration)> = NamespaceTurns()
     /// Keys that are in `ready`, or that will be added to it when their current processing ends.
     private var wanted: Set<Key> = []
     /// The keys that are being processed, with their start times.
@@ -76,7 +75,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
         guard !wanted.contains(key) else { return }
         guard wanted.count < limits.keysMax else { return hasDropped = true }
         wanted.insert(key)
-        if atWork[key] == nil { ready.append((key, clock)) }
+        if atWork[key] == nil { ready.append((key, clock), in: key.queueNamespace) }
     }
 
     /// Adds `key` at `due`, or earlier if an earlier time was requested before.
@@ -120,7 +119,7 @@ public struct WorkQueue<Key: Hashable & Sendable>: Sendable {
     /// Ends the processing of `key`.
     public mutating func finish(_ key: Key) {
         if let start = atWork.removeValue(forKey: key) { measured.working.observe(clock - start) }
-        if wanted.contains(key) { ready.append((key, clock)) }
+        if wanted.contains(key) { ready.append((key, clock), in: key.queueNamespace) }
     }
 
     /// When to look for delayed keys next: at the due time of the first one. With thousands of them it is 20 ms later,

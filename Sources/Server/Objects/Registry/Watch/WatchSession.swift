@@ -191,11 +191,13 @@ public final class WatchSession: Sendable {
         state.withLock { $0.reader = .callback(wake, isAsleep: false) }
     }
 
-    /// Whether existing objects are still to be returned.
+    /// Whether existing objects or changes from the log are still to be returned.
     package var isBeginning: Bool {
         state.withLock { state in
-            guard case .initial = state.phase else { return false }
-            return true
+            switch state.phase {
+            case .initial, .history: true
+            case .live, .ended: false
+            }
         }
     }
 

@@ -26,6 +26,7 @@ final class SimulationQueue: Sendable {
     ) async throws(APIError) -> Message {
         guard await isTurn() else { throw .tooManyRequests() }
         defer { next() }
+        if Task.isCancelled { throw .timeout() }
         let (snapshot, calls) = (try await takeSnapshot(), StrategyCalls())
         let thread = WatchedThread { [strategies] in strategies }
         defer { thread.end() }

@@ -31,6 +31,8 @@ final class PodEntry {
     let number: UInt64
     /// Its index in its heap; for ``EntryHeap`` only.
     var heapIndex = -1
+    /// For ``ActivePods`` only.
+    unowned var lane: ActivePods.Lane?
     /// Whether a strategy has ordered it since it became active.
     var isOrdered = false
     /// The selected node, until the pod is bound or its binding has failed.

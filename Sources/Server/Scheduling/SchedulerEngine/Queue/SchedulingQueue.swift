@@ -29,23 +29,6 @@ struct SchedulingQueue {
     /// Longest time before an unschedulable pod is retried without a change.
     static let unschedulableMax = Duration.seconds(300)
 
-    /// Order: highest priority, then longest time in the queue, then oldest pod.
-    fileprivate struct ActiveKey: Comparable {
-        var priority: Int32
-        var queuedAt: Duration
-        var createdAtSeconds: Int64
-        var number: UInt64
-
-        static func < (one: ActiveKey, other: ActiveKey) -> Bool {
-            if one.priority != other.priority { return one.priority > other.priority }
-            if one.queuedAt != other.queuedAt { return one.queuedAt < other.queuedAt }
-            if one.createdAtSeconds != other.createdAtSeconds {
-                return one.createdAtSeconds < other.createdAtSeconds
-            }
-            return one.number < other.number
-        }
-    }
-
     /// Order: earliest time, then lowest number.
     private struct Deadline: Comparable {
         var at: Duration
@@ -56,7 +39,7 @@ struct SchedulingQueue {
         }
     }
 
-    private var active = EntryHeap<ActiveKey>()
+    private var active = ActivePods()
     private var backingOff = EntryHeap<Deadline>()
     private var failed = EntryHeap<Deadline>()
     private var unschedulable = EntryHeap<Deadline>()
@@ -119,6 +102,14 @@ struct SchedulingQueue {
         waitingClasses.append(podClass)
     }
 
+    /// Schedules pods in the order of their arrival from now on, as a scheduler without a backlog does.
+    mutating func endTurns() {
+        var waiting: [PodEntry] = []
+        while let entry = active.popFirst() { waiting.append(entry) }
+        active.takesTurns = false
+        for entry in waiting { active.insert(entry) }
+    }
+
     /// Removes and returns the next pod to schedule.
     mutating func popNext() -> PodEntry? { active.popFirst() ?? backingOff.popFirst() }
 
@@ -128,7 +119,7 @@ struct SchedulingQueue {
     /// Active pods that are out of the queue while a strategy orders them.
     struct Window {
         fileprivate(set) var entries: [PodEntry] = []
-        fileprivate var keys: [ActiveKey] = []
+        fileprivate var keys: [ActivePods.Key] = []
     }
 
     /// Takes the next active pods that have the same priority and have not been ordered yet.
@@ -137,7 +128,7 @@ struct SchedulingQueue {
         while window.keys.count < countMax, let (key, entry) = active.first, !entry.isOrdered, isIncluded(entry),
             key.priority == window.keys.first?.priority ?? key.priority
         {
-            active.remove(entry)
+            active.popFirst()
             entry.isOrdered = true
             window.keys.append(key)
             window.entries.append(entry)
@@ -150,7 +141,7 @@ struct SchedulingQueue {
     /// - Parameter order: Each index of the window once; nil to keep the order.
     mutating func putBack(_ window: Window, in order: [Int]?) {
         for (key, index) in zip(window.keys, order ?? Array(window.entries.indices)) {
-            active.insert(window.entries[index], key)
+            active.putBack(window.entries[index], at: key)
         }
     }
 
@@ -210,13 +201,7 @@ struct SchedulingQueue {
         record(.active, event)
         entry.state = .active
         entry.isOrdered = false
-        let pod = entry.description
-        active.insert(
-            entry,
-            ActiveKey(
-                priority: pod.priority, queuedAt: entry.queuedAt,
-                createdAtSeconds: pod.createdAtSeconds,
-                number: entry.number))
+        active.insert(entry)
     }
 
     private mutating func removeUnschedulable(_ entry: PodEntry) {

@@ -102,6 +102,7 @@ public struct PlacementSimulation: ~Copyable {
     ///
     /// - Returns: An outcome for each pod that looked for a node.
     public mutating func run() -> [Outcome] {
+        engine.queue.endTurns()
         // Each pod may be tried again after others made room or went.
         var attemptsLeft = 10 * order.count + 1000
         decisions: while attemptsLeft > 0 {

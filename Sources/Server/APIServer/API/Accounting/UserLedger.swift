@@ -1,0 +1,70 @@
+import Authentication
+
+/// Whom a shared resource is charged to.
+package struct UserAccount: Sendable {
+    let user: String
+    /// An exempt user is counted, but never waits and is never rejected.
+    let isExempt: Bool
+
+    package init(user: String, isExempt: Bool) {
+        self.user = user
+        self.isExempt = isExempt
+    }
+
+    /// The same for all service accounts of a namespace, because whoever may create them could multiply a limit.
+    /// Every other user is a tenant of its own.
+    var tenant: String {
+        guard user.hasPrefix(UserInfo.Name.serviceAccountPrefix), let colon = user.lastIndex(of: ":") else {
+            return user
+        }
+        return String(user[...colon])
+    }
+}
+
+/// How much of a shared resource each user holds, and who may take more. Has no lock or task.
+package struct UserLedger: Sendable {
+    package struct Limits: Sendable {
+        let userMax: Int
+        let tenantMax: Int
+        /// From this total on, ``guaranteed`` replaces ``userMax``.
+        let scarceFrom: Int
+        /// What a user may take whatever other tenants hold.
+        let guaranteed: Int
+
+        package init(userMax: Int, tenantMax: Int, scarceFrom: Int, guaranteed: Int) {
+            self.userMax = userMax
+            self.tenantMax = tenantMax
+            self.scarceFrom = scarceFrom
+            self.guaranteed = guaranteed
+        }
+    }
+
+    private let limits: Limits
+    private(set) var total: Int = 0
+    private var users: [String: Int] = [:]
+    private var tenants: [String: Int] = [:]
+
+    init(_ limits: Limits) { self.limits = limits }
+
+    var isScarce: Bool { total >= limits.scarceFrom }
+
+    /// Whether the account holds less than `factor` times its limits.
+    func hasSpace(for account: UserAccount, factor: Int = 1) -> Bool {
+        if account.isExempt { return true }
+        let userMax = total < limits.scarceFrom * factor ? limits.userMax : limits.guaranteed
+        return users[account.user, default: 0] < userMax * factor
+            && tenants[account.tenant, default: 0] < limits.tenantMax * factor
+    }
+
+    /// - Parameter amount: Negative for a release.
+    mutating func add(_ amount: Int, to account: UserAccount) {
+        total += amount
+        Self.add(amount, to: &users[account.user])
+        Self.add(amount, to: &tenants[account.tenant])
+    }
+
+    private static func add(_ amount: Int, to entry: inout Int?) {
+        let sum = (entry ?? 0) + amount
+        entry = sum == 0 ? nil : sum
+    }
+}
