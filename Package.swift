@@ -169,6 +169,7 @@ targets += group(
         systemLibrary("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
         systemLibrary("CSodium", pkgConfig: "libsodium", apt: "libsodium-dev"),
         systemLibrary("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
+        cModule("CSignalStacks"),
         module("Monitoring"),
         module("PKI", uses: "COpenSSL CSodium Encodings"),
         module("RegularExpressions", uses: "Wire"),
@@ -182,7 +183,7 @@ targets += group(
             uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI Threads",
             lifetimes),
         module("GRPC", uses: "Encodings Transport"),
-        module("Posix", uses: "Crashes Logging Store StoreCore Transport Wire", onCallersExecutor),
+        module("Posix", uses: "Crashes CSignalStacks Logging Store StoreCore Transport Wire", onCallersExecutor),
         module("WebSockets", uses: "Encodings PKI"),
     ])
 
@@ -244,7 +245,7 @@ targets += group(
                 APIErrors Authentication Authorization CEL Discovery Encodings Kubernetes Monitoring PKI PodSecurity
                 Store StoreCore Tables Threads Validation Wire
                 """, onCallersExecutor),
-        module("Webhooks", uses: "Registry Timeouts Transport"),
+        module("Webhooks", uses: "KubeClient Registry Timeouts Transport"),
     ])
 
 // MARK: API server
@@ -259,8 +260,8 @@ targets += group(
         module(
             "API",
             uses: """
-                APIErrors Audit Authentication Authorization CEL Discovery Encodings FlowControl Kubernetes Monitoring
-                OpenAPI Registry SPDY StoreCore Tables Threads Timeouts Validation WebSockets Wire
+                APIErrors Audit Authentication Authorization CEL Crashes Discovery Encodings FlowControl Kubernetes
+                Monitoring OpenAPI Registry SPDY StoreCore Tables Threads Timeouts Validation WebSockets Wire
                 """, onCallersExecutor),
         module(
             "Bulk",
@@ -356,7 +357,7 @@ targets += directory(
             AuthorizationWebhooks Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
             KubeClient Kubernetes Logging Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix
             Registry Scheduler SchedulerEngine SimulatedNodes
-            CStrategyTemplates Store StoreCore StrategyHost Transport Validation Wire WireProgram
+            CStrategyTemplates Store StoreCore StrategyHost Transport Validation Webhooks Wire WireProgram
             """, onCallersExecutor, linker: standalone))
 
 // MARK: Test support and benchmarks

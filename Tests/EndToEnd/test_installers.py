@@ -216,7 +216,7 @@ def test_the_check_lists_every_problem_and_changes_nothing(tmp_path, etcd):
     assert findings("--manifests", tmp_path / "manifests")[0] == of_objects | {
         ("fails", SERVER),
         ("no effect", f"{SERVER} --goaway-chance"),
-        ("left behind", "admission plugin ImagePolicyWebhook"),
+        ("fails", f"{SERVER} --enable-admission-plugins"),
         *(("fails", f"{SERVER} --{name}") for name in ("profiling", "no-such-flag", "nor-this", "feature-gates")),
     }
     assert etcd.revision == revision

@@ -94,14 +94,14 @@ struct SettingsTests {
         #expect(settings.allowsAnonymous == isAllowed)
     }
 
-    @Test("knows Kubernetes' admission plugins, also those that are missing here")
+    @Test("knows Kubernetes' admission plugins")
     func admissionPlugins() throws {
         let own = try settings(
-            "--enable-admission-plugins=NodeRestriction,EventRateLimit",
+            "--enable-admission-plugins=NodeRestriction,PodNodeSelector",
             "--disable-admission-plugins=RuntimeClass,Priority"
         ).get()
         #expect(own.admission.disabledPlugins == ["Priority", "RuntimeClass"])
-        #expect(own.missingAdmissionPlugins == ["EventRateLimit"])
+        #expect(own.admission.enabledPlugins == ["NodeRestriction", "PodNodeSelector"])
         #expect(
             refusal("--enable-admission-plugins=Priorities")
                 == #"--enable-admission-plugins plugin "Priorities" is unknown"#)

@@ -1,16 +1,24 @@
 import Posix
 import Registry
+import Webhooks
 import Wire
 
 extension AdmissionSettings {
     /// Reads the file of `--admission-control-config-file`, and those that it names.
     ///
     /// - Parameter path: Absolute.
-    mutating func configure(file path: String) throws(Problem) {
+    /// - Returns: Warnings for the log.
+    mutating func configure(file path: String) throws(Problem) -> [String] {
         let directory = path.prefix(through: path.lastIndex(of: "/") ?? path.startIndex)
-        try configure(Self.read(path)) { (inner) throws(Problem) in
+        let warnings = try configure(Self.read(path)) { (inner) throws(Problem) in
             try Self.read(inner.hasPrefix("/") ? inner : directory + inner)
         }
+        if let kubeconfig = imagePolicy?.kubeconfigPath {
+            do { imagePolicyBackend = try HTTPImagePolicyBackend(kubeconfigPath: kubeconfig) } catch {
+                throw Problem(flag: "admission-control-config-file", problem: "imagePolicy.kubeConfigFile: \(error)")
+            }
+        }
+        return warnings
     }
 
     private static func read(_ path: String) throws(Problem) -> Value {

@@ -96,7 +96,7 @@ extension Settings {
     }
 
     private mutating func readAPI(_ serve: Serve) throws(SettingError) {
-        (admission, missingAdmissionPlugins) = try Self.admission(serve)
+        try readAdmission(serve)
         requestsMax = serve.maxRequestsInflight
         mutatingRequestsMax = serve.maxMutatingRequestsInflight
         hasPriorities = serve.enablePriorityAndFairness
@@ -160,9 +160,7 @@ extension Settings {
             configuration: try serve.etcd.configuration(servers, flag: "--etcd-servers"), prefix: serve.etcd.etcdPrefix)
     }
 
-    private static func admission(
-        _ serve: Serve
-    ) throws(SettingError) -> (AdmissionSettings, missing: [String]) {
+    private mutating func readAdmission(_ serve: Serve) throws(SettingError) {
         let names = { (list: String) in list.split(separator: ",").map { String($0) } }
         let enabled = names(serve.enableAdmissionPlugins)
         do throws(AdmissionSettings.Problem) {
@@ -172,8 +170,11 @@ extension Settings {
             settings.defaultTolerations = DefaultTolerations(
                 notReadySeconds: serve.defaultNotReadyTolerationSeconds,
                 unreachableSeconds: serve.defaultUnreachableTolerationSeconds)
-            if let path = serve.admissionControlConfigFile { try settings.configure(file: Files.absolute(path)) }
-            return (settings, AdmissionSettings.missing(among: enabled) + settings.unconfiguredPlugins)
+            if let path = serve.admissionControlConfigFile {
+                for text in try settings.configure(file: Files.absolute(path)) { warnings.append(("admission", text)) }
+            }
+            try settings.checkConfigured()
+            admission = settings
         } catch { throw SettingError("--\(error.flag)", error.problem) }
     }
 

@@ -56,6 +56,9 @@ package struct ControlPlane {
         let server = try APIServer(
             settings, tokenKeys, registry, backend, time, startup, forwarding: outgoing.forwarding(settings),
             advisor: advisor, measurements: measurements)
+        let crashGuard = CrashGuard(
+            path: settings.dataDirectory + "/crashes", client: InProcessClient(server: server, as: .system), time: time)
+        measurements.crashGuard.withLock { $0 = crashGuard }
 
         let bootstrap = try Bootstrap(server, settings, identity, outgoing, time)
         let range = try await bootstrap.createObjects(registry)
@@ -84,9 +87,6 @@ package struct ControlPlane {
             Service(on: .everyMember) { await FreeMemory.keepReturning(time) },
         ]
         services += backend.services(settings, address: publication.address, time)
-        let crashGuard = CrashGuard(
-            path: settings.dataDirectory + "/crashes", client: InProcessClient(server: server, as: .system), time: time)
-        measurements.crashGuard.withLock { $0 = crashGuard }
         let work = Task { [services] in
             await crashGuard.protect { await (services + components.services).run(leads: backend.leads) }
         }

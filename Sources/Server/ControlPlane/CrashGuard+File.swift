@@ -16,16 +16,22 @@ extension CrashGuard {
             history = CrashHistory(String(decoding: bytes, as: UTF8.self), nowSeconds: time.now.seconds)
         } catch { logger.warning("earlier crashes are not known: \(error)") }
         if history.damagedCount > 0 { logger.warning("\(path) has \(history.damagedCount) damaged lines") }
-        for crash in history.crashes {
+        for crash in history.crashes where !crash.isSuspicion {
             logger.warning("the process crashed at \(Timestamp(seconds: crash.seconds).rfc3339) in \(crash.activity)")
         }
+        do throws(FileError) {
+            try WorkFile.start(at: path + ".in-progress") { exit in
+                for line in exit.report { logger.warning("\(line)") }
+                for activity in exit.suspects { history.suspect(activity, seconds: time.now.seconds) }
+            }
+        } catch { logger.warning("work in progress is not recorded, so a kill will leave no trace: \(error)") }
         let save: @Sendable (CrashHistory) -> Void = { history in
             do throws(FileError) { try Files.write(Array(history.text.utf8), to: path) } catch {
                 logger.warning("\(error)")
             }
         }
         // Drops old lines, and one that was cut off, so that the next crash has a line of its own.
-        if Files.exists(path) { save(history) }
+        if Files.exists(path) || !history.crashes.isEmpty { save(history) }
         FatalSignals.recordCrashes(in: path)
         self.init(
             history, path: path,

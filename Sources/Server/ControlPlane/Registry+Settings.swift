@@ -14,10 +14,6 @@ import Wire
 
 extension Registry {
     convenience init(_ settings: Settings, _ tokenKeys: TokenKeys, _ store: Store, _ time: SystemTime) throws {
-        for plugin in settings.missingAdmissionPlugins {
-            Logger(label: "serve").warning(
-                "--enable-admission-plugins: \(plugin) is not implemented or not configured, and does nothing")
-        }
         TimeZoneDatabase.use(TimeZones.find)
         var admission = settings.admission
         let webhookClient: any WebhookClient =

@@ -97,11 +97,6 @@ struct ManifestCheck {
 
     private mutating func check(_ program: APIServerProgram) throws {
         server = program.flags
-        let enabled: [String] = program.flags.enableAdmissionPlugins.split(separator: ",").map(String.init)
-        for name in AdmissionSettings.missing(among: enabled) {
-            findings.append(
-                Finding(.isLeftBehind, "admission plugin \(name)", "is not implemented, and would check nothing"))
-        }
         var serve = try Serve.parse([])
         serve.flags = program.flags
         // These are checked on their own, since the settings stop at their first error.

@@ -2,6 +2,7 @@ import APIErrors
 public import Audit
 import Authentication
 import Authorization
+import Crashes
 import Kubernetes
 public import Registry
 public import Threads
@@ -97,7 +98,9 @@ extension APIServer {
 
     /// Authenticates, limits and authorizes a request before it is answered.
     private func responseOrRefusal(to context: inout RequestContext) async throws(APIError) -> APIResponse {
-        context.caller = try await identity(of: context.request)  // 401
+        context.caller = try await RequestActivity(context.target, by: nil).run { () async throws(APIError) in
+            try await identity(of: context.request)  // 401
+        }
         observeCertificate(of: context.request.credentials)
         context.place = await admit(context.target, by: context.caller, context.query)
         context.slot = context.place?.slot
@@ -108,8 +111,7 @@ extension APIServer {
             metrics.recordTermination(requestClass(of: context), code: 429)
             return .refusal(retryAfterSeconds: seconds)
         }
-        try await authorize(context.target, context.caller, context.request.audit?.ifLogged, context.slot)  // 403
-        var response = try await response(to: &context)
+        var response = try await tracedResponse(to: &context)  // 403
         if context.target.verb == "watch" || context.target.subresource == "log" {
             if let place = context.place { response.chargeWatch(to: responseMemory, place) }
             response = try response.overWebSocket(context.request, context.target)
@@ -264,6 +266,7 @@ extension APIServer {
     func execute(
         _ operation: Operation, by handler: OperationHandler, _ record: AuditRecord?
     ) async throws(APIError) -> Outcome {
+        RequestActivity.trapIfInjected()
         record?.record(patchOf: operation)
         let outcome: Outcome
         do throws(APIError) {

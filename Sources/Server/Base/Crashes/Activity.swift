@@ -26,14 +26,18 @@ package struct Activity: Hashable, Sendable {
 
     /// Runs `work` as this activity. Tasks that it starts inherit the activity.
     package func run<Value>(_ work: () -> Value) -> Value {
-        Self.$current.withValue(self) {
+        let slot: WorkTable.Slot? = WorkTable.shared?.begin(self)
+        defer { slot?.end() }
+        return Self.$current.withValue(self) {
             trapIfInjected()
             return work()
         }
     }
 
     package func run<Value>(_ work: () async -> Value) async -> Value {
-        await Self.$current.withValue(self) {
+        let slot: WorkTable.Slot? = WorkTable.shared?.begin(self)
+        defer { slot?.end() }
+        return await Self.$current.withValue(self) {
             trapIfInjected()
             return await work()
         }
@@ -55,13 +59,21 @@ package struct Activity: Hashable, Sendable {
 
 extension Activity: CustomStringConvertible {
     /// `job-controller, working on default/report`
-    package var description: String {
-        let actor: String = strategy.isEmpty ? component : "the scheduling strategy \(strategy)"
-        return name.isEmpty ? actor : "\(actor), working on \(object)"
-    }
+    package var description: String { StringSink.text { describe(to: &$0) } }
 
     /// `Pod default/web`
-    package var object: String {
-        (kind.isEmpty ? "" : "\(kind) ") + (namespace.isEmpty ? name : "\(namespace)/\(name)")
+    package var object: String { StringSink.text { describeObject(to: &$0) } }
+
+    package func describe(to sink: inout some TextSink) {
+        if strategy.isEmpty { sink.put("", component) } else { sink.put("the scheduling strategy ", strategy) }
+        guard !name.isEmpty else { return }
+        sink.put(", working on ")
+        describeObject(to: &sink)
+    }
+
+    private func describeObject(to sink: inout some TextSink) {
+        sink.put("", kind)
+        sink.put(kind.isEmpty ? "" : " ", namespace)
+        sink.put(namespace.isEmpty ? "" : "/", name)
     }
 }

@@ -6,6 +6,8 @@ package struct CrashHistory: Equatable, Sendable {
         /// Since 1970.
         package var seconds: Int64
         package var activity: Activity
+        /// Whether the activity was merely in progress at an out-of-memory kill. That counts only against its object.
+        package fileprivate(set) var isSuspicion: Bool = false
 
         package init(seconds: Int64, _ activity: Activity) {
             self.seconds = seconds
@@ -52,17 +54,26 @@ package struct CrashHistory: Equatable, Sendable {
     /// Returns the widest scope that is skipped and contains `activity`. A strategy's crashes do not count, since the
     /// scheduler replaces the strategy.
     package func skippedScope(of activity: Activity) -> Scope? {
-        let own: [Activity] = crashes.map(\.activity).filter {
-            $0.component == activity.component && $0.strategy.isEmpty
+        let all: [Crash] = crashes.filter {
+            $0.activity.component == activity.component && $0.activity.strategy.isEmpty
         }
+        let own: [Activity] = all.filter { !$0.isSuspicion }.map(\.activity)
         if own.count >= Scope.component.crashesMax { return .component }
         let inNamespace: Int = activity.namespace.isEmpty ? 0 : own.count { $0.namespace == activity.namespace }
         if inNamespace >= Scope.namespace.crashesMax { return .namespace }
-        return !activity.name.isEmpty && own.count { $0 == activity } >= Scope.object.crashesMax ? .object : nil
+        let onObject: Int = activity.name.isEmpty ? 0 : all.count { $0.activity == activity }
+        return onObject >= Scope.object.crashesMax ? .object : nil
     }
 
     /// The time of the last crash in exactly this activity.
     package func lastSeconds(of activity: Activity) -> Int64? { crashes.last { $0.activity == activity }?.seconds }
+
+    /// Records that an activity may have caused an out-of-memory kill.
+    package mutating func suspect(_ activity: Activity, seconds: Int64) {
+        var crash = Crash(seconds: seconds, activity)
+        crash.isSuspicion = true
+        crashes.append(crash)
+    }
 
     /// Gives an object new attempts. Its crashes still count for its namespace and its component.
     package mutating func forgive(_ activity: Activity) {
@@ -72,18 +83,33 @@ package struct CrashHistory: Equatable, Sendable {
 
 extension CrashHistory.Crash {
     /// Seconds, component, kind, namespace, name and strategy: percent-encoded, with tabs between them.
-    package var line: String {
-        let texts: [String] = [activity.component, activity.kind, activity.namespace, activity.name, activity.strategy]
-        return (["\(seconds)"] + texts.map { PercentEncoding.encode($0) }).joined(separator: "\t") + "\n"
+    /// A suspicion has the seventh field `memory`.
+    package var line: String { StringSink.text { writeLine(to: &$0) } }
+
+    package func writeLine(to sink: inout some TextSink) {
+        func field(_ text: String) {
+            sink.put("\t")
+            sink.put(encoding: text)
+        }
+        sink.put(number: UInt64(clamping: seconds))
+        field(activity.component)
+        field(activity.kind)
+        field(activity.namespace)
+        field(activity.name)
+        field(activity.strategy)
+        if isSuspicion { field("memory") }
+        sink.put("\n")
     }
 
     fileprivate init?(line: Substring) {
         let fields: [String] = line.split(separator: "\t", omittingEmptySubsequences: false)
             .map { PercentEncoding.decode($0) }
-        guard fields.count == 6, let seconds = Int64(fields[0]) else { return nil }
+        let isSuspicion: Bool = fields.dropFirst(6) == ["memory"]
+        guard fields.count == 6 || isSuspicion, let seconds = Int64(fields[0]) else { return nil }
         var activity: Activity = Activity(component: fields[1])
             .about(kind: fields[2], namespace: fields[3], name: fields[4])
         activity.strategy = fields[5]
         self.init(seconds: seconds, activity)
+        self.isSuspicion = isSuspicion
     }
 }

@@ -1,3 +1,4 @@
+import CSignalStacks
 import Crashes
 import Glibc
 
@@ -20,6 +21,9 @@ package enum FatalSignals {
 
     /// Ends the process on each of these signals, after the name of the crashed activity and the backtrace.
     package static func endProcess() {
+        martlet_install_main_signal_stack()
+        // The first use allocates memory, which the handler must not do.
+        _ = (Activity.current, RequestActivity.current)
         for number in numbers {
             var action = sigaction()
             unsafe sigaction(number, nil, &action)
@@ -27,9 +31,15 @@ package enum FatalSignals {
             action.sa_flags |= SA_SIGINFO | SA_ONSTACK
             unsafe action.__sigaction_handler.sa_sigaction = { number, information, context in
                 let isSent: Bool = unsafe (information?.pointee.si_code ?? 0) <= 0
+                if number == SIGBUS, !isSent,
+                    unsafe WorkFile.current?.detach(at: information?.pointee._sifields._sigfault.si_addr) == true
+                {
+                    return
+                }
                 if unsafe !isSent || information?.pointee._sifields._kill.si_pid == getpid() {
                     FatalSignals.recordActivity()
                 }
+                WorkFile.current?.recordCrash()
                 unsafe FatalSignals.printBacktrace?(number, information, context)
                 signal(number, SIG_DFL)
                 // Otherwise the failed instruction runs again and ends the process.
@@ -43,20 +53,25 @@ package enum FatalSignals {
     package static func recordCrashes(in path: String) { unsafe historyPath = path }
 
     private static func recordActivity() {
-        guard let activity = Activity.current else { return }
-        // What follows allocates memory, and hangs if the allocator has crashed. The alarm then ends the process.
+        // Swift's runtime may need a lock that the crashed code holds. The alarm then ends the process.
         alarm(recordSecondsMax)
         defer { alarm(0) }
-        put("crash in \(activity)\n", STDERR_FILENO)
+        if let request = RequestActivity.current { log("crash in ") { request.describe(to: &$0) } }
+        guard let activity = Activity.current else { return }
+        log("crash in ") { activity.describe(to: &$0) }
         guard let path = unsafe historyPath else { return }
-        let file: Int32 = unsafe open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-        if file < 0 || !put(CrashHistory.Crash(seconds: Int64(time(nil)), activity).line, file) {
-            put("the crash cannot be recorded in \(path)\n", STDERR_FILENO)
+        let file: Int32 = unsafe path.withCString { unsafe open($0, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600) }
+        let crash = CrashHistory.Crash(seconds: Int64(time(nil)), activity)
+        if file < 0 || !SignalOutput.write(to: file, { crash.writeLine(to: &$0) }) {
+            log("the crash cannot be recorded in ") { $0.put("", path) }
         }
     }
 
-    @discardableResult
-    private static func put(_ text: String, _ file: Int32) -> Bool {
-        unsafe write(file, text, text.utf8.count) == text.utf8.count
+    private static func log(_ start: String, _ rest: (inout SignalOutput) -> Void) {
+        SignalOutput.write(to: STDERR_FILENO) {
+            $0.put(start)
+            rest(&$0)
+            $0.put("\n")
+        }
     }
 }

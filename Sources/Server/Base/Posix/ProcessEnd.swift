@@ -7,6 +7,7 @@ package enum ProcessEnd {
     /// Flushes printed output and ends the process without exit handlers. OpenSSL's handler would free memory
     /// that running threads use, and a thread could crash.
     package static func now(status: Int32) -> Never {
+        WorkFile.current?.remove()
         fflush(nil)
         _exit(status)
     }
@@ -37,6 +38,7 @@ package enum Restart {
             signal(trap) { _ in while true { pause() } }
         }
         if let port = port.withLock({ $0 }) { unsafe setenv(portVariable, "\(port)", 1) }
+        WorkFile.current?.remove()
         // The kernel owns the arguments, which outlive every call.
         unsafe execv("/proc/self/exe", CommandLine.unsafeArgv)
         logger.critical("cannot start again: \(unsafe String(cString: strerror(errno)))")

@@ -95,8 +95,6 @@ package struct Settings: Sendable {
     /// The only paths of anonymous requests; empty for any.
     package var anonymousPaths: Set<String> = []
     package var admission = AdmissionSettings()
-    /// Requested admission plugins that this version does not support.
-    package var missingAdmissionPlugins: [String] = []
     /// Concurrent requests without mutating ones, which have a limit of their own; 0 for no limit.
     package var requestsMax = 0
     package var mutatingRequestsMax = 0

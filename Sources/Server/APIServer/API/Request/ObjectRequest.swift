@@ -1,6 +1,7 @@
 public import APIErrors
 public import Authentication
 import Authorization
+import Crashes
 import Kubernetes
 public import Registry
 public import Threads
@@ -143,6 +144,12 @@ extension APIServer {
     /// - Parameter batch: Nil for a request of its own.
     func execute(_ request: ObjectRequest, in batch: AtomicBatch? = nil) async -> ExecutedRequest {
         let request = request.place == nil ? await admitted(request) : request
+        return await RequestActivity(request.target, by: request.caller).run {
+            await execute(admitted: request, in: batch)
+        }
+    }
+
+    private func execute(admitted request: ObjectRequest, in batch: AtomicBatch?) async -> ExecutedRequest {
         let arrival = metrics.begin(method: request.method)
         var slot: (any RequestSlot)?
         var counted = RequestClass(path: "", method: request.method)

@@ -1,6 +1,7 @@
 public import APIErrors
 import Authentication
 import Authorization
+import Crashes
 import Registry
 import Wire
 
@@ -94,8 +95,10 @@ extension APIServer {
                     by: caller, name: name, body: operation.verb == .get ? [] : try await body(slowUpload(at: admitted))
                 )
                 operation.slot = place?.slot
-                response = try await self.response(
-                    to: operation, by: prepared.handler, prepared.form, accept: prepared.accept, nil)
+                response = try await RequestActivity(target, by: caller).run { () async throws(APIError) in
+                    try await self.response(
+                        to: operation, by: prepared.handler, prepared.form, accept: prepared.accept, nil)
+                }
             }
         } catch { response = ResponseEncoder.encode(error, accept: prepared.accept) }
         if let admission = place?.admission { response.add(admission) }

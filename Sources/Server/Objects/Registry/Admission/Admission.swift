@@ -6,28 +6,38 @@ import Wire
 
 /// The admission plugins, which change or refuse writes before they are stored.
 enum Admission {
-    /// All plugins in Kubernetes' order. A new plugin needs its own file and an entry here.
+    /// All plugins in Kubernetes' order. A new plugin needs its own file and an entry here. The flags accept only these names.
     ///
     /// Writes that follow a ``Recipe`` skip them. A plugin that has effects, or distinguishes callers or the values of a
     /// ``RecipeKind``'s variables, must refuse the ``Registry/rehearsal``.
     static let plugins: [any AdmissionPlugin] = [
+        AlwaysAdmit(),
+        NamespaceAutoProvision(),
         NamespaceLifecycle(),
+        NamespaceExists(),
+        LimitPodHardAntiAffinityTopology(),
         LimitRanger(),
         ServiceAccountPlugin(),
         NodeRestrictionPlugin(),
         TaintNodesByCondition(),
         AlwaysPullImages(),
+        ImagePolicyWebhook(),
         PodSecurityPlugin(),
+        PodNodeSelector(),
         PriorityPlugin(),
         DefaultTolerationSeconds(),
+        PodTolerationRestriction(),
         EventRateLimit(),
+        ExtendedResourceToleration(),
         DefaultStorageClass(),
         StorageObjectInUseProtection(),
         PodGroupProtection(),
+        OwnerReferencesPermissionEnforcement(),
         PersistentVolumeClaimResize(),
         RuntimeClassPlugin(),
         CertificateApproval(),
         CertificateSigning(),
+        ClusterTrustBundleAttest(),
         CertificateSubjectRestriction(),
         DefaultIngressClass(),
         DenyServiceExternalIPs(),
@@ -42,7 +52,7 @@ enum Admission {
         ValidatingAdmissionPolicyPlugin(),
         ValidatingAdmissionWebhook(),
         ResourceQuotaPlugin(),
-        RoleEscalation(),
+        AlwaysDeny(),
     ]
 
     /// Runs the mutating phase on an object that will be stored.
@@ -126,7 +136,8 @@ package final class AdmissionChain: Sendable {
 
     init(_ settings: AdmissionSettings) {
         self.settings = settings
-        let plugins = Admission.plugins.filter { !settings.disabledPlugins.contains($0.name) }
+        // The escalation check is not a plugin in Kubernetes, and no flag disables it.
+        let plugins: [any AdmissionPlugin] = Admission.plugins.filter(settings.isEnabled) + [RoleEscalation()]
         var table: [MessageType: [any AdmissionPlugin]] = [:]
         for type in Schema.resourceTypes { table[type] = plugins.filter { $0.handles(type) } }
         self.plugins = plugins

@@ -22,6 +22,9 @@ extension AdmissionPlugin {
     func validate(_ request: AdmissionRequest) throws(APIError) {}
 }
 
+/// A plugin that runs only if `--enable-admission-plugins` names it.
+protocol OptionalPlugin: AdmissionPlugin {}
+
 /// A plugin that takes part in the mutating phase.
 protocol MutatingPlugin: AdmissionPlugin {
     /// Changes an object before the server prepares and validates it. Not called for deletions.

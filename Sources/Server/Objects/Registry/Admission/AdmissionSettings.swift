@@ -11,6 +11,12 @@ public struct AdmissionSettings: Sendable {
     public var enabledPlugins: Set<String> = []
     /// The rates of the plugin EventRateLimit.
     var eventLimits: [EventLimit] = []
+    /// The labels of the plugin PodNodeSelector: a whitelist for each namespace, and `clusterDefaultNodeSelector`.
+    var nodeSelectors: [String: [String: String]] = [:]
+    var tolerationRestriction = PodTolerationRestriction.Configuration()
+    public internal(set) var imagePolicy: ImagePolicy?
+    /// The client for the kubeconfig of ``imagePolicy``. If nil, the plugin ImagePolicyWebhook rejects every pod.
+    public var imagePolicyBackend: (any ImagePolicyBackend)?
     /// Whether to skip a webhook whose pods are all on simulated nodes, with a warning. Such nodes run no containers,
     /// so the webhook cannot respond.
     public var skipsSimulatedWebhooks = true
@@ -48,9 +54,8 @@ public struct AdmissionSettings: Sendable {
         enabledPlugins = Set(enabled)
     }
 
-    /// The enabled plugins that do nothing, since they lack a configuration.
-    public var unconfiguredPlugins: [String] {
-        enabledPlugins.contains("EventRateLimit") && eventLimits.isEmpty ? ["EventRateLimit"] : []
+    func isEnabled(_ plugin: any AdmissionPlugin) -> Bool {
+        plugin is any OptionalPlugin ? enabledPlugins.contains(plugin.name) : !disabledPlugins.contains(plugin.name)
     }
 
     /// An invalid flag.
@@ -65,32 +70,5 @@ public struct AdmissionSettings: Sendable {
         }
     }
 
-    /// Returns the names of plugins that this program does not implement.
-    public static func missing(among names: [String]) -> [String] {
-        let present = Set(Admission.plugins.map(\.name))
-        return names.filter { !present.contains($0) && !isWithoutEffect.contains($0) }
-    }
-
-    /// Kubernetes' plugins that have no effect.
-    ///
-    /// The second depends on a feature that is off by default.
-    private static let isWithoutEffect: Set = ["AlwaysAdmit", "ClusterTrustBundleAttest"]
-
-    /// All plugins of Kubernetes.
-    ///
-    /// - Source: pkg/kubeapiserver/options/plugins.go of v1.36.
-    private static let knownPlugins: Set = [
-        "AlwaysAdmit", "AlwaysDeny", "AlwaysPullImages", "CertificateApproval", "CertificateSigning",
-        "CertificateSubjectRestriction", "ClusterTrustBundleAttest", "DefaultIngressClass",
-        "DefaultStorageClass", "DefaultTolerationSeconds", "DenyServiceExternalIPs", "EventRateLimit",
-        "ExtendedResourceToleration", "ImagePolicyWebhook", "JobValidation",
-        "LimitPodHardAntiAffinityTopology", "LimitRanger", "MutatingAdmissionPolicy",
-        "MutatingAdmissionWebhook", "NamespaceAutoProvision", "NamespaceExists", "NamespaceLifecycle",
-        "NodeDeclaredFeatureValidator", "NodeRestriction", "OwnerReferencesPermissionEnforcement",
-        "PersistentVolumeClaimResize", "PodGroupProtection", "PodGroupWorkloadExists",
-        "PodNodeSelector", "PodResizeValidator", "PodSecurity", "PodTolerationRestriction",
-        "PodTopologyLabels", "Priority", "ResourceQuota", "RuntimeClass", "ServiceAccount",
-        "StorageObjectInUseProtection", "TaintNodesByCondition", "ValidatingAdmissionPolicy",
-        "ValidatingAdmissionWebhook",
-    ]
+    private static let knownPlugins: Set<String> = Set(Admission.plugins.map(\.name))
 }

@@ -6,18 +6,11 @@ import Wire
 /// Has kubelets pull each image, so that a pod cannot use a private image that another pod has left on its node.
 ///
 /// - Source: plugin/pkg/admission/alwayspullimages.
-struct AlwaysPullImages: MutatingPlugin {
+struct AlwaysPullImages: MutatingPlugin, OptionalPlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {
         if let pod = pulling(request) { request.object = pod.tree }
-    }
-
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool { !isEnabled(request.registry) }
-
-    /// It is off by default.
-    private func isEnabled(_ registry: Registry) -> Bool {
-        registry.admission.settings.enabledPlugins.contains(name)
     }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {
@@ -27,9 +20,7 @@ struct AlwaysPullImages: MutatingPlugin {
 
     /// Returns the pod with the policy `Always`; nil if the request brings no new image.
     private func pulling(_ request: AdmissionRequest) -> CoreV1.Pod? {
-        guard isEnabled(request.registry), request.verb != .delete,
-            request.subresource == nil, var pod = CoreV1.Pod(request.object)
-        else { return nil }
+        guard var pod = request.writtenPod else { return nil }
         func images(_ pod: CoreV1.Pod) -> Set<String> {
             Set((pod.spec.initContainers + pod.spec.containers).map(\.image))
         }

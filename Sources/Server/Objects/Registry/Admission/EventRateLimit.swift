@@ -7,14 +7,18 @@ import Wire
 /// Rejects events above the rates of its configuration, with 429.
 ///
 /// - Source: plugin/pkg/admission/eventratelimit.
-struct EventRateLimit: AdmissionPlugin {
+struct EventRateLimit: OptionalPlugin, ConfigurablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Event.messageType }
+
+    func read(_ configuration: Value, into settings: inout AdmissionSettings) throws(ConfigurationError) {
+        settings.eventLimits = try EventLimit.all(of: configuration)
+    }
+
+    func isReady(_ settings: AdmissionSettings) -> Bool { !settings.eventLimits.isEmpty }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {
         let settings: AdmissionSettings = request.registry.admission.settings
-        guard settings.enabledPlugins.contains(name), request.verb != .delete, !request.operation.write.isDryRun else {
-            return
-        }
+        guard request.verb != .delete, !request.operation.write.isDryRun else { return }
         if let rehearsal = request.registry.rehearsal { return rehearsal.refuse() }
         let now: Timestamp = request.registry.environment.now()
         // Each limit counts the event, also if another one rejects it.

@@ -61,38 +61,6 @@ struct RuntimeClassPlugin: MutatingPlugin {
             selector[key] = value
         }
         pod.spec.nodeSelector = selector
-        pod.spec.tolerations = Self.merge(pod.spec.tolerations + scheduling.tolerations)
-    }
-
-    /// Leaves out each toleration that another one includes. Of equal ones, the first stays.
-    private static func merge(_ all: [CoreV1.Toleration]) -> [CoreV1.Toleration] {
-        // Only a toleration with the same key, or without one, can include another.
-        let byKey = Dictionary(grouping: all.indices) { all[$0].key }
-        var isKept = [Bool](repeating: false, count: all.count)
-        for (index, toleration) in all.enumerated() {
-            let others = [byKey[toleration.key] ?? [], byKey[""] ?? []].joined()
-            isKept[index] = !others.contains { other in
-                guard Budget.spend(steps: 4) else { return true }
-                return (other < index ? isKept[other] : all[other] != toleration) && all[other].includes(toleration)
-            }
-        }
-        return all.indices.filter { isKept[$0] }.map { all[$0] }
-    }
-}
-
-extension CoreV1.Toleration {
-    /// Whether this tolerates every taint that `other` does, and as long.
-    fileprivate func includes(_ other: CoreV1.Toleration) -> Bool {
-        if self == other { return true }
-        let isForAll = key.isEmpty && `operator` == "Exists"
-        guard key == other.key || isForAll, effect == other.effect || effect.isEmpty else { return false }
-        if effect == "NoExecute", let seconds = tolerationSeconds {
-            guard let others = other.tolerationSeconds, others <= seconds else { return false }
-        }
-        switch `operator` {
-        case "Exists": return true
-        case "", "Equal": return other.operator == "Equal" && other.value == value
-        default: return false
-        }
+        pod.spec.tolerations = TolerationSet.merge(pod.spec.tolerations + scheduling.tolerations)
     }
 }

@@ -1,0 +1,86 @@
+import APIErrors
+import Kubernetes
+import PKI
+import Synchronization
+internal import Threads
+import Wire
+
+/// Sends ImageReviews. This module has no sockets; the module Webhooks implements the client.
+public protocol ImagePolicyBackend: Sendable {
+    /// Posts JSON within a time limit, and returns the response, whatever its status.
+    func post(_ review: [UInt8]) async throws(WebhookFailure) -> WebhookAnswer
+}
+
+/// The configuration of the plugin ImagePolicyWebhook, and the cached decisions of its backend.
+public final class ImagePolicy: Sendable {
+    private static let attemptsMax: Int = 5
+    private static let cachedMax: Int = 1024
+    /// A response may repeat the review, so a client can make it long.
+    private static let cachedResponseBytesMax: Int = 16 * 1024
+
+    /// Has the address of the backend and the credentials for it.
+    public let kubeconfigPath: String
+    let allowsOnFailure: Bool
+    private let allowedLifetime: Duration
+    private let deniedLifetime: Duration
+    private let firstBackoff: Duration
+    /// By the digest of the review.
+    private let cache: Mutex<[[UInt8]: (status: ImageReviewStatus, at: Timestamp)]> = Mutex([:])
+
+    init(_ configuration: Value) throws(ConfigurationError) {
+        let fields: [String] = ["kubeConfigFile", "allowTTL", "denyTTL", "retryBackoff", "defaultAllow"]
+        guard
+            let map = try ConfigurationMap(unversioned: configuration).map(ImagePolicyWebhook.section, fields: fields),
+            let path = try map.text("kubeConfigFile"), !path.isEmpty
+        else { throw ConfigurationError("\(ImagePolicyWebhook.section).kubeConfigFile: Required value") }
+        // 0 selects the default, and -1 means none.
+        func amount(_ field: String, default standard: Int64, upTo limit: Int64) throws(ConfigurationError) -> Int64 {
+            let given: Int64 = try map.number(field, in: -1...limit) ?? 0
+            return given == 0 ? standard : max(0, given)
+        }
+        kubeconfigPath = path
+        allowsOnFailure = try map.flag("defaultAllow") ?? false
+        allowedLifetime = .seconds(try amount("allowTTL", default: 300, upTo: 1800))
+        deniedLifetime = .seconds(try amount("denyTTL", default: 30, upTo: 1800))
+        firstBackoff = .milliseconds(try amount("retryBackoff", default: 500, upTo: 300_000))
+    }
+
+    /// Returns the cached decision, or asks the backend. The request holds no seat meanwhile.
+    func status(
+        of review: [UInt8], from backend: any ImagePolicyBackend, _ request: AdmissionRequest
+    ) async throws(WebhookFailure) -> ImageReviewStatus {
+        let key: [UInt8] = SHA256.digest(review)
+        let now: Timestamp = request.registry.environment.now()
+        if let known = cache.withLock({ $0[key] }), known.at <= now,
+            now - known.at < (known.status.isAllowed ? allowedLifetime : deniedLifetime)
+        {
+            return known.status
+        }
+        request.operation.slot?.pause()
+        defer { request.operation.slot?.resume() }
+        let answer: WebhookAnswer = try await post(review, to: backend, request.registry.environment)
+        let status = try ImageReviewStatus(answer)
+        guard answer.body.count <= Self.cachedResponseBytesMax else { return status }
+        cache.withLock { cache in
+            if cache.count >= Self.cachedMax, let oldest = cache.min(by: { $0.value.at < $1.value.at }) {
+                cache[oldest.key] = nil
+            }
+            cache[key] = (status, now)
+        }
+        return status
+    }
+
+    private func post(
+        _ review: [UInt8], to backend: any ImagePolicyBackend, _ environment: Registry.Environment
+    ) async throws(WebhookFailure) -> WebhookAnswer {
+        var backoff: Duration = firstBackoff
+        for _ in 1..<Self.attemptsMax {
+            let answer: WebhookAnswer = try await backend.post(review)
+            let asksForRetry: Bool = answer.status >= 500 && answer.retryAfterSeconds != nil
+            guard asksForRetry || [429, 500, 504].contains(answer.status) else { return answer }
+            do { try await environment.sleep(backoff) } catch { throw .timedOut }
+            backoff = backoff * 1.5
+        }
+        return try await backend.post(review)
+    }
+}

@@ -1,0 +1,13 @@
+import APIErrors
+import Kubernetes
+import Wire
+
+/// Rejects writes in a namespace that does not exist.
+struct NamespaceExists: OptionalPlugin {
+    func handles(_ type: MessageType) -> Bool { type.resource?.isNamespaced != false }
+
+    func validate(_ request: AdmissionRequest) async throws(APIError) {
+        guard request.verb != .connect, request.operation.resource.isNamespaced else { return }
+        _ = try await request.existingNamespace()
+    }
+}

@@ -1,0 +1,4 @@
+extension ObjectAdmission {
+    /// Whether a name is that of an extended resource, such as `example.com/gpu`.
+    public static func isExtendedResource(_ name: String) -> Bool { ResourceChecks.isExtendedName(name) }
+}
