@@ -59,3 +59,14 @@ import Wire
         #expect(throws: DeviceExpression.Problem.self) { try DeviceExpression("1") }
     }
 }
+
+extension DeviceExpressionTests {
+    @Test("stops if it takes far more work than its estimated cost")
+    func steps() throws {
+        let doubled = "[dyn(1)]" + String(repeating: ".map(x, dyn([x, x]))", count: 20)
+        let expression = try DeviceExpression("\(doubled) == \(doubled)")
+        #expect(!expression.isTooComplex)
+        let problem = #expect(throws: DeviceExpression.Problem.self) { try expression.selects(Self.device) }
+        #expect(problem?.description == "operation cancelled: the evaluation exceeds the limit of 100000 steps of work")
+    }
+}

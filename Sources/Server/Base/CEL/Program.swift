@@ -90,14 +90,27 @@ public struct Program: Sendable {
     public func run(_ variables: [String: CELValue], costMax: Int = Self.costMax, cost: inout Int)
         throws(EvaluationError) -> CELValue
     {
+        try run(variables, costMax: costMax, stepsMax: Budget.stepsMax, cost: &cost)
+    }
+
+    func run(_ variables: [String: CELValue], costMax: Int = Self.costMax, stepsMax: Int, cost: inout Int)
+        throws(EvaluationError) -> CELValue
+    {
         var evaluator = Evaluator(variables, costMax: costMax)
         defer { cost += evaluator.cost }
         try EvaluationError.charge(steps: 10)
         // Not every caller has a budget.
         let result: Result<CELValue, EvaluationError>
         do {
-            result = try Budget.nested { Result { () throws(EvaluationError) in try evaluator.value(of: expression) } }
-        } catch { throw EvaluationError(error) }
+            result = try Budget.nested(steps: stepsMax) {
+                Result { () throws(EvaluationError) in try evaluator.value(of: expression) }
+            }
+        } catch {
+            guard error == .steps else { throw EvaluationError(error) }
+            throw EvaluationError(
+                "operation cancelled: the evaluation exceeds the limit of \(stepsMax) steps of work", isOverBudget: true
+            )
+        }
         return try result.get()
     }
 }

@@ -20,6 +20,9 @@ public struct DeviceExpression: Sendable {
         return environment
     }()
 
+    /// The scheduler evaluates a selector for every device, while other pods wait.
+    private static let stepsMax: Int = 100_000
+
     private let program: Program
 
     public init(_ source: String) throws(Problem) {
@@ -39,7 +42,7 @@ public struct DeviceExpression: Sendable {
         var cost = 0
         let result: CELValue
         do throws(EvaluationError) {
-            result = try program.run(["device": try device.value()], cost: &cost)
+            result = try program.run(["device": try device.value()], stepsMax: Self.stepsMax, cost: &cost)
         } catch { throw Problem(description: "\(error)") }
         guard case .bool(let isSelected) = result else {
             throw Problem(
