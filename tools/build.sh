@@ -66,8 +66,8 @@ filter_build_output() {
             if [ -t 1 ]; then printf '\r\033[K%.79s' "$line"
             elif ((++steps % 100 == 0)); then printf '%s\n' "$line"
             fi
-        # The tests of one module need only some of the packages.
-        elif [[ -z ${MARTLET_TESTED_MODULE:-} || $line != *"is not used by any target" ]]; then
+        # One package is listed only to pin it, and the tests of one module need only some of the others.
+        elif [[ $line != *"is not used by any target" ]]; then
             if [ -t 1 ]; then printf '\r\033[K'; fi
             printf '%s\n' "${line//"$PWD/"/"$here/"}"
         fi
