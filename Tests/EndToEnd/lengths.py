@@ -32,7 +32,7 @@ SHARED_SAMPLES = 3
 
 
 def steep_steps(measure, length):
-    """Describes the steps whose work grows too fast in every sample. `measure` returns CPU time by step for a length."""
+    """Describes the steps that grow too fast in every sample. `measure` returns CPU time by step for a length."""
     long, short = [], []
     for _ in range(SAMPLES):
         long.append(measure(length))

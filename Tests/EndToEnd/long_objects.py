@@ -1,4 +1,4 @@
-"""Objects in which lists, maps and strings are long. The OpenAPI schema names them, and long_objects.yaml has valid values."""
+"""Objects with long lists, maps and strings. The OpenAPI schema names them; long_objects.yaml has valid values."""
 
 import base64
 import dataclasses

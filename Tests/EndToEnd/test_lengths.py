@@ -116,9 +116,7 @@ def test_a_stateful_set_builds_only_the_claims_that_it_sends(run, create):
 
 
 def test_a_pod_whose_status_is_too_large_gets_an_event(run, create):
-    mounts = [{"name": "v", "mountPath": "/" + "a" * 1_000_000}]
-    spec = {"containers": [{**CONTAINER, "volumeMounts": mounts}], "volumes": [{"name": "v"}]}
-    create(DEFAULT + "/pods", "large", spec=spec)
+    create(DEFAULT + "/pods", "large", spec={"containers": [{**CONTAINER, "image": "A" * 1_400_000}]})
     wait_for(run, events("large"), "status cannot be stored")
 
 
