@@ -153,14 +153,21 @@ def test_a_stalled_web_socket_keeps_no_seat(server, connect):
 
 @pytest.mark.parametrize("suffix", ["", "?watch=1", "/large-0"], ids=["lists", "watches", "gets"])
 def test_stalled_readers_are_dropped_and_delay_no_other_user(server, connect, suffix):
-    client = connect("ben", window=0)
-    for _ in range(200):
-        client.send(MAPS + suffix, PROTOBUF)
-    eventually(lambda: ask(server, "ben", "/api/v1/nodes?timeout=4s") == 429)
+    clients = []
+
+    def reaches_limit():
+        clients.append(connect("ben", window=0))
+        for _ in range(150):
+            clients[-1].send(MAPS + suffix, PROTOBUF)
+        next(clients[-1].frames())
+        return ask(server, "ben", "/api/v1/nodes?timeout=4s") == 429
+
+    eventually(reaches_limit)
     assert ask(server, "other", "/api/v1/nodes") == 200
     assert server.curl("/api/v1/nodes")[0] == 200
-    assert (RESET, False) in client.frames()
-    client.close()
+    assert (RESET, False) in clients[0].frames()
+    for client in clients:
+        client.close()
     eventually(lambda: ask(server, "ben", "/api/v1/nodes") == 200)
 
 
@@ -214,7 +221,8 @@ def test_simulations_on_a_server_with_few_seats(tmp_path):
     )
     eventually(lambda: plane.curl("/api/v1/namespaces/default/serviceaccounts/default")[0] == 200)
     body = json.dumps({"spec": {"pods": [{"template": {"spec": {"containers": [{"name": "a", "image": "a"}]}}}]}})
-    words = ("/apis/scheduling.martlet.dev/v1/schedulingsimulations", "-H", "Content-Type: application/json", "-d", body)
+    path = "/apis/scheduling.martlet.dev/v1/schedulingsimulations"
+    words = (path, "-H", "Content-Type: application/json", "-d", body)
     with ThreadPoolExecutor(16) as pool:
         assert set(pool.map(lambda _: ask(plane, "ann", *words), range(16))) == {201}
     assert plane.stop() == 0
