@@ -24,7 +24,7 @@ def bases():
     """A valid object of each kind, by its title. Kinds that long_objects.yaml lacks are taken from extremes.yaml."""
     found = {title: {"kind": title.split("/")[0], **base} for title, base in DATA["bases"].items()}
     for base in (base for group in extremes.BASES.values() for base in group):
-        if all(base["path"] != other["path"] for other in found.values()):
+        if all((version_path(base), base["kind"]) != (version_path(other), other["kind"]) for other in found.values()):
             suffix = version_path(base).removeprefix("/apis") if base["kind"] in found else ""
             found[base["kind"] + suffix] = {key: value for key, value in base.items() if key != "only"}
     return found

@@ -281,3 +281,4 @@ related:
 errors with status 500:
 - request is too large
 - failed to create typed patch object
+- resourceVersion should not be set on objects to be created
