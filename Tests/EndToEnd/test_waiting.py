@@ -105,9 +105,10 @@ def server(tmp_path_factory, service):
         folder,
         *("--simulated-nodes", "1", "--max-requests-inflight", "100", "--max-mutating-requests-inflight", "100"),
         *("--authorization-mode", "RBAC,Webhook", "--authorization-webhook-config-file", folder / "webhook"),
+        *("--authentication-token-webhook-config-file", folder / "webhook"),
     ).start()
     groups = ["", "example.com", "remote.example.com", "scheduling.martlet.dev", "rbac.authorization.k8s.io"]
-    grant(plane, groups, ["get", "list", "watch", "create"])
+    grant(plane, [*groups, "authentication.k8s.io"], ["get", "list", "watch", "create"])
     limit_to_one_seat(plane)
     yield plane
     assert plane.stop() == 0
@@ -120,6 +121,10 @@ def authorization(plane, service):
 def access_review(plane, service):
     path = "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews"
     return lambda name: ("POST", path, {"spec": {"resourceAttributes": {"verb": "delete", "resource": name}}})
+
+
+def token_review(plane, service):
+    return lambda name: ("POST", "/apis/authentication.k8s.io/v1/tokenreviews", {"spec": {"token": name}})
 
 
 def role_escalation(plane, service):
@@ -213,6 +218,7 @@ def is_served(plane):
     [
         authorization,
         access_review,
+        token_review,
         role_escalation,
         admission_policy,
         admission_webhook,

@@ -109,6 +109,9 @@ extension APIServer {
         let now = registry.environment.now()
         let answer: Message?
         if let review = AuthenticationV1.TokenReview(review) {
+            // A token webhook may itself wait for requests to this server.
+            operation.slot?.pause()
+            defer { operation.slot?.resume() }
             answer = try await authenticator.evaluate(review, now: now).tree
         } else if let review = AuthenticationV1.SelfSubjectReview(review) {
             answer = operation.caller.evaluate(review, now: now).tree
