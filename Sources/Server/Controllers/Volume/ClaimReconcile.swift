@@ -91,6 +91,9 @@ struct ObservedClaim: Sendable {
     }
 
     private func match(takesFree: Bool) throws(APIError) -> CoreV1.PersistentVolume? {
+        if takesFree, let selector = claim.spec.selector {
+            try Budget.require(steps: volumes.count * (ObjectCodec.bytes(selector.tree).count / 16))
+        }
         do throws(SelectorError) {
             return try claim.matches(among: volumes, takesFree: takesFree).first
         } catch {

@@ -38,6 +38,9 @@ struct VolumeLabels: Sendable {
         }
     }
 
+    /// A pod is compared with this many others, because all pairs could be in conflict.
+    private static let othersMax: Int = 16
+
     private var volumes: [String: [ObjectKey: Use]] = [:]
     private var volumesOfPods: [ObjectKey: Set<String>] = [:]
 
@@ -46,7 +49,8 @@ struct VolumeLabels: Sendable {
         var found: [Conflict] = []
         for (volume, use) in uses.sorted(by: { $0.key < $1.key }) where volumes[volume]?[pod] != use {
             volumes[volume, default: [:]][pod] = use
-            for (other, otherUse) in (volumes[volume] ?? [:]).sorted(by: { $0.key < $1.key }) where other != pod {
+            let others = (volumes[volume] ?? [:]).filter { $0.value != use }.sorted { $0.key < $1.key }
+            for (other, otherUse) in others.prefix(Self.othersMax) {
                 found += Self.conflicts(pod, use, other, otherUse) + Self.conflicts(other, otherUse, pod, use)
             }
         }
@@ -64,9 +68,10 @@ struct VolumeLabels: Sendable {
     var conflicts: Set<Conflict> {
         var all: Set<Conflict> = []
         for pods in volumes.values where pods.count > 1 {
-            for (pod, use) in pods {
-                for (other, otherUse) in pods where other != pod {
-                    all.formUnion(Self.conflicts(pod, use, other, otherUse))
+            let sorted = pods.sorted { $0.key < $1.key }
+            for (use, same) in Dictionary(grouping: sorted, by: \.value) {
+                for (other, otherUse) in sorted.lazy.filter({ $0.value != use }).prefix(Self.othersMax) {
+                    for (pod, _) in same { all.formUnion(Self.conflicts(pod, use, other, otherUse)) }
                 }
             }
         }
