@@ -296,12 +296,16 @@ def test_a_policy_that_ignores_failures_is_not_bypassed(tenant, outcome, make):
 
 
 @pytest.mark.parametrize(
-    "schema", [LONG_DEFAULT, array({"type": "object", "allOf": [{"maxProperties": 1}] * 5000})], ids=["defaults", "allOf"]
+    "schema",
+    [LONG_DEFAULT, array({"type": "object", "allOf": [{"maxProperties": 1}] * 5000})],
+    ids=["defaults", "allOf"],
 )
 def test_a_stored_object_past_the_limits_is_readable_and_deletable(tenant, schema):
     tenant.define(array({"type": "object"}))
     tenant.set_up(THINGS, thing([{}] * 100_000, finalizers=["example.com/keep"]))
-    changed = tenant.send("PATCH", DEFINITIONS + "/things.example.com", definition(schema), "merge-patch+json", "admin-token")
+    changed = tenant.send(
+        "PATCH", DEFINITIONS + "/things.example.com", definition(schema), "merge-patch+json", "admin-token"
+    )
     assert changed == (200, "")
     tenant.expect(WORK, "PATCH", THINGS + "/x", {"spec": [{}] * 100_001}, "merge-patch+json")
     assert len(tenant.plane.get(THINGS + "/x")["spec"]) == 100_000
@@ -317,3 +321,10 @@ def test_a_printer_column_that_multiplies_its_values_is_empty(tenant):
     tenant.set_up(THINGS, thing(json.loads("[" * 40 + "1" + "]" * 40)))
     status, table = tenant.plane.curl(THINGS, "-H", "Accept: application/json;as=Table;v=v1;g=meta.k8s.io")
     assert (status, json.loads(table)["rows"][0]["cells"]) == (200, ["x", None])
+
+
+def test_the_next_reconcile_creates_what_exceeds_the_limit_of_one(tenant):
+    template = {"metadata": {"labels": {"a": "b"}}, "spec": pod({"args": ["x" * 500_000]})["spec"]}
+    spec = {"replicas": 40, "selector": {"a": "b"}, "template": template}
+    tenant.set_up(CORE + "replicationcontrollers", named(spec=spec))
+    eventually(lambda: tenant.plane.get(CORE + "replicationcontrollers/x")["status"]["replicas"] == 40)
