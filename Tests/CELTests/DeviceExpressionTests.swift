@@ -58,9 +58,7 @@ import Wire
         #expect(try DeviceExpression(nested).costMax == 85_555_551)
         #expect(throws: DeviceExpression.Problem.self) { try DeviceExpression("1") }
     }
-}
 
-extension DeviceExpressionTests {
     @Test("stops if it takes far more work than its estimated cost")
     func steps() throws {
         let doubled = "[dyn(1)]" + String(repeating: ".map(x, dyn([x, x]))", count: 20)
