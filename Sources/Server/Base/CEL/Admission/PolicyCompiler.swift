@@ -35,6 +35,14 @@ public struct PolicyCompiler: Sendable {
     }
 
     public func compile(_ source: String, _ purpose: AdmissionExpression.Purpose) -> AdmissionExpression {
+        // A program keeps the types that it was checked with, so it gets only those that it names.
+        let types = types.map { all in
+            var named: [String: CELType] = [:]
+            for word in source.unicodeScalars.split(whereSeparator: { !$0.properties.isXIDContinue }) {
+                named[String(word)] = all[String(word)]
+            }
+            return named
+        }
         var environment = Environment.admission(
             object: object, parameter: parameter, variables: types, hasAuthorizer: purpose != .message)
         environment.allowsPatches = purpose.createsPatches
