@@ -196,6 +196,7 @@ targets += group(
             "APIClient",
             uses: "APIErrors Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring Timeouts Wire"),
         module("KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Posix Transport Wire"),
+        module("Manifests", uses: "APIClient GRPC Kubernetes Wire"),
     ])
 
 // MARK: Access
@@ -333,7 +334,6 @@ targets += group(
         // The code of both is in `martlet` too, which acts as the program by whose name it is called.
         module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging Posix SimulatedNodes Transport Wire"),
         program("martlet-nodes", uses: "ArgumentParser NodesProgram", linker: standalone),
-        module("Manifests", uses: "APIClient GRPC Kubernetes Wire"),
         module(
             "OfflineValidation",
             uses: """
