@@ -196,7 +196,7 @@ targets += group(
             "APIClient",
             uses: "APIErrors Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring Timeouts Wire"),
         module("KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Posix Transport Wire"),
-        module("Manifests", uses: "APIClient GRPC Kubernetes Wire"),
+        module("Manifests", uses: "APIClient GRPC Kubernetes Posix Transport Wire"),
     ])
 
 // MARK: Access
@@ -343,7 +343,7 @@ targets += group(
         module(
             "WireProgram",
             uses: """
-                APIClient ArgumentParser BuiltInObjects Controllers CZlib Encodings GRPC KubeClient Kubernetes Manifests
+                APIClient ArgumentParser BuiltInObjects Controllers Encodings GRPC KubeClient Kubernetes Manifests
                 OfflineValidation Posix Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone),
@@ -465,7 +465,7 @@ targets += group(
         module(
             "Fuzzing",
             uses: """
-                CEL Checksum Etcd GRPC LogTape Manifests RegularExpressions Replica Scheduler SeededRandomness SPDY
+                CEL Checksum Etcd GRPC LogTape Manifests RegularExpressions Replica SeededRandomness SPDY
                 StoreCore Transport WebSockets Wire
                 """, exclude: ["Seeds"]),
         tests("Fuzzing", uses: "Fuzzing SeededRandomness"),
@@ -479,6 +479,7 @@ targets += group(
                 API ArgumentParser Authentication Controllers ControlPlane Encodings Joining KubeClient Kubernetes
                 martlet PKI Registry Scheduler SchedulerEngine SimulatedNodes StrategyHost Wire
                 """),
+        tests("Manifests", uses: "APIClient Kubernetes Manifests Wire"),
         tests("OfflineValidation", uses: "CaseFiles Manifests OfflineValidation", data: ["Cases"]),
         tests("OpenAPI", uses: "OpenAPI Wire"),
         tests("OpenIDConnect", uses: "Authentication CaseFiles OpenIDConnect PKI Wire", data: ["Cases"]),

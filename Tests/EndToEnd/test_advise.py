@@ -128,8 +128,7 @@ def test_no_subdirectory_of_a_dump_is_skipped(cluster: MixedCluster) -> None:
     (deep / "all.json").write_text(kubectl(cluster, "get", KINDS, "-A", "-o", "json"))
     assert "running pods" in output(cluster, "--from=nested")
     (deep / "cycle").symlink_to(".")
-    done = advise(cluster, "--from=nested")
-    assert done.returncode == 1 and "is nested too deeply" in done.stderr, done.stderr
+    assert "skipped 1 link to a parent directory" in output(cluster, "--from=nested")
 
 
 def test_an_incomplete_dump_says_what_is_missing(cluster: MixedCluster) -> None:
@@ -138,7 +137,7 @@ def test_an_incomplete_dump_says_what_is_missing(cluster: MixedCluster) -> None:
     for text, problem in (
         (pods, "has no nodes"),
         ((nodes + pods)[:-200], "incomplete"),
-        (kubectl(cluster, "get", "nodes"), "not a Kubernetes object"),
+        (kubectl(cluster, "get", "nodes"), "holds no object"),
     ):
         done = advise(cluster, "--from=-", stdin=text)
         assert done.returncode == 1 and problem in done.stderr and "kubectl get" in done.stderr, done.stderr

@@ -119,8 +119,3 @@ def test_concatenated_gzip_files_are_read_to_their_end(tmp_path: pathlib.Path) -
 def test_an_object_before_a_list_needs_a_separator(tmp_path: pathlib.Path) -> None:
     done = validate(tmp_path, "-f", "-", stdin=CUSTOM + "apiVersion: v1\nkind: List\nitems: []\n")
     assert done.returncode == 1 and done.stdout.startswith('<stdin>:5: error: duplicate field "kind"')
-
-
-def test_a_link_to_a_directory_is_reported(files: pathlib.Path) -> None:
-    (files / "all/link").symlink_to("inner")
-    assert "all/link is a link to a directory" in validate(files, "-f", "all").stderr

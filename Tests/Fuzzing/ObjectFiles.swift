@@ -1,10 +1,11 @@
 import Manifests
-import Scheduler
 import Wire
 
 /// A file for `martlet-wire`. Each object and each problem has a line that the file can have.
 func feedManifests(_ input: [UInt8]) {
-    for entry in ManifestReader.read(input, file: "input", expandsTypedLists: input.count.isMultiple(of: 2)) {
+    for entry in ManifestReader.read(
+        input, file: "input", for: input.count.isMultiple(of: 2) ? .manifests : .conversion)
+    {
         let line: Int?
         switch entry {
         case .success(let manifest):
@@ -16,11 +17,16 @@ func feedManifests(_ input: [UInt8]) {
     }
 }
 
-/// A dump for `advise` and `dev --from`, which `DumpParts` cuts into objects. A rejected file adds nothing.
+/// A dump or an archive for `advise` and `dev --from`, and the files of git that the search of a directory reads.
 func feedDump(_ input: [UInt8]) {
-    var dump = ClusterDump(keepsAll: input.count.isMultiple(of: 2))
-    do throws(DumpError) { try dump.add(input) } catch {
-        promise((1...input.count + 1).contains(error.line), "a line is outside the file: \(input)")
-        promise(dump.objects.isEmpty && dump.otherObjects.isEmpty, "a rejected file has added objects: \(input)")
+    var dump = ClusterDump(kinds: nil)
+    var files = ObjectFiles(for: .dump)
+    do {
+        try files.forEachContent(of: InputFile("input"), bytes: input) { try dump.add($1, of: $0) }
+    } catch { promise(error is InputError || error is ManifestProblem, "an unexpected error: \(input)") }
+    do { try dump.add(input, of: InputFile("pods.json", isNamed: false)) } catch {
+        promise(false, "one file of a bundle ends the run: \(input)")
     }
+    _ = GitIndex.paths(in: input, hashBytes: 20)
+    for pattern in IgnorePattern.all(in: input) { _ = pattern.matches(["a", "b.yaml"], isDirectory: false) }
 }

@@ -1,5 +1,7 @@
 import ArgumentParser
 import KubeClient
+import Manifests
+import Posix
 
 /// Validates manifests, converts them to Kubernetes' protobuf and back, and moves objects between files and clusters.
 public struct MartletWire: AsyncParsableCommand {
@@ -63,12 +65,14 @@ extension ParsableCommand {
         do {
             try body()
         } catch let failure as Failure {
-            Files.say("martlet-wire: \(failure)")
+            LogOutput.writeLine("martlet-wire: \(failure)")
             throw ExitCode(failure.code.rawValue)
+        } catch let error as InputError {
+            try reporting { throw Failure(error.isUnreadable ? .noInput : .data, error.description) }
         } catch let code as ExitCode {
             throw code
         } catch {
-            Files.say("martlet-wire: \(error)")
+            LogOutput.writeLine("martlet-wire: \(error)")
             throw ExitCode.failure
         }
     }

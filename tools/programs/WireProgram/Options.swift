@@ -81,7 +81,7 @@ struct TextWriter: ~Copyable {
         if format == .json, bytes.contains(where: { $0 >= 0x7f }) {
             bytes = Array(String(decoding: bytes, as: UTF8.self).printableLines.joined(separator: "\n").utf8)
         }
-        try Files.write(bytes, to: path)
+        try OutputFile.write(bytes, to: path)
     }
 }
 

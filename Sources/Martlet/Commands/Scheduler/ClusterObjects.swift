@@ -4,6 +4,7 @@ import ControlPlane
 import Glibc
 import KubeClient
 import Kubernetes
+import Manifests
 import Posix
 import Scheduler
 import Store
@@ -15,10 +16,6 @@ import Wire
 struct ClusterObjects {
     /// Writes all that is read of a cluster.
     static let dumpCommand = "kubectl get nodes,namespaces,pods,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
-    private static let fileBytesMax = 4 << 30
-    /// Of directories. Also ends a cycle of symbolic links.
-    private static let depthMax = 16
-    private static let dumpSuffixes = [".json", ".yaml", ".yml"]
 
     /// The files or the server.
     let source: String
@@ -31,29 +28,24 @@ struct ClusterObjects {
     private(set) var isDump = false
 
     /// - Parameters:
-    ///   - paths: Dumps, directories with dumps, snapshots or data directories. `-` is standard input.
+    ///   - paths: Dumps, directories and archives with dumps, snapshots or data directories. `-` is standard input.
     ///   - keepsAll: Whether the objects of all kinds are kept.
     init(from paths: [String], keepsAll: Bool = false) throws {
-        source = paths.map { $0 == "-" ? "standard input" : $0 }.joined(separator: ", ")
-        var dump = ClusterDump(keepsAll: keepsAll)
+        source = InputFile.names(paths)
+        var dump = ClusterDump(kinds: keepsAll ? nil : StoredCluster.kinds)
+        var files = ObjectFiles(for: .dump)
         for path in paths {
-            let isDirectory: Bool = Files.isDirectory(path)
-            let files: [String] = isDirectory ? try Self.dumpFiles(in: path) : [path]
-            if isDirectory ? files.isEmpty : Self.isBinary(path) {
+            if Self.isDataDirectory(path) || Self.isSnapshot(path) {
                 if keepsAll { try addWholeStore(path) } else { try addStore(path) }
             } else {
-                for file in files { try Self.read(file, into: &dump) }
+                try Self.read(path, with: &files, into: &dump)
                 isDump = true
             }
         }
         objects += dump.objects
         otherObjects += dump.otherObjects
-        gaps += dump.unreadable.sorted { $0.key < $1.key }.map {
-            "Objects of the kind \($0.key) are ignored (\($0.value)): this API version is not supported."
-        }
-        gaps += dump.kindsWithUnknownFields.sorted().map {
-            "Unknown or duplicate fields of the kind \($0) are ignored."
-        }
+        gaps += dump.gaps
+        if let summary = files.skipped.summary { gaps.append("\(source): \(summary).") }
     }
 
     init(of config: Kubeconfig) async throws {
@@ -85,69 +77,40 @@ struct ClusterObjects {
         for type in [CoreV1.Node.messageType, CoreV1.Pod.messageType]
         where !objects.contains(where: { $0.type === type }) && (isDump || type === CoreV1.Node.messageType) {
             let remedy: String = isDump ? "; save them with: \(Self.dumpCommand)" : ""
+            for gap in gaps { LogOutput.writeLine(gap) }
             throw StoreCommandError(description: "\(source) has no \(type.resource?.name ?? type.kind)\(remedy)")
         }
     }
 
     // MARK: Dumps
 
-    /// Returns none for a data directory.
-    private static func dumpFiles(in directory: String, depth: Int = 0) throws -> [String] {
-        guard !Files.isDirectory("\(directory)/log") || !Files.isDirectory("\(directory)/pki") else { return [] }
-        var files: [String] = []
-        for name in try Files.names(in: directory).sorted() where !name.hasPrefix(".") {
-            let path = "\(directory)/\(name)"
-            if Files.isDirectory(path) {
-                guard depth < depthMax else {
-                    throw StoreCommandError(description: "\(path) is nested too deeply: name it with --from")
-                }
-                files += try dumpFiles(in: path, depth: depth + 1)
-            } else if dumpSuffixes.contains(where: name.hasSuffix) {
-                files.append(path)
-            }
-        }
-        return files
-    }
-
-    /// Whether a file begins like a snapshot: with zero bytes, but not as UTF-16 or gzip does.
-    private static func isBinary(_ path: String) -> Bool {
-        guard Files.isFile(path), let file = unsafe fopen(path, "re") else { return false }
-        defer { unsafe fclose(file) }
-        let head: [Int32] = (0..<256).map { _ in unsafe fgetc(file) }
-        return head.contains(0) && ![0xff, 0xfe, 0x1f].contains(head[0])
-    }
-
-    private static func read(_ path: String, into dump: inout ClusterDump) throws {
-        let name: String = path == "-" ? "standard input" : path
-        if path != "-" { StatusLine.show("Reading \(name)") }
+    private static func read(_ path: String, with files: inout ObjectFiles, into dump: inout ClusterDump) throws {
         defer { StatusLine.clear() }
-        let bytes: [UInt8]
-        do { bytes = try path == "-" ? standardInput() : Files.read(path, bytesMax: fileBytesMax) } catch {
-            throw StoreCommandError(description: "\(error)")
-        }
-        guard !bytes.starts(with: [0x1f, 0x8b]) else {
-            throw StoreCommandError(description: "\(name) is compressed: pipe the output of zcat to --from -")
-        }
-        do throws(DumpError) { try dump.add(bytes) } catch {
+        do {
+            for file in try files.files(at: [path], entering: { directory, _ in !isDataDirectory(directory) }) {
+                try files.forEachContent(of: file) { file, bytes in
+                    StatusLine.show("Reading \(file.name)")
+                    return try dump.add(bytes, of: file)
+                }
+            }
+        } catch let problem as ManifestProblem {
             throw StoreCommandError(
-                description: "\(name):\(error.line): \(error.problem); save the cluster with: \(dumpCommand)")
-        }
-    }
-
-    /// `/dev/stdin` cannot be opened if it is a socket, or another user's pipe.
-    private static func standardInput() throws -> [UInt8] {
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 65_536)
-        while bytes.count < fileBytesMax {
-            let count: Int = unsafe Glibc.read(STDIN_FILENO, &chunk, 65_536)
-            if count == 0 { return bytes }
-            guard count > 0 else { throw StoreCommandError(description: "standard input cannot be read") }
-            bytes += chunk[..<count]
-        }
-        throw StoreCommandError(description: "standard input is larger than \(fileBytesMax >> 30) GiB")
+                description: "\(problem.origin.fileAndLine): \(problem.message); save the cluster with: \(dumpCommand)")
+        } catch { throw StoreCommandError(description: "\(error)") }
     }
 
     // MARK: Snapshots
+
+    /// Whether a directory is a member's, or its log.
+    private static func isDataDirectory(_ path: String) -> Bool {
+        [path, "\(path)/log"].contains(where: OfflineLog.isLogDirectory)
+    }
+
+    private static func isSnapshot(_ path: String) -> Bool {
+        guard Files.isFile(path), let file = unsafe fopen(path, "re") else { return false }
+        defer { unsafe fclose(file) }
+        return "MARTBAK".utf8.allSatisfy { unsafe fgetc(file) == Int32($0) }
+    }
 
     private mutating func addWholeStore(_ path: String) throws {
         let contents = try OfflineLog.open(path).contents()
@@ -181,16 +144,4 @@ struct ClusterObjects {
             if let damage { throw StoreCommandError(description: damage) }
         }
     }
-}
-
-/// One line on a terminal that says what a command is doing.
-enum StatusLine {
-    static func show(_ text: String) {
-        guard isatty(STDERR_FILENO) == 1 else { return }
-        let bytes = Array("\r\u{1b}[K\(text.printable)".utf8)
-        // Progress that cannot be shown is no failure.
-        _ = unsafe write(STDERR_FILENO, bytes, bytes.count)
-    }
-
-    static func clear() { show("") }
 }

@@ -31,8 +31,8 @@ extension SchedulerCommand {
         @OptionGroup var cluster: KubeconfigOptions
         @Option(
             help: ArgumentHelp(
-                "Output of kubectl get -o yaml or -o json, a directory of such files, a snapshot, or - for standard "
-                    + "input. May be repeated.", valueName: "dump"))
+                "Output of kubectl get -o yaml or -o json, a directory or archive of such files, a support bundle, a "
+                    + "snapshot, or - for standard input. May be repeated.", valueName: "dump"))
         var from: [String] = []
         @Option(
             help: ArgumentHelp(

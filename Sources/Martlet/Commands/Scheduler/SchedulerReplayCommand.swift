@@ -19,8 +19,8 @@ extension SchedulerCommand {
                     martlet store snapshot monday.snap
                     martlet scheduler replay --from monday.snap --strategy bin-packing --strategy spread
                 """)
-        @Option(help: "Snapshot file, data directory of a stopped member, or output of kubectl get -o yaml or -o json.")
-        var from: String
+        @Option(help: "Snapshot, data directory of a stopped member, or any dump that advise reads. May be repeated.")
+        var from: [String]
         @Option(help: "Name of a strategy. May be repeated.") var strategy: [String]
         @Option(help: "Configuration of the strategies as JSON, as in spec.config of a SchedulingPolicy.")
         var config: String?
@@ -35,7 +35,7 @@ extension SchedulerCommand {
             let cluster = StoredCluster(
                 time: SystemTime(),
                 pluginDirectory: pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory))
-            let read = try ClusterObjects(from: [from])
+            let read = try ClusterObjects(from: from)
             if read.isDump { try read.checkNotEmpty() }
             for object in read.objects { cluster.add(object) }
             for gap in read.gaps { LogOutput.writeLine(gap) }

@@ -24,6 +24,12 @@ package struct FileError: Error, CustomStringConvertible {
 
     package var isDiskFull: Bool { code == ENOSPC || code == EDQUOT }
 
+    /// `no such file or directory`
+    package var reason: String {
+        let text = unsafe String(cString: strerror(code))
+        return text.prefix(1).lowercased() + text.dropFirst()
+    }
+
     package var description: String {
         let reason = unsafe String(cString: strerror(code))
         return "cannot \(operation) \(path): \(reason)"
@@ -60,7 +66,7 @@ package enum Files {
     }
 
     /// Returns the parent directory of a file or directory.
-    private static func directory(of path: String) -> String {
+    package static func directory(of path: String) -> String {
         guard let slash = path.lastIndex(of: "/") else { return "." }
         return slash == path.startIndex ? "/" : String(path[..<slash])
     }

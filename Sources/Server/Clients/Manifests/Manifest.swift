@@ -20,6 +20,9 @@ package struct Manifest: Sendable {
             self.file = file
             self.line = line
         }
+
+        /// `web.yaml:14`
+        package var fileAndLine: String { line.map { "\(file):\($0)" } ?? file }
     }
 
     /// The key of a map that is written twice.

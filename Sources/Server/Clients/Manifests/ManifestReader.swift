@@ -1,3 +1,4 @@
+import APIClient
 import Wire
 
 /// A part of a file that is not a Kubernetes object.
@@ -21,32 +22,69 @@ package struct ManifestProblem: Error, Sendable {
 package struct ManifestReader {
     package typealias Entry = Result<Manifest, ManifestProblem>
 
-    private let file: String
-    private let expandsTypedLists: Bool
-    private let prepare: (inout Manifest) -> Void
-    private var entries: [Entry] = []
+    package enum Purpose: Sendable {
+        /// Objects to check or to write. All lists are replaced by their items.
+        case manifests
+        /// A list of a built-in kind, such as a PodList, stays one object.
+        case conversion
+        /// The objects of a whole cluster. They may lack their outline, the names in their identity, and the kind in
+        /// their bytes.
+        case dump
+    }
+
+    let file: String
+    let purpose: Purpose
+    /// What was read since the caller last got entries.
+    var entries: [Entry] = []
 
     /// Returns the objects and the problems in the order of the file. A List is replaced by its items.
+    package static func read(_ bytes: [UInt8], file: String, for purpose: Purpose = .manifests) -> [Entry] {
+        var input = InputFile(file)
+        input.name = file
+        var entries: [Entry] = []
+        read(bytes, of: input, for: purpose) { entries.append($0) }
+        return entries
+    }
+
+    /// Calls `body` with each entry as soon as it is read.
     ///
-    /// - Parameters:
-    ///   - expandsTypedLists: Whether lists of built-in kinds, such as a PodList, are replaced too.
-    ///   - prepare: Changes each object as soon as it is read.
+    /// - Returns: False if the file is skipped, because it is not named and nothing in it is meant as an object.
+    @discardableResult
     package static func read(
-        _ bytes: [UInt8], file: String, expandsTypedLists: Bool = true,
-        prepare: @escaping (inout Manifest) -> Void = { _ in }
-    ) -> [Entry] {
-        var reader = ManifestReader(file: file, expandsTypedLists: expandsTypedLists, prepare: prepare)
-        if Frames.isBinary(bytes) { reader.readBinary(bytes) } else { reader.readText(Documents.utf8(bytes)) }
-        return reader.entries
+        _ bytes: [UInt8], of file: InputFile, for purpose: Purpose, _ body: (Entry) throws -> Void
+    ) rethrows -> Bool {
+        guard !Frames.isBinary(bytes) else {
+            var reader = ManifestReader(file: file.name, purpose: purpose)
+            reader.readBinary(bytes)
+            try reader.entries.forEach(body)
+            return true
+        }
+        var text = TextReader(bytes, ManifestReader(file: file.name, purpose: purpose))
+        guard file.isNamed || text.mayHaveObjects else { return false }
+        // Foreign documents are problems only if the file has an object too.
+        var held: [Entry]? = file.isNamed ? nil : []
+        while let entries = text.next() {
+            for entry in entries {
+                if held != nil, case .failure(let problem) = entry, case .foreign = problem.cause {
+                    held?.append(entry)
+                    continue
+                }
+                for earlier in held.take() ?? [] { try body(earlier) }
+                try body(entry)
+            }
+        }
+        return held == nil
     }
 
-    private mutating func keep(_ manifest: Manifest) {
-        var manifest = manifest
-        prepare(&manifest)
-        entries.append(.success(manifest))
+    /// Whether a file that begins with these bytes is worth reading.
+    static func mayHaveObjects(head: [UInt8]) -> Bool {
+        if Frames.isBinary(head) { return [0, 4].contains { head.dropFirst($0).starts(with: Frames.magic) } }
+        let text = Documents.utf8(head)
+        let words = TopKeys(anywhereIn: text.indices, of: text)
+        return words.suggestsObject || words.contains(.metadata) && text.has("uid", in: text.indices)
     }
 
-    private mutating func fail(
+    mutating func fail(
         _ origin: Manifest.Origin, _ cause: ManifestProblem.Cause, _ message: String, suggestion: String? = nil
     ) {
         entries.append(
@@ -61,9 +99,19 @@ package struct ManifestReader {
         do { places = try Frames.split(bytes) } catch { return fail(origin, .syntax(nil), "\(error)") }
         for (index, place) in places.enumerated() {
             origin.number = index + 1
-            do { keep(try Self.manifest(enveloped: Array(bytes[place]), origin)) } catch {
+            do { try add(binary: Self.manifest(enveloped: Array(bytes[place]), origin)) } catch {
                 fail(origin, .syntax(nil), (error as? DecodeError)?.explanation ?? "\(error)")
             }
+        }
+    }
+
+    private mutating func add(binary manifest: Manifest) throws {
+        guard manifest.isProtobuf, isExpanded(manifest.identity) else { return entries.append(.success(manifest)) }
+        for entry in Self.read(try manifest.json(), file: file, for: purpose) {
+            guard case .success(var item) = entry else { throw Frames.Damage(description: "an item is not an object") }
+            item.origin = manifest.origin
+            item.outline = nil
+            entries.append(.success(item))
         }
     }
 
@@ -85,41 +133,26 @@ package struct ManifestReader {
 
     // MARK: Text
 
-    private mutating func readText(_ bytes: [UInt8]) {
-        let lineFeed = UInt8(ascii: "\n")
-        let endsLinesWithReturn = !bytes.contains(lineFeed)
-        let text = endsLinesWithReturn ? bytes.map { $0 == UInt8(ascii: "\r") ? lineFeed : $0 } : bytes
-        let comments = SourceComments(text)
-        var origin = Manifest.Origin(file: file)
-        origin.number = 0
-        Documents.forEachOutlined(in: text) { result in
-            origin.number += 1
-            switch result {
-            case .success(var document):
-                origin.line = document.outline.line
-                origin.template = comments.template(at: document.outline.line)
-                add(document.outline, of: &document, origin, list: nil)
-            case .failure(let failure):
-                origin.line = failure.line
-                origin.template = comments.template(at: failure.line)
-                fail(origin, .syntax(failure), failure.problem, suggestion: comments.advice(about: failure))
-            }
-        }
-    }
+    private static let builtInKinds: Set<String> = Set(Schema.resourceTypes.map(\.kind) + ["List"])
+    static let noObject: String = "holds no object, which has apiVersion and kind"
 
     /// - Parameter list: The list that has the object as an item.
-    private mutating func add(
+    mutating func add(
         _ outline: Outline, of document: inout Documents.Outlined, _ origin: Manifest.Origin, list: ObjectIdentity?
     ) {
+        if list == nil, outline.elements.first?["metadata"] != nil {
+            return addItems(outline.elements, of: .anyList, &document, origin)
+        }
         var identity = ObjectIdentity(
             apiVersion: outline["apiVersion"]?.text ?? "", kind: outline["kind"]?.text ?? "",
             namespace: outline["metadata"]?["namespace"]?.text ?? "", name: outline["metadata"]?["name"]?.text ?? "")
-        var isTypedByList = false
+        let isUntyped: Bool = identity.apiVersion.isEmpty && identity.kind.isEmpty
         // The API server omits the kind of the items in a list of built-in objects.
-        if let list, list.kind != "List", identity.apiVersion.isEmpty, identity.kind.isEmpty, !outline.members.isEmpty {
+        if let list, list.kind != "List", isUntyped, !outline.members.isEmpty {
             identity.apiVersion = list.apiVersion
             identity.kind = String(list.kind.dropLast("List".count))
-            isTypedByList = true
+        } else if isUntyped, let metadata = outline["metadata"] {
+            identity.inferType(metadata: metadata, file: file)
         }
         guard isObject(identity, outline, origin) else { return }
         if isExpanded(identity, outline) { return addItems(of: outline, identity, &document, origin) }
@@ -127,14 +160,23 @@ package struct ManifestReader {
         do throws(Documents.Failure) { manifest.bytes = try document.json(of: outline) } catch {
             return fail(origin, .syntax(error), error.problem)
         }
-        if isTypedByList, var object = manifest.content {
+        // kubectl decodes and encodes each object, so that 8080.0 reaches the server as 8080.
+        if isUntyped || document.isJSON && manifest.bytes.hasFloatingPointNumber, var object = manifest.content {
             object["apiVersion"] = .string(identity.apiVersion)
             object["kind"] = .string(identity.kind)
             manifest.bytes = Value.map(object).json
         }
         manifest.duplicates = outline.duplicates
-        manifest.isEncrypted = outline["sops"]?["mac"] != nil && !identity.isCustom
-        keep(manifest)
+        manifest.isEncrypted = !identity.isCustom && Self.isEncrypted(outline)
+        entries.append(.success(manifest))
+    }
+
+    /// The key `sops` is absent from the items of an encrypted List, and where a tool has dropped unknown fields.
+    private static func isEncrypted(_ outline: Outline) -> Bool {
+        outline["sops"]?["mac"] != nil
+            || ["data", "stringData"].contains { key in
+                outline[key]?.members.contains { $0.value.text?.hasPrefix("ENC[AES256_GCM,data:") == true } == true
+            }
     }
 
     /// Adds a problem if a document is not an object.
@@ -155,19 +197,30 @@ package struct ManifestReader {
         let misspelled: String? = keys.contains(missing) ? nil : Spelling.closest(to: missing, in: keys)
         var origin = origin
         if let field = outline[misspelled ?? missing] { origin.line = field.line }
-        let isMeantAsObject = !identity.kind.isEmpty || !identity.apiVersion.isEmpty && outline["metadata"] != nil
+        // Other tools use one of the keys too: Drone has `kind: pipeline`, and a Chart.yaml `apiVersion: v2`.
+        let hasMetadata: Bool = outline["metadata"] != nil
+        let isMeantAsObject: Bool =
+            identity.kind.isEmpty
+            ? misspelled != nil && (hasMetadata || !identity.apiVersion.isEmpty)
+                || !identity.apiVersion.isEmpty && hasMetadata
+            : misspelled != nil || outline["metadata"]?["name"] != nil || Self.builtInKinds.contains(identity.kind)
         fail(
-            origin, isMeantAsObject ? .incomplete : .foreign, "holds no object, which has apiVersion and kind",
+            origin, isMeantAsObject ? .incomplete : .foreign, Self.noObject,
             suggestion: misspelled.map { "did you mean \"\(missing)\" instead of \"\($0)\"?" }
                 ?? (isMeantAsObject ? "set \(missing)" : nil))
         return false
     }
 
     private func isExpanded(_ identity: ObjectIdentity, _ outline: Outline) -> Bool {
-        guard identity.kind.hasSuffix("List"), let items = outline["items"] else { return false }
+        guard isExpanded(identity), let items = outline["items"] else { return false }
         if case .map = items.content { return false }
         return items.text == nil
-            && (expandsTypedLists || identity.kind == "List" || Schema.kind(identity.apiVersion, identity.kind) == nil)
+    }
+
+    /// Whether a document of this kind is replaced by its items.
+    func isExpanded(_ type: ObjectIdentity) -> Bool {
+        type.kind.hasSuffix("List")
+            && (purpose != .conversion || type.kind == "List" || Schema.kind(type.apiVersion, type.kind) == nil)
     }
 
     private mutating func addItems(
@@ -180,7 +233,15 @@ package struct ManifestReader {
             return fail(
                 origin, .syntax(nil), "duplicate field \"\(key)\"", suggestion: "separate the \(documents) with ---")
         }
-        for (index, item) in (outline["items"]?.elements ?? []).enumerated() {
+        addItems(outline["items"]?.elements ?? [], of: list, &document, origin)
+    }
+
+    mutating func addItems(
+        _ items: [Outline], from first: Int = 0, of list: ObjectIdentity, _ document: inout Documents.Outlined,
+        _ origin: Manifest.Origin
+    ) {
+        var origin = origin
+        for (index, item) in items.enumerated().dropFirst(first) {
             origin.line = item.line
             origin.item = index + 1
             add(item, of: &document, origin, list: list)
@@ -188,44 +249,20 @@ package struct ManifestReader {
     }
 }
 
-/// What the text of a file says about where it comes from.
-private struct SourceComments {
-    private let text: [UInt8]
-    /// The comments that Helm writes before each document, in the order of their lines.
-    private var sources: [(line: Int, template: String)] = []
+extension ObjectIdentity {
+    /// A list whose items have their own kinds.
+    static let anyList = ObjectIdentity(apiVersion: "v1", kind: "List")
+}
 
-    private static let prefix = Array("# Source: ".utf8)
-
-    init(_ text: [UInt8]) {
-        self.text = text
-        // Helm's output begins with a separator.
-        guard text.starts(with: "---".utf8) else { return }
-        for (index, line) in text.split(separator: 0x0a, omittingEmptySubsequences: false).enumerated()
-        where line.starts(with: Self.prefix) {
-            let name = line.dropFirst(Self.prefix.count).prefix { $0 != UInt8(ascii: "\r") }
-            sources.append((index + 1, String(decoding: name, as: UTF8.self)))
+extension [UInt8] {
+    /// Whether JSON has a number with a fraction or an exponent.
+    fileprivate var hasFloatingPointNumber: Bool {
+        var scanner = JSONParts.Scanner()
+        var previous: UInt8 = 0
+        return contains { byte in
+            defer { previous = byte }
+            let isMark = byte == UInt8(ascii: ".") || byte == UInt8(ascii: "e") || byte == UInt8(ascii: "E")
+            return scanner.take(byte) && isMark && Syntax.isDigit(previous)
         }
-    }
-
-    func template(at line: Int) -> String? {
-        var range = sources.indices
-        while !range.isEmpty {
-            let middle = range.lowerBound + range.count / 2
-            range = sources[middle].line < line ? middle + 1..<range.upperBound : range.lowerBound..<middle
-        }
-        return range.lowerBound == 0 ? nil : sources[range.lowerBound - 1].template
-    }
-
-    /// Returns the likely remedy for a syntax error.
-    func advice(about failure: Documents.Failure) -> String? {
-        if failure.problem.contains("UTF-8") { return "save the file as UTF-8" }
-        if failure.problem.contains("control characters") { return "remove them, and save the file as UTF-8" }
-        var number = 1
-        let line = text.drop { byte in
-            defer { if byte == 0x0a { number += 1 } }
-            return number < failure.line
-        }.prefix { $0 != 0x0a }
-        if line.firstRange(of: "{{".utf8) != nil { return "if this is a template, render it first: helm template" }
-        return line.prefix { $0 <= 0x20 }.contains(UInt8(ascii: "\t")) ? "indent with spaces, not with tabs" : nil
     }
 }

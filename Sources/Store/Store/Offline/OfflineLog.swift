@@ -70,6 +70,13 @@ package final class OfflineLog: Sendable {
         }
     }
 
+    package static func isLogDirectory(_ path: String) -> Bool {
+        // Whoever searches a directory that cannot be listed reports that.
+        let names: [String] = (try? Directory.names(in: path)) ?? []
+        return names.contains(where: IdentityFiles.names.contains)
+            && names.contains { $0.hasSuffix(".log") && UInt32($0.dropLast(4)) != nil }
+    }
+
     private static func openDirectory(_ path: String) throws(LogProblem) -> OfflineLog {
         let lock: FileLock?
         do throws(StoreError) { lock = try FileLock(path) } catch {

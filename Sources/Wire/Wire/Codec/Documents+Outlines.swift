@@ -7,6 +7,8 @@ extension Documents {
         /// Limits what the aliases in the parts of a document expand to.
         fileprivate var bytesLeft: Int
 
+        public var isJSON: Bool { !text.isEmpty }
+
         /// Returns the document, or a part of it such as an item of a List, as JSON.
         ///
         /// - Throws: If YAML becomes larger than an object can be, or has a number that JSON lacks.
@@ -33,15 +35,19 @@ extension Documents {
     /// Splits a file as ``split(_:)`` does, with these differences: an invalid document does not hide the others, a
     /// document may be larger than one object, and text that kubectl ignores after the end of a document is an error.
     ///
-    /// - Parameter bytes: UTF-8 without a byte-order mark, as ``utf8(_:)`` returns it.
-    public static func forEachOutlined(in bytes: [UInt8], _ body: (Result<Outlined, Failure>) -> Void) {
+    /// - Parameters:
+    ///   - bytes: UTF-8 without a byte-order mark, as ``utf8(_:)`` returns it.
+    ///   - linesBefore: If the bytes are a part of a file.
+    public static func forEachOutlined(
+        in bytes: [UInt8], linesBefore: Int = 0, _ body: (Result<Outlined, Failure>) -> Void
+    ) {
         var documents: [Document] = []
         let rest: Int
         var jsonProblem: Failure?
         let parts: [(range: Range<Int>, linesBefore: Int)]
         do throws(Failure) {
-            (rest, jsonProblem) = try readLeadingJSON(bytes, into: &documents)
-            parts = try yamlParts(of: bytes, from: rest)
+            (rest, jsonProblem) = try readLeadingJSON(bytes, linesBefore: linesBefore, into: &documents)
+            parts = try yamlParts(of: bytes, from: rest, linesBefore: linesBefore)
         } catch { return body(.failure(error)) }
         for document in documents {
             do throws(JSONError) {
@@ -64,10 +70,10 @@ extension Documents {
     }
 
     private static func yamlParts(
-        of bytes: [UInt8], from start: Int
+        of bytes: [UInt8], from start: Int, linesBefore: Int
     ) throws(Failure) -> [(range: Range<Int>, linesBefore: Int)] {
         guard start < bytes.count else { return [] }
-        let linesBefore = bytes[..<start].count { $0 == 0x0a }
+        let linesBefore = linesBefore + bytes[..<start].count { $0 == 0x0a }
         do throws(YAMLError) {
             return try bytes.withRawSpan { (span) throws(YAMLError) in
                 try span.extracting(start..<bytes.count).withCursor { (cursor) throws(YAMLError) in

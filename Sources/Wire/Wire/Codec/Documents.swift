@@ -64,11 +64,13 @@ public enum Documents {
     ///
     /// - Returns: The offset from which the file is YAML, and why that part is not JSON if the file begins like JSON.
     static func readLeadingJSON(
-        _ bytes: [UInt8], into documents: inout [Document]
+        _ bytes: [UInt8], linesBefore: Int = 0, into documents: inout [Document]
     ) throws(Failure) -> (rest: Int, problem: Failure?) {
         guard bytes.first(where: { !isSpace($0) }) == UInt8(ascii: "{") else { return (0, nil) }
         var rest = 0
-        guard let problem = readJSON(bytes, into: &documents, end: &rest) else { return (bytes.count, nil) }
+        guard let problem = readJSON(bytes, linesBefore, into: &documents, end: &rest) else {
+            return (bytes.count, nil)
+        }
         guard documents.count <= 1 else { throw problem }
         // YAML continues on the next line, which may be `---`.
         while rest < bytes.count, isSpace(bytes[rest]) {
@@ -94,13 +96,13 @@ public enum Documents {
 
     /// Reads documents, and moves `end` past each, until the file ends or is no longer JSON.
     private static func readJSON(
-        _ bytes: [UInt8], into documents: inout [Document], end: inout Int
+        _ bytes: [UInt8], _ linesBefore: Int, into documents: inout [Document], end: inout Int
     ) -> Failure? {
         do {
             try bytes.withCursor { (cursor) throws(JSONError) in
                 var syntax = JSONSyntax(cursor)
                 syntax.skipSpace()
-                var line = 1
+                var line = linesBefore + 1
                 var counted = 0
                 while !syntax.cursor.isAtEnd {
                     let start = syntax.cursor.position
@@ -114,8 +116,8 @@ public enum Documents {
             }
             return nil
         } catch {
-            let line = bytes.prefix(error.offset).count { $0 == 0x0a } + 1
-            return Failure("\(error)", line: line, place: place(of: error.offset, in: bytes))
+            let line = linesBefore + bytes.prefix(error.offset).count { $0 == 0x0a } + 1
+            return Failure("\(error)", line: line, place: place(of: error.offset, in: bytes, linesBefore: linesBefore))
         }
     }
 
@@ -124,9 +126,9 @@ public enum Documents {
     }
 
     /// `line 3, column 14`, both from 1, columns in bytes.
-    public static func place(of offset: Int, in bytes: [UInt8]) -> String {
+    public static func place(of offset: Int, in bytes: [UInt8], linesBefore: Int = 0) -> String {
         let before = bytes.prefix(offset)
-        let line = before.count { $0 == 0x0a } + 1
+        let line = linesBefore + before.count { $0 == 0x0a } + 1
         let column = offset - (before.lastIndex(of: 0x0a).map { $0 + 1 } ?? 0) + 1
         return "line \(line), column \(column)"
     }

@@ -2,6 +2,7 @@ import APIClient
 import Encodings
 import GRPC
 import Manifests
+import Posix
 import Wire
 
 extension Cluster {

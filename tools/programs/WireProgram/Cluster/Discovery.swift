@@ -1,5 +1,6 @@
 import Encodings
 import Manifests
+import Posix
 import Wire
 
 /// A resource in one version, as discovery describes it.
@@ -80,13 +81,14 @@ struct Discovery {
             storageVersions[definition.text("metadata", "name")] =
                 "\(definition.text("spec", "group"))/\(version ?? "")"
         }
-        for (apiVersion, reason) in unavailable { Files.say("warning: \(apiVersion) is left out: \(reason)") }
+        for (apiVersion, reason) in unavailable { LogOutput.writeLine("warning: \(apiVersion) is left out: \(reason)") }
         return preferred.filter { $0.verbs.isSuperset(of: ["create", "list", "delete"]) }.compactMap { resource in
             if let version = storageVersions[resource.qualifiedName] {
                 return all.first { $0.name == resource.name && $0.apiVersion == version } ?? resource
             }
             guard resource.identity.isCustom else { return resource }
-            Files.say("warning: \(resource.qualifiedName) is left out: an extension API server has its objects")
+            LogOutput.writeLine(
+                "warning: \(resource.qualifiedName) is left out: an extension API server has its objects")
             return nil
         }
     }

@@ -1,6 +1,8 @@
 import ArgumentParser
 import Manifests
 import OfflineValidation
+import Posix
+import Transport
 import Wire
 
 struct Encode: ParsableCommand {
@@ -21,16 +23,18 @@ struct Encode: ParsableCommand {
                 throw Failure(.usage, "-o names a file: use `decode --\(output.path)`, or -o ./\(output.path)")
             }
             var objects: [[UInt8]] = []
-            try ObjectFiles.forEachFile(in: input.paths) { name, bytes in
-                for entry in ManifestReader.read(bytes, file: name, expandsTypedLists: false) {
+            var files = ObjectFiles(for: .conversion)
+            for file in try files.plainFiles(at: input.paths) {
+                try files.read(file) { entry in
                     objects.append(try encode(entry.mapError { Failure($0, at: $0.origin.documentPlace) }.get()))
                 }
             }
+            files.reportSkipped()
             guard !objects.isEmpty else {
-                throw Failure(.data, "\(ObjectFiles.names(input.paths)): there is no document in it")
+                throw Failure(.data, "\(InputFile.names(input.paths)): there is no document in it")
             }
             let bytes = Frames.join(objects)
-            try Files.write(gzip ? try Gzip.compress(bytes) : bytes, to: output.path)
+            try OutputFile.write(gzip ? try GzippedMessage.compress(bytes, level: 6) : bytes, to: output.path)
         }
     }
 
@@ -59,7 +63,7 @@ struct Encode: ParsableCommand {
         let place: String = manifest.origin.documentPlace
         switch fieldValidation {
         case .strict: throw Failure(.data, "\(place): \(issues.map(manifest.located).joined(separator: ", "))")
-        case .warn: for issue in issues { Files.say("\(place): warning: \(manifest.located(issue))") }
+        case .warn: for issue in issues { LogOutput.writeLine("\(place): warning: \(manifest.located(issue))") }
         case .ignore: break
         }
     }

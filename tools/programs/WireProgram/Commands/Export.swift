@@ -2,6 +2,7 @@ import ArgumentParser
 import Glibc
 import KubeClient
 import Manifests
+import Posix
 import Wire
 
 struct Export: AsyncParsableCommand {
@@ -35,10 +36,10 @@ struct Export: AsyncParsableCommand {
             if hasComments { for note in copy.notes { writer.append(comment: note) } }
             for object in copy.objects { try writer.append(json: Value.map(object).json) }
             if writer.path == "-", copy.objects.contains(where: { ObjectIdentity($0).qualifiedKind == "Secret" }) {
-                try Files.makePrivate(STDOUT_FILENO, "standard output")
+                try OutputFile.makePrivate(STDOUT_FILENO, "standard output")
             }
             try writer.write()
-            if !hasComments || isatty(STDERR_FILENO) == 1 { for note in copy.notes { Files.say(note) } }
+            if !hasComments || isatty(STDERR_FILENO) == 1 { for note in copy.notes { LogOutput.writeLine(note) } }
         }
     }
 
@@ -60,7 +61,7 @@ struct Export: AsyncParsableCommand {
         do { return [try await cluster.object(at: APIResource.namespaces.path(name: namespace))] } catch let error
             as Rejection where error.code == 403
         {
-            Files.say("warning: the Namespace is left out: \(error)")
+            LogOutput.writeLine("warning: the Namespace is left out: \(error)")
             return []
         }
     }
@@ -76,7 +77,7 @@ struct Export: AsyncParsableCommand {
         do {
             return try await cluster.read([.volumes]).filter { missing.contains($0.text("metadata", "name")) }
         } catch let error as Rejection where error.code == 403 {
-            Files.say("warning: the volumes of the claims are left out: \(error)")
+            LogOutput.writeLine("warning: the volumes of the claims are left out: \(error)")
             return []
         }
     }

@@ -13,18 +13,29 @@ struct Inspect: ParsableCommand {
     func run() throws {
         try reporting {
             var fileCount = 0
-            try ObjectFiles.forEachFile(in: input.paths, extensions: ["pb", "bin", "gz"]) { name, bytes in
-                var lines: [String] = []
-                var failure: Failure?
-                for place in try Frames.split(bytes, in: name) where failure == nil {
-                    failure = inspect(bytes, place, name, &lines)
+            var files = ObjectFiles()
+            files.extensions = ["pb", "bin", "gz"]
+            for file in try files.files(at: input.paths) {
+                try files.forEachContent(of: file) { file, bytes in
+                    guard file.isNamed || Frames.isBinary(bytes) else { return false }
+                    try show(bytes, file.name)
+                    fileCount += 1
+                    return true
                 }
-                try Files.write(Array((lines.map(\.printable).joined(separator: "\n") + "\n").utf8), to: "-")
-                if let failure { throw failure }
-                fileCount += 1
             }
-            if fileCount == 0 { throw Failure(.data, "\(ObjectFiles.names(input.paths)): there is no object in it") }
+            files.reportSkipped()
+            if fileCount == 0 { throw Failure(.data, "\(InputFile.names(input.paths)): there is no object in it") }
         }
+    }
+
+    private func show(_ bytes: [UInt8], _ name: String) throws {
+        let places: [Range<Int>]
+        do { places = try Frames.split(bytes) } catch { throw Failure(.data, "\(name): \(error)") }
+        var lines: [String] = []
+        var failure: Failure?
+        for place in places where failure == nil { failure = inspect(bytes, place, name, &lines) }
+        try OutputFile.write(Array((lines.map(\.printable).joined(separator: "\n") + "\n").utf8), to: "-")
+        if let failure { throw failure }
     }
 
     /// Adds the lines of an object, and returns its errors.

@@ -2,6 +2,7 @@ import ArgumentParser
 import KubeClient
 import Manifests
 import OfflineValidation
+import Posix
 import Wire
 
 struct Submit: AsyncParsableCommand {
@@ -44,23 +45,28 @@ struct Submit: AsyncParsableCommand {
             do {
                 try await Cluster.connect(to: kubeconfig) { try await submission.send(to: $0) }
             } catch {
-                for line in submission.messages { Files.say(line) }
+                for line in submission.messages { LogOutput.writeLine(line) }
                 throw error
             }
-            for line in submission.messages + [submission.summary] { Files.say(line) }
+            for line in submission.messages + [submission.summary] { LogOutput.writeLine(line) }
             isRejected = submission.hasRejections
         }
         if isRejected { throw ExitCode.failure }
     }
 
     private func read() throws -> [Manifest] {
-        var count = 0
-        let manifests: [Manifest] = try ObjectFiles.read(paths) { [apply] manifest in
-            // As in kubectl. For an apply, it is a precondition.
-            if !apply { manifest = manifest.removingMetadata("resourceVersion") }
-            count += 1
-            if count > Self.outlinesMax { manifest.outline = nil }
+        var manifests: [Manifest] = []
+        var files = ObjectFiles()
+        for file in try files.plainFiles(at: paths) {
+            try files.read(file) { entry in
+                var manifest: Manifest = try entry.mapError { Failure($0, at: $0.origin.place) }.get()
+                // As in kubectl. For an apply, it is a precondition.
+                if !apply { manifest = manifest.removingMetadata("resourceVersion") }
+                if manifests.count >= Self.outlinesMax { manifest.outline = nil }
+                manifests.append(manifest)
+            }
         }
+        files.reportSkipped()
         guard !manifests.isEmpty else { throw Failure(.data, "there is no object in \(paths.joined(separator: ", "))") }
         guard apply else { return manifests }
         // Only text can omit fields.

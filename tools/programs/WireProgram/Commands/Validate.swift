@@ -2,6 +2,7 @@ import ArgumentParser
 import Glibc
 import Manifests
 import OfflineValidation
+import Posix
 
 struct Validate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -54,8 +55,8 @@ struct Validate: AsyncParsableCommand {
                 throw Failure(.usage, "--service-node-port-range: write a range such as 30000-32767")
             }
             let report = Report(try await verdicts(settings), warningsAreErrors: warningsAsErrors)
-            try Files.write(Array(report.rendered(as: json ? .json : format ?? .text).utf8), to: "-")
-            Files.say(report.summary)
+            try OutputFile.write(Array(report.rendered(as: json ? .json : format ?? .text).utf8), to: "-")
+            LogOutput.writeLine(report.summary)
             hasErrors = report.hasErrors
         }
         if hasErrors { throw ExitCode.failure }
@@ -72,11 +73,11 @@ struct Validate: AsyncParsableCommand {
         }
         let entries: [ManifestReader.Entry] = try read(paths)
         guard !entries.isEmpty || ignoreNonManifests else {
-            throw Failure(.data, "there is no object in \(ObjectFiles.names(paths))")
+            throw Failure(.data, "there is no object in \(InputFile.names(paths))")
         }
         let earlier: [Manifest] = try read(previous).compactMap { entry in
             do throws(ManifestProblem) { return try entry.get() } catch {
-                Files.say("warning: --previous: \(Failure(error, at: error.origin.place))")
+                LogOutput.writeLine("warning: --previous: \(Failure(error, at: error.origin.place))")
                 return nil
             }
         }
@@ -87,13 +88,15 @@ struct Validate: AsyncParsableCommand {
 
     private func read(_ paths: [String]) throws -> [ManifestReader.Entry] {
         var entries: [ManifestReader.Entry] = []
-        try ObjectFiles.forEachFile(in: paths, standardInput: Self.standardInput) { name, bytes in
-            entries += ManifestReader.read(bytes, file: name).filter { entry in
-                guard ignoreNonManifests, case .failure(let problem) = entry, case .foreign = problem.cause
-                else { return true }
-                return false
+        var files = ObjectFiles()
+        for var file in try files.files(at: paths) {
+            if file.path == "-" { file.name = Self.standardInput }
+            try files.read(file) { entry in
+                if ignoreNonManifests, case .failure(let problem) = entry, case .foreign = problem.cause { return }
+                entries.append(entry)
             }
         }
+        files.reportSkipped()
         return entries
     }
 }

@@ -1,5 +1,6 @@
 import Manifests
 import OfflineValidation
+import Posix
 import Wire
 
 /// Sends objects to a cluster in the order of their dependencies, and keeps what became of each.

@@ -3,6 +3,7 @@ import APIErrors
 import Controllers
 import Kubernetes
 import Manifests
+import Posix
 import Wire
 
 extension Twin {

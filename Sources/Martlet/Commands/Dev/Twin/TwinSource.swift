@@ -14,7 +14,8 @@ struct TwinSource: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Start as a twin of another cluster, which is only read: its kubeconfig, the output of kubectl get -o yaml"
-                + " or -o json, a directory of such files, a snapshot, or - for standard input. May be repeated for dumps.",
+                + " or -o json, a directory or archive of such files, a support bundle, a snapshot, or - for standard"
+                + " input. May be repeated for dumps.",
             valueName: "path"))
     var from: [String] = []
     @Option(help: "Context of the kubeconfig in --from. Default: its current-context.")
@@ -43,6 +44,7 @@ struct TwinSource: ParsableArguments {
         }
         guard addedNodeCount > 0 || !twin.nodes.isEmpty else {
             let remedy: String = kubeconfig == nil ? "save them with `\(Self.dumpCommand)`, or add" : "add"
+            for note in twin.notes { LogOutput.writeLine(note) }
             throw StoreCommandError(description: "\(twin.source) has no nodes: \(remedy) some with --simulated-nodes")
         }
         try twin.complete()

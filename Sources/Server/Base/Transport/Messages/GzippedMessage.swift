@@ -1,5 +1,3 @@
-internal import CZlib
-
 /// Messages that are compressed one by one with gzip.
 public enum GzippedMessage {
     public enum Failure: Error, Equatable {
@@ -11,8 +9,9 @@ public enum GzippedMessage {
         case outOfMemory
     }
 
-    public static func compress(_ bytes: [UInt8]) throws(Failure) -> [UInt8] {
-        guard let deflater = Deflater() else { throw .outOfMemory }
+    /// - Parameter level: From 1, the fastest, to 9.
+    public static func compress(_ bytes: [UInt8], level: Int32 = 1) throws(Failure) -> [UInt8] {
+        guard let deflater = Deflater(level: level) else { throw .outOfMemory }
         var output: [UInt8] = []
         var rest = bytes[...]
         while !rest.isEmpty {
@@ -44,32 +43,14 @@ public enum GzippedMessage {
 
     /// - Parameter bytesMax: Of the result. Memory grows with the actual size.
     public static func expand(_ bytes: [UInt8], upTo bytesMax: Int) throws(Failure) -> [UInt8] {
-        var stream = unsafe z_stream()
-        guard unsafe martlet_gunzip_init(&stream) == Z_OK else { throw .outOfMemory }
-        defer { unsafe inflateEnd(&stream) }
+        let inflater = try Inflater()
+        var input = bytes[...]
         var output: [UInt8] = []
-        let isWhole = try unsafe bytes.withUnsafeBufferPointer { (input) throws(Failure) -> Bool in
-            // zlib only reads through this pointer, and only within this block.
-            unsafe stream.next_in = UnsafeMutablePointer(mutating: input.baseAddress)
-            unsafe stream.avail_in = UInt32(input.count)
-            while true {
-                var status = Z_OK
-                let piece = unsafe [UInt8](unsafeUninitializedCapacity: pieceBytes) { buffer, count in
-                    unsafe stream.next_out = buffer.baseAddress
-                    unsafe stream.avail_out = UInt32(buffer.count)
-                    status = unsafe inflate(&stream, Z_NO_FLUSH)
-                    unsafe count = buffer.count - Int(stream.avail_out)
-                }
-                guard output.count + piece.count <= bytesMax else { throw .tooLarge }
-                output += piece
-                if status == Z_STREAM_END { return true }
-                // Without more input, the next call returns Z_BUF_ERROR.
-                guard status == Z_OK else { return false }
-            }
+        while let piece = try inflater.next(from: &input) {
+            guard output.count + piece.count <= bytesMax else { throw .tooLarge }
+            output += piece
         }
-        guard isWhole else { throw .damaged }
+        guard inflater.isComplete else { throw .damaged }
         return output
     }
-
-    private static let pieceBytes = 32_768
 }

@@ -59,18 +59,18 @@ final class GzipWriter: ResponseWriter, @unchecked Sendable {
     }
 }
 
-/// One gzip stream, level 1 as in kube-apiserver. Owns zlib's state (about 256 KB) and frees it.
+/// One gzip stream, by default at level 1 as in kube-apiserver. Owns zlib's state (about 256 KB) and frees it.
 @safe final class Deflater {
     static let pieceBytesMax = 65_536
     private let stream: UnsafeMutablePointer<z_stream>
 
     /// Returns nil if zlib cannot allocate memory.
-    init?() {
+    init?(level: Int32 = 1) {
         // The property is set last, because a failing init runs deinit, which frees the stream, once all
         // properties are set.
         let stream = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
         unsafe stream.initialize(to: z_stream())
-        guard unsafe martlet_gzip_init(stream, 1) == Z_OK else {
+        guard unsafe martlet_gzip_init(stream, level) == Z_OK else {
             unsafe stream.deallocate()
             return nil
         }

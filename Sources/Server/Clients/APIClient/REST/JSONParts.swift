@@ -3,13 +3,15 @@
 /// Only brackets and strings are examined. The decoder of a part finds all other errors.
 package enum JSONParts {
     /// The state of a scan, which can continue when more bytes have arrived.
-    struct Scanner: Sendable {
+    package struct Scanner: Sendable {
         private(set) var depth: Int = 0
         private var isInString: Bool = false
         private var isEscaped: Bool = false
 
+        package init() {}
+
         /// Takes the next byte. Returns whether it is outside of strings.
-        mutating func take(_ byte: UInt8) -> Bool {
+        package mutating func take(_ byte: UInt8) -> Bool {
             guard !isInString else {
                 isInString = isEscaped || byte != UInt8(ascii: "\"")
                 isEscaped = !isEscaped && byte == UInt8(ascii: "\\")

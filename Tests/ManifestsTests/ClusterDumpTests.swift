@@ -1,6 +1,6 @@
 import APIClient
 import Kubernetes
-import Scheduler
+import Manifests
 import Testing
 import Wire
 
@@ -29,9 +29,9 @@ struct ClusterDumpTests {
 
         """
 
-    private func names(_ bytes: some Sequence<UInt8>) throws(DumpError) -> [String] {
-        var dump = ClusterDump()
-        try dump.add(Array(bytes))
+    private func names(_ bytes: some Sequence<UInt8>) throws -> [String] {
+        var dump = ClusterDump(kinds: nil)
+        try dump.add(Array(bytes), of: InputFile("dump"))
         return dump.objects.map { "\($0.type.kind) \($0.objectMeta.name)" }
     }
 
@@ -59,20 +59,21 @@ struct ClusterDumpTests {
     @Test(arguments: [json, yaml])
     func neverLosesObjectsSilentlyIfItIsCutOff(_ text: String) {
         for length in 24..<text.utf8.count - 8 {
-            #expect(throws: DumpError.self, "\(length) bytes") { try names(text.utf8.prefix(length)) }
+            #expect(throws: ManifestProblem.self, "\(length) bytes") { try names(text.utf8.prefix(length)) }
         }
     }
 
     @Test func namesTheLineOfAnObjectThatCannotBeRead() {
-        let error = #expect(throws: DumpError.self) {
+        let error = #expect(throws: ManifestProblem.self) {
             try names(Self.yaml.replacing("name: b", with: "name: [b]").utf8)
         }
-        #expect(error?.line == 11)
+        #expect(error?.origin.line == 11)
     }
 
     @Test func countsObjectsOfAnUnknownVersion() throws {
-        var dump = ClusterDump()
-        try dump.add(Array(Self.list("{apiVersion: policy/v1beta1, kind: PodDisruptionBudget}").utf8))
-        #expect(dump.unreadable == ["policy/v1beta1 PodDisruptionBudget": 1])
+        var dump = ClusterDump(kinds: [PolicyV1.PodDisruptionBudget.messageType])
+        try dump.add(
+            Array(Self.list("{apiVersion: policy/v1beta1, kind: PodDisruptionBudget}").utf8), of: InputFile("dump"))
+        #expect(dump.gaps.first?.contains("policy/v1beta1 PodDisruptionBudget are ignored (1)") == true)
     }
 }

@@ -1,0 +1,102 @@
+import Glibc
+import Posix
+import Wire
+
+/// Reads objects from files, directories and archives, for every command that takes `-f` or `--from`.
+package struct ObjectFiles {
+    package var skipped = SkippedFiles()
+    /// Whether the search of a directory skips what git ignores.
+    package var skipsIgnored: Bool = false
+    /// Of the files that are read in directories and archives.
+    package var extensions: Set<String> = ["yaml", "yml", "json", "pb", "gz"]
+    package let purpose: ManifestReader.Purpose
+
+    /// Larger than an object, so a file with objects shows that within this many bytes.
+    private static let headBytes: Int = 4 << 20
+    private static let dumpBytesMax: Int = 4 << 30
+    /// The first bytes of formats that people may expect to work, and what to do instead.
+    private static let otherFormats: [(magic: [UInt8], problem: String)] = [
+        ([0x50, 0x4b, 0x03, 0x04], "is a zip archive: unpack it first"),
+        ([0xfd, 0x37, 0x7a, 0x58, 0x5a], "is compressed with xz: unpack it first"),
+        ([0x28, 0xb5, 0x2f, 0xfd], "is compressed with zstd: unpack it first"),
+        (Array("BZh".utf8), "is compressed with bzip2: unpack it first"),
+        (Array("MARTBAK".utf8), "is a snapshot: name its file in --from, or list it with `martlet store dump`"),
+    ]
+
+    package init(for purpose: ManifestReader.Purpose = .manifests) { self.purpose = purpose }
+
+    /// Of a file, and of all that is read of an archive.
+    private var bytesMax: Int { purpose == .dump ? Self.dumpBytesMax : Documents.fileBytesMax }
+
+    /// Calls `body` with the objects and the problems, in the order of the files.
+    package mutating func read(_ paths: [String], _ body: (ManifestReader.Entry) throws -> Void) throws {
+        for file in try files(at: paths) { try read(file, body) }
+    }
+
+    package mutating func read(_ file: InputFile, _ body: (ManifestReader.Entry) throws -> Void) throws {
+        try forEachContent(of: file) { [purpose] file, bytes in
+            try ManifestReader.read(bytes, of: file, for: purpose, body)
+        }
+    }
+
+    /// Calls `body` with the decompressed content of a file, or of each file in an archive.
+    ///
+    /// - Parameter body: Returns false if the file has no objects, so that it counts as skipped.
+    package mutating func forEachContent(of file: InputFile, _ body: (InputFile, [UInt8]) throws -> Bool) throws {
+        // /dev/stdin cannot be opened if it is a socket, or another user's pipe.
+        let descriptor: Int32 = file.path == "-" ? dup(STDIN_FILENO) : unsafe open(file.path, O_RDONLY | O_CLOEXEC)
+        guard descriptor >= 0 else { throw InputError(FileError("read", file.name)) }
+        defer { close(descriptor) }
+        try unpack(ByteSource(name: file.name, descriptor: descriptor).decompressed(), file, body)
+    }
+
+    /// Does the same for a file that is in memory.
+    package mutating func forEachContent(
+        of file: InputFile, bytes: [UInt8], _ body: (InputFile, [UInt8]) throws -> Bool
+    ) throws {
+        var unread: [UInt8]? = bytes
+        try unpack(ByteSource(name: file.name) { unread.take() ?? [] }.decompressed(), file, body)
+    }
+
+    private mutating func unpack(
+        _ source: ByteSource, _ file: InputFile, _ body: (InputFile, [UInt8]) throws -> Bool
+    ) throws {
+        let start = try source.peek(TarArchive.blockBytes)
+        if TarArchive.isHeader(start) {
+            return file.isNamed ? try unpack(archive: source, body) : skipped.add(.archive)
+        }
+        if let format = Self.otherFormats.first(where: { start.starts(with: $0.magic) }) {
+            guard file.isNamed else { return skipped.add(.foreign) }
+            throw InputError("\(file.name) \(format.problem)")
+        }
+        guard try file.isNamed || ManifestReader.mayHaveObjects(head: source.peek(Self.headBytes)),
+            try body(file, source.rest(upTo: bytesMax))
+        else { return skipped.add(.foreign) }
+    }
+
+    private mutating func unpack(archive source: ByteSource, _ body: (InputFile, [UInt8]) throws -> Bool) throws {
+        let archive = TarArchive(source)
+        var readCount: Int = 0
+        while let (path, member) = try archive.next() {
+            let isHidden = path.hasPrefix(".") || path.contains("/.")
+            if let reason = isHidden ? .hidden : reasonToSkip(fileNamed: path) {
+                skipped.add(reason)
+                continue
+            }
+            let content = try member.decompressed()
+            try unpack(content, InputFile(content.name, isNamed: false), body)
+            readCount += content.fetchedCount
+            guard readCount <= bytesMax else {
+                throw InputError("\(source.name) has more than \(bytesMax >> 20) MiB to read: unpack it first")
+            }
+        }
+    }
+
+    func reasonToSkip(fileNamed name: String) -> SkippedFiles.Reason? {
+        let name = name.lowercased()
+        if [".tar", ".tgz", ".tar.gz"].contains(where: name.hasSuffix) { return .archive }
+        // The lines of an audit log have an apiVersion and a kind.
+        guard !name.hasSuffix(".log.gz"), let dot = name.lastIndex(of: ".") else { return .foreign }
+        return extensions.contains(String(name[dot...].dropFirst())) ? nil : .foreign
+    }
+}

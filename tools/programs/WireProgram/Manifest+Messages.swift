@@ -1,0 +1,43 @@
+import Manifests
+import Wire
+
+extension Manifest.Origin {
+    /// `web.yaml, line 14`
+    var place: String {
+        guard let line else { return "\(file): object \(number)" }
+        return "\(file), line \(line)" + (item.map { ", item \($0)" } ?? "")
+    }
+
+    /// `web.yaml: document 2, line 14`
+    var documentPlace: String { line.map { "\(file): document \(number), line \($0)" } ?? place }
+}
+
+extension Failure {
+    init(_ problem: ManifestProblem, at place: String) {
+        let advice: String = problem.suggestion.map { " (\($0))" } ?? ""
+        if case .syntax(let failure?) = problem.cause {
+            self.init(.data, "\(problem.origin.file): \(failure)\(advice)")
+        } else {
+            self.init(.data, "\(place): \(problem.message)\(advice)")
+        }
+    }
+}
+
+extension Manifest {
+    /// A server would store the encrypted values as they are.
+    static let encryptionProblem: String =
+        "it is encrypted with SOPS: pipe the output of `sops decrypt` into this command"
+
+    /// The duplicate keys, in the words of strict validation.
+    var duplicateIssues: [String] { duplicates.map { "duplicate field \"\($0.path)\"" } }
+
+    /// Adds the line and a suggestion to a message about an unknown or duplicate field.
+    func located(_ issue: String) -> String {
+        if let index = duplicateIssues.firstIndex(of: issue) { return "\(issue) (line \(duplicates[index].line))" }
+        let type: MessageType? = Schema.kind(identity.apiVersion, identity.kind)
+        guard let field = UnknownField(warning: issue, in: self, type: type), let line = field.line else {
+            return issue
+        }
+        return "\(issue) (line \(line)\(field.suggestion.map { "; \($0)" } ?? ""))"
+    }
+}
