@@ -1,6 +1,7 @@
 // swift-tools-version: 6.2
 // The modules by layer, the lowest first: a module uses only modules above it in this file, which tools/check-modules
 // checks. A module's directory is its group's directory and its name. ARCHITECTURE.md has the map.
+import FoundationEssentials
 import PackageDescription
 
 // MARK: Settings
@@ -48,6 +49,13 @@ let standalone: [LinkerSetting] = [
             "-Xlinker", "--no-export-dynamic",
         ], .when(configuration: .release))
 ]
+
+/// The reflog of the checkout's HEAD, which ends with its commit. In a worktree, the file `.git` names git's directory.
+func reflogPath() -> String {
+    let link = try? String(contentsOfFile: Context.packageDirectory + "/.git", encoding: .utf8)
+    let directory = link?.dropFirst("gitdir: ".count).prefix { !$0.isNewline } ?? ".git"
+    return (directory.hasPrefix("/") ? "" : Context.packageDirectory + "/") + directory + "/logs/HEAD"
+}
 
 // MARK: Kinds of targets
 
@@ -170,6 +178,9 @@ targets += group(
         systemLibrary("CSodium", pkgConfig: "libsodium", apt: "libsodium-dev"),
         systemLibrary("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
         cModule("CSignalStacks"),
+        cModule("CCommit", headers: ".", [.define("MARTLET_REFLOG", to: "\"\(reflogPath())\"")]),
+        cModule("CNoCommit", headers: "."),
+        module("BuildInfo", uses: "CNoCommit", [.enableExperimentalFeature("Extern")]),
         module("Monitoring"),
         module("PKI", uses: "COpenSSL CSodium Encodings"),
         module("RegularExpressions", uses: "Wire"),
@@ -236,7 +247,7 @@ targets += group(
 targets += group(
     "Sources/Server/Objects",
     [
-        module("Discovery", uses: "Encodings Kubernetes PKI Wire"),
+        module("Discovery", uses: "BuildInfo Encodings Kubernetes PKI Wire"),
         module("PodSecurity", uses: "APIErrors Kubernetes Wire"),
         module("Tables", uses: "APIErrors Kubernetes Wire"),
         module("Validation", uses: "APIErrors CEL Kubernetes RegularExpressions Wire"),
@@ -343,7 +354,7 @@ targets += group(
         module(
             "WireProgram",
             uses: """
-                APIClient ArgumentParser BuiltInObjects Controllers Encodings GRPC KubeClient Kubernetes Manifests
+                APIClient ArgumentParser BuildInfo BuiltInObjects Controllers Encodings GRPC KubeClient Kubernetes Manifests
                 OfflineValidation Posix Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone),
@@ -354,7 +365,7 @@ targets += directory(
         "martlet",
         uses: """
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
-            AuthorizationWebhooks Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
+            AuthorizationWebhooks BuildInfo Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
             KubeClient Kubernetes Logging Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix
             Registry Scheduler SchedulerEngine SimulatedNodes
             CStrategyTemplates Store StoreCore StrategyHost Transport Validation Webhooks Wire WireProgram
@@ -529,7 +540,8 @@ let strategies: KeyValuePairs = [
 ]
 
 var products: [Product] = strategies.map { .library(name: "martlet-\($0.key)", type: .dynamic, targets: [$0.value]) }
-products += ["martlet-nodes", "martlet-wire", "record-history"].map { .executable(name: $0, targets: [$0]) }
+products += ["martlet", "martlet-wire"].map { .executable(name: $0, targets: [$0, "CCommit"]) }
+products += ["martlet-nodes", "record-history"].map { .executable(name: $0, targets: [$0]) }
 products += ["PKI", "Transport"].map { .library(name: $0, targets: [$0]) }
 products.append(.library(name: "Fuzzing", type: .static, targets: ["Fuzzing"]))
 

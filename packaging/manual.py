@@ -113,7 +113,7 @@ def main(program, folder):
     if name == SEPARATE:
         pages |= {f"{name}-{child['commandName']}": ([name, child["commandName"]], child) for child in described(root)}
     others = sorted({"martlet", "martlet-wire", "martlet-nodes", *pages})
-    version = said("--version", pathlib.Path(program).with_name(SEPARATE)).strip()
+    version = said("--version", pathlib.Path(program).with_name(SEPARATE)).split()[0]
     for title, (words, command) in pages.items():
         pathlib.Path(folder, f"{title}.1").write_text(page(words, command, version, others))
 

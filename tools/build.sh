@@ -10,6 +10,7 @@
 : "${here:?is the checkout}"
 strategies=(spread bin-packing affinity)
 cache_days_max=14
+commit_header=Sources/Server/Base/CCommit/commit.h
 # Indexes are for editors, and backtraces need only line tables. Larger batches parse a module less often.
 debug_flags=(--disable-index-store -Xswiftc -gline-tables-only -Xswiftc -driver-batch-size-limit -Xswiftc 100)
 
@@ -54,8 +55,24 @@ in_cache() { # name command...
 
 # Makes the current directory a copy of the package. A file keeps its time unless its content differs.
 copy_sources() {
-    rsync --recursive --links --checksum --delete --exclude __pycache__ \
+    rsync --recursive --links --checksum --delete --exclude __pycache__ --exclude "/$commit_header" \
         "$here"/{Package.swift,Sources,Tests,tools,docs,examples} .
+    [ ! -f "$here/$commit_header" ] || copy_commit
+}
+
+# The copy has no .git, so its header names the commit. The header of a source archive does so already.
+copy_commit() {
+    local text commit
+    text=$(<"$here/$commit_header")
+    if [ -e "$here/.git" ]; then
+        if commit=$(git -C "$here" rev-parse --verify --quiet HEAD); then
+            [ -z "$(git -C "$here" --no-optional-locks status --porcelain --untracked-files=no)" ] || commit+=-dirty
+            text="#define MARTLET_COMMIT \"$commit\""
+        else
+            say "git cannot read the commit of $here, so martlet --version will not show it"
+        fi
+    fi
+    cmp -s "$commit_header" - <<<"$text" || printf '%s\n' "$text" >"$commit_header"
 }
 
 # Names the checkout's files in place of their copies, and shortens the progress.

@@ -47,7 +47,7 @@ jobs:
         run: |
           python3 -m venv "$RUNNER_TEMP/venv"
           "$RUNNER_TEMP/venv/bin/pip" install packages/*.whl
-          version=$("$RUNNER_TEMP/venv/bin/martlet" --version)
+          version=$("$RUNNER_TEMP/venv/bin/martlet" --version | cut -d " " -f 1)
           if [ "v$version" != "$GITHUB_REF_NAME" ]; then
             echo "::error::the tag is $GITHUB_REF_NAME, but the binary has the version $version"
             exit 1

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BuildInfo
 import ControlPlane
 import Glibc
 import KubeClient
@@ -32,7 +33,7 @@ struct Martlet: AsyncParsableCommand {
 
             martlet-wire validates and copies objects, and martlet-nodes simulates nodes in a separate process.
             """,
-        version: version,
+        version: Build.current.description,
         subcommands: [
             Serve.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self, SchedulerCommand.self,
             MigrateCommand.self, VersionCommand.self,

@@ -71,7 +71,7 @@ def user():
 
 def test_pip_installs_the_three_commands(user):
     version = user("martlet", "--version").strip()
-    assert f"/martlet-{version}-" in user.wheel
+    assert f"/martlet-{version.split()[0]}-" in user.wheel
     assert user("python", "-m", "martlet", "--version").strip() == version
     assert "USAGE: martlet-nodes " in user("martlet-nodes", "--help")
     assert user.run("martlet", "dev", "--", "sh", "-c", "exit 7").returncode == 7

@@ -70,6 +70,6 @@ struct HelpTests {
 
     @Test("has the version as a command and as a flag")
     func version() throws {
-        #expect(try printed("version") == Martlet.version && printed("--version") == Martlet.version)
+        #expect(try printed("version").hasPrefix(Martlet.version) && printed("--version") == printed("version"))
     }
 }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import BuildInfo
 import KubeClient
 import Manifests
 import Posix
@@ -7,7 +8,7 @@ import Posix
 public struct MartletWire: AsyncParsableCommand {
     public static let name = "martlet-wire"
     /// The version of all of Martlet's programs.
-    public static let version = "0.1.0"
+    public static let version: String = Build.current.version
     public static let configuration = CommandConfiguration(
         commandName: name,
         abstract: "Validate Kubernetes manifests, convert them, and copy objects between clusters.",
@@ -28,7 +29,7 @@ public struct MartletWire: AsyncParsableCommand {
             input, 66 if the input cannot be read, 69 if the server cannot be reached, 73 if the output \
             cannot be written.
             """,
-        version: version,
+        version: Build.current.description,
         subcommands: [Validate.self, Encode.self, Decode.self, Inspect.self, Submit.self, Export.self])
 
     public init() {}

@@ -1,3 +1,4 @@
+import BuildInfo
 import Wire
 
 /// The response of `/version`.
@@ -11,7 +12,7 @@ public struct VersionInfo: Hashable, Sendable {
     public var platform: String
 
     public init(
-        gitVersion: String = "v1.36.0+martlet", gitCommit: String = "",
+        gitVersion: String = "v1.36.0+martlet", gitCommit: String = Self.gitCommit,
         buildDate: String = "1970-01-01T00:00:00Z", platform: String = Self.platform
     ) {
         self.gitVersion = gitVersion
@@ -19,6 +20,10 @@ public struct VersionInfo: Hashable, Sendable {
         self.buildDate = buildDate
         self.platform = platform
     }
+
+    /// The commit of Martlet that this program was built from.
+    public static var gitCommit: String { Build.current.commitHash }
+    private static var gitTreeState: String { Build.current.isDirty ? "dirty" : "clean" }
 
     /// There is none, and clients expect a text.
     public static let goVersion = "none"
@@ -42,7 +47,7 @@ public struct VersionInfo: Hashable, Sendable {
             ("major", major), ("minor", minor), ("emulationMajor", major),
             ("emulationMinor", minor), ("minCompatibilityMajor", major),
             ("minCompatibilityMinor", before), ("gitVersion", gitVersion),
-            ("gitCommit", gitCommit), ("gitTreeState", "clean"), ("buildDate", buildDate),
+            ("gitCommit", gitCommit), ("gitTreeState", Self.gitTreeState), ("buildDate", buildDate),
             ("goVersion", Self.goVersion), ("compiler", "swiftc"), ("platform", platform),
         ]
         var writer = ByteWriter()

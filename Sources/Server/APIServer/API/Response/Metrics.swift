@@ -256,7 +256,10 @@ extension Metrics.ProcessUsage {
 
 extension MetricFamily {
     package static func build(_ version: VersionInfo = VersionInfo()) -> MetricFamily {
-        let labels = [(name: "git_version", value: version.gitVersion), (name: "platform", value: version.platform)]
+        let labels = [
+            (name: "git_commit", value: version.gitCommit), (name: "git_version", value: version.gitVersion),
+            (name: "platform", value: version.platform),
+        ]
         return MetricFamily(
             "kubernetes_build_info", .gauge, "The version of Kubernetes that clients may expect.",
             [Sample(labels, .integer(1))])
