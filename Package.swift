@@ -319,9 +319,9 @@ targets += group(
             "ControlPlane",
             uses: """
                 API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks
-                BuiltInObjects CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding HTTPAdapter InProcess
+                BuildInfo BuiltInObjects CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding HTTPAdapter InProcess
                 Joining KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers PKI Posix Registry
-                Scheduler SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
+                Scheduler SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation Webhooks Wire
                 """, onCallersExecutor),
     ])
 
@@ -452,7 +452,7 @@ targets += group(
         tests("CaseFiles", uses: "CaseFiles"),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),
-        tests("ControlPlane", uses: "ControlPlane Joining Logging PKI Posix Store TemporaryFiles Wire"),
+        tests("ControlPlane", uses: "ControlPlane Joining Logging PKI Posix Registry Store TemporaryFiles Wire"),
         tests(
             "Controllers",
             uses: """

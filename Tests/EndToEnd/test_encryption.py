@@ -101,6 +101,7 @@ def test_a_member_without_the_file_says_so(tmp_path):
     status, body = last.curl("/api/v1/namespaces/default/secrets/encrypted")
     assert status == 500 and 'encrypted with key \\"one\\" of aesgcm' in body
     eventually(lambda: "All members need the same file" in log(last))
+    eventually(lambda: "n3 cannot read the secrets" in last.curl("/readyz/member-keys")[1])
     create(last, "plain")
     eventually(lambda: "was written without encryption" in log(first))
     assert first.get("/api/v1/namespaces/default/secrets/plain")["metadata"]["name"] == "plain"

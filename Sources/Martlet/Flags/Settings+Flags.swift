@@ -36,6 +36,7 @@ extension Settings {
             foreignIssuers: try authentication?.issuers ?? serve.openID.issuers(ownIssuers: issuers),
             authorization: try AuthorizationSettings(serve.authorization))
         self.authentication = authentication
+        isNameGiven = serve.name != nil
         try readNetwork(serve)
         try readComponents(serve)
         try readLog(serve)

@@ -67,7 +67,8 @@ struct APIListener: Sendable {
 
     /// Returns where pods and nodes find this server.
     func publication(
-        _ settings: Settings, _ range: ServiceRange, _ backend: any StorageBackend
+        _ settings: Settings, _ range: ServiceRange, _ backend: any StorageBackend,
+        isServing: @escaping @Sendable () -> Bool
     ) -> BuiltInObjects.Publication {
         let reachable =
             settings.advertisedHost.map { APIAddress(host: $0, port: address.port) } ?? Self.advertised(address)
@@ -77,6 +78,7 @@ struct APIListener: Sendable {
             endpointURL: settings.endpoint.map { "https://\($0.authority)" }, hasOthers: settings.cluster.opensPeerPort)
         publication.hostsOfAll = backend.apiServerHosts
         publication.hasEndpoints = settings.maintainsEndpoints
+        publication.isServing = isServing
         return publication
     }
 

@@ -26,18 +26,11 @@ extension APIServer {
     convenience init(
         _ settings: Settings, _ ownKeys: TokenKeys, _ registry: Registry, _ backend: any StorageBackend,
         _ time: SystemTime, _ startup: Startup, forwarding: ForwardingSettings, advisor: PlacementAdvisor,
-        measurements: Measurements
+        measurements: Measurements, members: MemberDirectory
     ) throws {
         let store = backend.store
         let (issuers, audiences) = (settings.serviceAccountIssuers, settings.audiences)
-        var keys = [try TokenKey(ownKeys.signing.publicKey)]
-        if let earlier = ownKeys.earlier { keys.append(try TokenKey(earlier.publicKey)) }
-        if !settings.serviceAccountKeys.isEmpty {
-            keys += try PublicKey.all(pem: settings.serviceAccountKeys).map(TokenKey.init)
-        }
-        // Installers name the signing key's public half among the further keys.
-        var known: Set<[UInt8]> = []
-        let tokenKeys = try keys.filter { known.insert(try $0.key.pem()).inserted }
+        let tokenKeys = try ownKeys.accepted(settings).map(TokenKey.init)
         let accounts = ServiceAccountTokens(
             issuers: issuers, audiences: audiences,
             verify: { token in
@@ -70,14 +63,15 @@ extension APIServer {
             metrics: Metrics(
                 process: ProcessUsage.current, gauges: { store.gauges + registry.gauges },
                 families: { [authorization = settings.authorization, encryption = settings.encryption] in
-                    var families = measurements.families + (encryption?.families ?? [])
+                    var families = measurements.families + members.families + (encryption?.families ?? [])
                     families += registry.families + registry.authorizer.families + authorization.families
                     return families + limits.families + (audit?.families ?? [])
                 }),
             limits: limits,
             longRequests: WorkerThreads(count: Self.longRequestsMax),
             operatorPaths: StoreOperations(
-                store: store, plan: settings.cluster, joinServer: backend.joinServer, now: { time.now.seconds }),
+                store: store, members: members, plan: settings.cluster, joinServer: backend.joinServer,
+                now: { time.now.seconds }),
             forwarding: forwarding,
             audit: audit, advisor: advisor, flags: settings.flags, hasBuiltInObjects: { startup.hasBuiltInObjects })
     }

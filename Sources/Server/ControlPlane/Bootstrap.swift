@@ -15,16 +15,30 @@ import SimulatedNodes
 struct Bootstrap {
     let builtIn: BuiltInObjects
     private let settings: Settings
+    private let client: InProcessClient
 
     init(
         _ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity?, _ outgoing: OutgoingIdentities,
         _ time: SystemTime
     ) throws {
         self.settings = settings
+        client = InProcessClient(server: server, as: .system)
         builtIn = BuiltInObjects(
-            client: InProcessClient(server: server, as: .system), time: time,
+            client: client, time: time,
             logger: Logger(label: "built-in objects"),
             settings: try Self.builtInSettings(settings, identity, outgoing))
+    }
+
+    /// Returns the UID of the namespace kube-system, which cannot be deleted; nil if the cluster is empty.
+    func clusterUID() async throws -> String? {
+        try await untilWritable { () throws(APIError) -> String? in
+            do throws(APIError) {
+                return try await client.get(CoreV1.Namespace.self, name: "kube-system").metadata.uid
+            } catch {
+                guard error.isNotFound else { throw error }
+                return nil
+            }
+        }
     }
 
     /// Creates the objects that don't depend on the server's address. Returns the Service CIDR, which the registry uses

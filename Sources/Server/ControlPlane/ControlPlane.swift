@@ -20,6 +20,8 @@ package struct ControlPlane {
     private let server: APIServer
     private let listener: APIListener
     private let lease: MemberLease?
+    private let members: MemberDirectory
+    private let directory: DataDirectory
     private let work: Task<Void, Never>
     private let shutdownDelay: Duration
 
@@ -35,19 +37,24 @@ package struct ControlPlane {
     /// - Parameter rereads: Each element requests a reload of the certificate files.
     package static func start(_ settings: Settings, rereads: AsyncStream<Void>) async throws -> ControlPlane {
         let time = SystemTime()
+        var directory = try DataDirectory(settings)
         let pki = settings.dataDirectory + "/pki"
         let newMember = NewMember(plan: settings.cluster, directory: pki)
         try await newMember.fetchSecrets()
+        try directory.checkKeyFiles()
         let (settings, identity) = try establishTrust(settings, directory: pki, time)
         let tokenKeys = try TokenKeys(settings, identity, directory: pki)
+        let keys = try SharedKeys(settings, tokenKeys)
+        try directory.check(keys)
         let measurements = Measurements(disk: MeasuredDisk(settings.disk), features: settings.features.family)
-        let backend = try await settings.openBackend(identity, newMember, measurements.disk, time)
+        let backend = try await settings.openBackend(identity, newMember, directory.rules, measurements.disk, time)
         try newMember.removeDetails()
 
         let outgoing = try OutgoingIdentities(
             identity, directory: pki, kubelets: settings.kubelets, frontProxy: settings.frontProxy,
             nowSeconds: time.now.seconds)
-        let registry = try Registry(settings, tokenKeys, backend.store, time)
+        let members = MemberDirectory(settings, keys, identity, backend, time)
+        let registry = try Registry(settings, tokenKeys, backend.store, members, time)
         let advisor = PlacementAdvisor(
             time: time, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
             configuration: settings.scheduler,
@@ -55,19 +62,22 @@ package struct ControlPlane {
         let startup = Startup()
         let server = try APIServer(
             settings, tokenKeys, registry, backend, time, startup, forwarding: outgoing.forwarding(settings),
-            advisor: advisor, measurements: measurements)
+            advisor: advisor, measurements: measurements, members: members)
         let crashGuard = CrashGuard(
             path: settings.dataDirectory + "/crashes", client: InProcessClient(server: server, as: .system), time: time)
         measurements.crashGuard.withLock { $0 = crashGuard }
 
         let bootstrap = try Bootstrap(server, settings, identity, outgoing, time)
+        try directory.rules.check(cluster: await bootstrap.clusterUID())
         let range = try await bootstrap.createObjects(registry)
+        try directory.record(cluster: await bootstrap.clusterUID(), keys, backend.store)
         // The certificate must contain the address of the service `kubernetes` in this cluster.
         let listener = try await APIListener(
             server, settings, identity?.serving(extraNames: settings.servingNames(range)), time)
-        let publication = listener.publication(settings, range, backend)
+        let publication = listener.publication(settings, range, backend) { members.keyConflict == nil }
         startup.recordListening(at: publication.address?.url ?? listener.url)
         try await bootstrap.createService(publication)
+        await members.start(api: publication.nodeURL, address: publication.address?.host)
         startup.recordBuiltInObjects()
 
         let lease = memberLease(server, backend.store, holder: settings.name, at: publication.address, time)
@@ -81,17 +91,21 @@ package struct ControlPlane {
             Service(on: .everyMember) { await settings.authentication?.follow(time) },
             Service(on: .everyMember) { await settings.authorization.follow(time) },
             Service(on: .everyMember) { await settings.encryption?.follow(time) },
-            Service(on: .everyMember) { await lease?.keepAlive() },
+            Service(on: .everyMember) { await members.run() },
+            Service(on: .agreeingMember) { await lease?.keepAlive() },
             Service(on: .everyMember) { await bootstrap.builtIn.record(registry.tokenUses) },
             Service(on: .leader) { await bootstrap.builtIn.maintain(publication) }.guarded(as: "built-in-objects"),
             Service(on: .everyMember) { await FreeMemory.keepReturning(time) },
         ]
         services += backend.services(settings, address: publication.address, time)
         let work = Task { [services] in
-            await crashGuard.protect { await (services + components.services).run(leads: backend.leads) }
+            await crashGuard.protect {
+                await (services + components.services).run(leads: backend.leads, agrees: members.agreement)
+            }
         }
         return ControlPlane(
-            backend: backend, server: server, listener: listener, lease: lease, work: work,
+            backend: backend, server: server, listener: listener, lease: lease, members: members, directory: directory,
+            work: work,
             shutdownDelay: settings.shutdownDelay)
     }
 
@@ -134,6 +148,7 @@ package struct ControlPlane {
     /// Stops all components, lets requests in flight finish, and closes the store.
     package func stop() async {
         server.beginShutdown()
+        async let withdrawal: Void = members.stop()
         if shutdownDelay > .zero {
             // A cancelled task has no reason to wait.
             do { try await Task.sleep(for: shutdownDelay) } catch {}
@@ -141,10 +156,12 @@ package struct ControlPlane {
         await backend.transferLeadership()
         work.cancel()
         await endLease()
+        await withdrawal
         server.stop()
         await listener.http.shutdown(grace: Self.stopGrace)
         await work.value
         await server.flushAuditLog()
+        directory.close()
         await backend.close()
     }
 

@@ -12,6 +12,10 @@ package struct ExitReason: Error {
         switch error {
         case let setting as SettingError:
             (status, message) = (64, "\(setting)")
+        case StartRefusal.flag(let text):
+            (status, message) = (64, text)
+        case StartRefusal.file(let text):
+            (status, message) = (65, text)
         case let store as StoreError:
             (status, message) = Self.of(store)
         case let join as JoinError:

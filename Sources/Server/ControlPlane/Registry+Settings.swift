@@ -13,7 +13,9 @@ import Webhooks
 import Wire
 
 extension Registry {
-    convenience init(_ settings: Settings, _ tokenKeys: TokenKeys, _ store: Store, _ time: SystemTime) throws {
+    convenience init(
+        _ settings: Settings, _ tokenKeys: TokenKeys, _ store: Store, _ members: MemberDirectory, _ time: SystemTime
+    ) throws {
         TimeZoneDatabase.use(TimeZones.find)
         var admission = settings.admission
         let webhookClient: any WebhookClient =
@@ -23,6 +25,7 @@ extension Registry {
         var environment: Environment = .system(time)
         environment.recipeUse = settings.recipeUse
         environment.usesOnePass = settings.usesOnePass
+        environment.otherMembers = members
         try self.init(
             store: store, environment: environment, serviceRange: settings.services ?? .standard,
             nodePorts: settings.nodePorts,

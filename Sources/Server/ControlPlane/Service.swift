@@ -6,6 +6,8 @@ struct Service: Sendable {
         case everyMember
         /// Begins again each time that this member becomes the leader.
         case leader
+        /// Runs on every member, except while its keys conflict with those of the others.
+        case agreeingMember
     }
 
     let scope: Scope
@@ -25,11 +27,15 @@ struct Service: Sendable {
 extension [Service] {
     /// Runs the services until cancelled. Returns after all have ended.
     ///
-    /// - Parameter leads: Whether this member is the leader. Has an element for each change.
-    func run(leads: AsyncStream<Bool>) async {
+    /// - Parameters:
+    ///   - leads: Whether this member is the leader. Has an element for each change.
+    ///   - agrees: Likewise, whether its keys agree with those of the others.
+    func run(leads: AsyncStream<Bool>, agrees: AsyncStream<Bool>) async {
+        async let agreeing: Void = LeaderTask(leads: agrees) { await run(in: .agreeingMember) }.run()
         async let leading: Void = LeaderTask(leads: leads) { await run(in: .leader) }.run()
         await run(in: .everyMember)
         await leading
+        await agreeing
     }
 
     private func run(in scope: Service.Scope) async {

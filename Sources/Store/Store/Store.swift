@@ -44,15 +44,36 @@ public final class Store: Sendable {
     public static func open(
         directory path: String, options: StoreOptions = StoreOptions()
     ) throws(StoreError) -> Store {
-        do throws(StoreError) { return try opened(path, options) } catch {
+        try open(path, options) { _ in true }
+    }
+
+    /// The same, unless `check` throws. It is called before the member sends a message or starts an election.
+    package static func open(
+        directory path: String, options: StoreOptions, check: (RecordedMember) throws -> Void
+    ) throws -> Store {
+        var refusal: (any Error)?
+        do {
+            return try open(path, options) { member in
+                do { try check(member) } catch { refusal = error }
+                return refusal == nil
+            }
+        } catch { throw refusal ?? error }
+    }
+
+    private static func open(
+        _ path: String, _ options: StoreOptions, accepts: (RecordedMember) -> Bool
+    ) throws(StoreError) -> Store {
+        do throws(StoreError) { return try opened(path, options, accepts) } catch {
             guard case .damaged(let file, let damage) = error, !damage.isOfAnotherVersion,
                 try DamagedLog.abandon(path, file, damage, options)
             else { throw error }
         }
-        return try opened(path, options)
+        return try opened(path, options, accepts)
     }
 
-    private static func opened(_ path: String, _ options: StoreOptions) throws(StoreError) -> Store {
+    private static func opened(_ path: String, _ options: StoreOptions, _ accepts: (RecordedMember) -> Bool)
+        throws(StoreError) -> Store
+    {
         let directory = try Directory(path)
         try SalvageFolders(directory: directory, disk: options.disk).finish()
         let files = IdentityFiles(directory: directory, disk: options.disk)
@@ -61,6 +82,7 @@ public final class Store: Sendable {
         try DamagedLog(directory: directory, disk: options.disk).setAside(&identity)
         try SnapshotFiles(directory: directory, disk: options.disk).finishInstallation()
         let recovered = try Recovery(directory: directory, options: options, identity: identity).run()
+        guard accepts(RecordedMember(identity.member, in: recovered.member.log.members)) else { throw .closed }
         let hasToFound = identity.initialMembers.membership.voters.count > 1 && recovered.member.log.isFresh
         // No message was sent yet.
         if identity.log == .awaited, !hasToFound {

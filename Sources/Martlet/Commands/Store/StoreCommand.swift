@@ -31,64 +31,6 @@ struct StoreCommand: AsyncParsableCommand {
             Restore.self, Import.self, Export.self, Recover.self, SalvageLog.self, Dump.self,
         ])
 
-    struct Status: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract: "Show the members of the cluster and how far they are behind the leader.")
-        @OptionGroup var server: ServerOption
-        @Flag(help: "Print the result as JSON.") var json = false
-
-        func run() async throws {
-            let answer = try await server.send(.get, "status")
-            guard !json else { return printLines(answer.text) }
-            print(
-                "revision \(answer["revision"])  log \(answer["logBytes"]) bytes"
-                    + (answer["term"].isEmpty ? "" : "  term \(answer["term"])"))
-            if let line = Self.comparison(answer) { print(line) }
-            let members = answer.list("members").sorted { $0["name"] < $1["name"] }
-            for row in Self.rows(members) { print(row) }
-            guard !members.isEmpty else { return }
-            guard let leader = members.first(where: { $0["leader"] == "true" }) else {
-                return print("the cluster has no leader, and accepts no writes")
-            }
-            guard leader["heard"].isEmpty else { return }
-            print("\(leader["name"]) is the leader, and the state of the other members is not known yet")
-        }
-
-        /// The result of the leader's last comparison of the members' data.
-        private static func comparison(_ answer: StoreResponse) -> String? {
-            let (revision, differences) = (answer["comparedRevision"], answer["differencesFound"])
-            if !differences.isEmpty, differences != "0" {
-                return "members that differed from the majority: \(differences) (see the log)"
-            }
-            guard !revision.isEmpty, revision != "0" else { return nil }
-            return "a majority of the members has equal data at revision \(revision)"
-        }
-
-        /// The members as a table.
-        private static func rows(_ members: [StoreResponse]) -> [String] {
-            guard !members.isEmpty else { return ["a single member"] }
-            return TextTable.lines(
-                [["NAME", "ROLE", "STATE", "PEER", "ID"]]
-                    + members.map { member in
-                        let role =
-                            member["leader"] == "true"
-                            ? "leader"
-                            : member["voter"] == "true" ? "voter" : "learner"
-                        return [member["name"], role, state(of: member), member["peer"], member["id"]]
-                    })
-        }
-
-        /// A member's state, as known by the leader.
-        private static func state(of member: StoreResponse) -> String {
-            switch (member["heard"], member["behind"]) {
-            case ("", _): "unknown"
-            case ("false", _): "unreachable"
-            case (_, "0"): "up to date"
-            case (_, let entries): "\(entries) entries behind"
-            }
-        }
-    }
-
     struct Member: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Add, promote and remove members.",

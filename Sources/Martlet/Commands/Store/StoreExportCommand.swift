@@ -58,6 +58,10 @@ extension StoreCommand {
             try await write(entries, events: objects.keys.prefix + Array("events/".utf8), client)
             print("\(entries.count) objects are in etcd")
             if !isRaised { printLines(Self.lastStep(revision: revision)) }
+            do { try ServedRecord.acceptExport(of: path) } catch {
+                LogOutput.writeLine(
+                    "\(path) does not record the export, so serve etcd with another --data-dir: \(error)")
+            }
         }
 
         private static func lastStep(revision: Int64) -> String {

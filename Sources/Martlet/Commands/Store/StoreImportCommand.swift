@@ -49,6 +49,7 @@ extension StoreCommand {
             default: throw SettingError("--etcd", "or --etcd-snapshot says where the objects are: set one of them")
             }
             print("\(dataDir)/log: \(made.keys) keys, revision \(made.revision)")
+            try ServedRecord.acceptNewStore(in: dataDir)
             print("Start it with: martlet serve --data-dir \(dataDir)")
         }
 

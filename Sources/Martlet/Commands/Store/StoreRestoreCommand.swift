@@ -65,6 +65,7 @@ extension StoreCommand {
             print(
                 "\(dataDir)/log: \(made.keys) keys, revision \(made.revision), "
                     + "cluster \(made.cluster)")
+            try ServedRecord.acceptNewStore(in: dataDir)
             print(next(founders))
             guard !Files.exists(dataDir + "/pki/ca.key") else { return }
             LogOutput.writeLine(

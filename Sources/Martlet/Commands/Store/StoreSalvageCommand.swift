@@ -67,6 +67,7 @@ extension StoreCommand {
             let made = try salvage.run(skipping: bumpRevision) { done, total in
                 if done < total { progress.report("\(done) of about \(total) keys") }
             }
+            try ServedRecord.acceptNewStore(in: dataDir)
             guard !json else { return print(report.fields(of: made).object) }
             print("\(path): \(made.keys) keys, revision \(made.revision), cluster \(made.cluster)")
             print("What was there before is kept in \(made.aside)")

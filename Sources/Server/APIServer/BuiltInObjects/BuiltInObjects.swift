@@ -159,6 +159,8 @@ public struct BuiltInObjects: Sendable {
         public var endpointURL: String?
         /// Whether there may be other members, whose addresses are in their leases.
         public var hasOthers: Bool
+        /// Whether this member belongs in the endpoints at the moment.
+        public var isServing: @Sendable () -> Bool = { true }
         /// False if others write the endpoints.
         public var hasEndpoints: Bool = true
         /// Returns the hosts of all API servers of a cluster that Kubernetes' own may serve too; nil for other clusters.
@@ -229,7 +231,7 @@ public struct BuiltInObjects: Sendable {
     private func publish(
         _ publication: Publication, _ members: inout LiveMembers
     ) async throws(APIError) {
-        var addresses = Set([publication.address].compactMap { $0 })
+        var addresses = Set(publication.isServing() ? [publication.address].compactMap { $0 } : [])
         if let hosts = publication.hostsOfAll?() {
             addresses.formUnion(hosts.map { APIAddress(host: $0, port: publication.port) })
             return try await publish(addresses, publication)

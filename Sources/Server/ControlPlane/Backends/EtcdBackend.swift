@@ -101,9 +101,11 @@ extension EtcdBackend: StorageBackend {
         if let interval = settings.compactionInterval {
             services.append(Service(on: .everyMember) { await compactHistory(every: interval, time) })
         }
-        if let address { services.append(Service(on: .everyMember) { await keepAddress(address.host, time) }) }
+        if let address { services.append(Service(on: .agreeingMember) { await keepAddress(address.host, time) }) }
         return services
     }
+
+    func makeMemberRecords() -> (any MemberRecords)? { EtcdMemberRecords(records: ServerRecords(of: follower)) }
 
     func exclusive(_ work: LeasedTask) -> Service { Service(on: .leader) { await work.run() } }
 

@@ -18,7 +18,8 @@ struct LogBackend: StorageBackend {
     static let transferLeadershipMax = Duration.seconds(1)
 
     static func open(
-        _ settings: Settings, _ identity: ClusterIdentity?, _ newMember: NewMember, options: StoreOptions,
+        _ settings: Settings, _ identity: ClusterIdentity?, _ newMember: NewMember, _ rules: StartRules,
+        options: StoreOptions,
         _ time: SystemTime
     ) async throws -> LogBackend {
         let (leads, leading) = AsyncStream.makeStream(of: Bool.self)
@@ -29,7 +30,7 @@ struct LogBackend: StorageBackend {
             joined: newMember.details(), hasStore: Files.exists(settings.dataDirectory + "/log/member")
         ) { leading.yield($0) }
         await settings.encryption?.start()
-        let store = try Store.open(directory: settings.dataDirectory + "/log", options: options)
+        let store = try Store.open(directory: settings.dataDirectory + "/log", options: options) { try rules.check($0) }
         if let clusterNetwork { clusterNetwork.connect(store) } else { leading.yield(true) }
         return LogBackend(store: store, leads: leads, clusterNetwork: clusterNetwork)
     }
@@ -49,6 +50,8 @@ struct LogBackend: StorageBackend {
         }
         return services
     }
+
+    func makeMemberRecords() -> (any MemberRecords)? { isShared ? LogMemberRecords(store) : nil }
 
     /// There is one leader, which needs no Lease.
     func exclusive(_ work: LeasedTask) -> Service { Service(on: .leader, work.work) }

@@ -21,6 +21,9 @@ protocol StorageBackend: Sendable {
     /// Returns the hosts of all API servers; nil if the members' leases name them.
     var apiServerHosts: (@Sendable () -> [String])? { get }
 
+    /// Returns nil if there can be no other members.
+    func makeMemberRecords() -> (any MemberRecords)?
+
     /// Returns the maintenance that the backend needs.
     ///
     /// - Parameter address: Of this API server; nil if other machines cannot reach it.
@@ -41,10 +44,13 @@ protocol StorageBackend: Sendable {
 extension Settings {
     /// Opens the store's own log, or the etcd of `--etcd-servers`.
     func openBackend(
-        _ identity: ClusterIdentity?, _ newMember: NewMember, _ disk: MeasuredDisk, _ time: SystemTime
+        _ identity: ClusterIdentity?, _ newMember: NewMember, _ rules: StartRules, _ disk: MeasuredDisk,
+        _ time: SystemTime
     ) async throws -> any StorageBackend {
         let options = Self.storeOptions(self, disk)
-        guard let etcd else { return try await LogBackend.open(self, identity, newMember, options: options, time) }
+        guard let etcd else {
+            return try await LogBackend.open(self, identity, newMember, rules, options: options, time)
+        }
         await encryption?.start()
         // All resources arrive through one watch.
         encryption?.stopWaitingForKeys()

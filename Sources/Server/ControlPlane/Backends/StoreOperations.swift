@@ -12,6 +12,7 @@ import Synchronization
 /// system:masters, or a role with these paths.
 struct StoreOperations: OperatorPaths {
     let store: Store
+    let members: MemberDirectory
     let plan: ClusterPlan
     /// Nil if this member has no others.
     let joinServer: JoinServer?
@@ -20,9 +21,11 @@ struct StoreOperations: OperatorPaths {
     private let snapshots = SnapshotLimiter()
 
     init(
-        store: Store, plan: ClusterPlan, joinServer: JoinServer?, now: @escaping @Sendable () -> Int64
+        store: Store, members: MemberDirectory, plan: ClusterPlan, joinServer: JoinServer?,
+        now: @escaping @Sendable () -> Int64
     ) {
         (self.store, self.plan, self.joinServer, self.now) = (store, plan, joinServer, now)
+        self.members = members
     }
 
     func respond(
@@ -31,7 +34,7 @@ struct StoreOperations: OperatorPaths {
         let parts = path.split(separator: "/").dropFirst().map(String.init)
         guard parts.first == "store" else { return nil }
         switch (verb, parts.count, parts.dropFirst().first) {
-        case ("get", 2, "status"): return Self.json(await status())
+        case ("get", 2, "status"): return Self.json(await StoreStatus.json(store, members))
         case ("get", 2, "snapshot"): return try await snapshot()
         case ("post", 2, "members"): return Self.json(try await token(for: query["name"] ?? ""))
         case ("delete", 3, "members"):
@@ -43,31 +46,6 @@ struct StoreOperations: OperatorPaths {
         default: return nil
         }
         return Self.json("{}")
-    }
-
-    // MARK: Status
-
-    private func status() async -> String {
-        guard let status = await store.requestStatus() else {
-            return "{\"members\":[],\"revision\":\(store.revision),\"logBytes\":\(store.logBytes)}"
-        }
-        let members = status.members.map { member in
-            "{\"id\":\"\(member.number)\",\"name\":\"\(member.name)\","
-                + "\"peer\":\"\(member.peerAddress)\",\"voter\":\(member.isEstablishedVoter),"
-                + "\"leader\":\(member.number == status.leader)"
-                + Self.json(member.progress) + "}"
-        }
-        return "{\"cluster\":\"\(status.cluster)\",\"me\":\"\(status.me)\",\"term\":\(status.term),"
-            + "\"revision\":\(status.revision),\"committedIndex\":\(status.committedIndex),"
-            + "\"lastIndex\":\(status.lastIndex),\"logBytes\":\(status.logBytes),"
-            + "\"comparedRevision\":\(status.comparedRevision),"
-            + "\"differencesFound\":\(store.differencesFound),"
-            + "\"members\":[\(members.joined(separator: ","))]}"
-    }
-
-    private static func json(_ progress: MemberStatus.Progress?) -> String {
-        guard let progress else { return "" }
-        return ",\"heard\":\(progress.isHeard),\"behind\":\(progress.entriesBehind)"
     }
 
     // MARK: Snapshots

@@ -73,10 +73,11 @@ struct KeyFiles: Sendable {
     ) throws -> (pem: [UInt8], value: Value) {
         let pem = try Files.read(path(name))
         do throws(PKIError) { return (pem, try parse(pem)) } catch {
-            throw KeyFileError(
-                path(name),
-                "cannot be used: \(error). Put the right file there, or remove it "
-                    + "to have a new one made")
+            let remedy =
+                ["ca.crt", "ca.key", "sa.key"].contains(name)
+                ? "Copy it from another member or a backup"
+                : "Put the right file there, or remove it to have a new one made"
+            throw KeyFileError(path(name), "cannot be used: \(error). \(remedy)")
         }
     }
 }

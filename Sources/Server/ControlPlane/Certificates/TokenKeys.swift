@@ -20,4 +20,14 @@ struct TokenKeys: Sendable {
         signing = try identity?.serviceAccountKey ?? KeyFiles(directory: directory, disk: settings.disk).key("sa.key")
         earlier = nil
     }
+
+    /// Returns the keys that verify tokens, the signing key first.
+    func accepted(_ settings: Settings) throws -> [PublicKey] {
+        var keys = [signing.publicKey]
+        if let earlier { keys.append(earlier.publicKey) }
+        if !settings.serviceAccountKeys.isEmpty { keys += try PublicKey.all(pem: settings.serviceAccountKeys) }
+        // Installers name the signing key's public half among the further keys.
+        var known: Set<[UInt8]> = []
+        return try keys.filter { known.insert(try $0.pem()).inserted }
+    }
 }

@@ -47,6 +47,8 @@ package struct Settings: Sendable {
     package var port = 0
     /// The other members, if any.
     package var cluster: ClusterPlan
+    /// False if the member's name is the host name by default.
+    package var isNameGiven: Bool = false
     package var simulatedNodes = 0
     package var nodeTemplate = NodeTemplate()
     package var pluginDirectory = Self.pluginDirectory(ofProgramIn: Files.programDirectory)

@@ -56,6 +56,8 @@ public final class Registry: Sendable {
         public var collectionDeletionMax = Duration.seconds(60)
         public var recipeUse: RecipeUse = .repeated
         public var usesOnePass: Bool = true
+        /// Nil for a registry that is not part of a control plane.
+        package var otherMembers: (any OtherMembers)?
 
         public init(
             now: @escaping @Sendable () -> Timestamp, makeUID: @escaping @Sendable () -> String,

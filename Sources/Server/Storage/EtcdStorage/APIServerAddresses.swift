@@ -20,15 +20,20 @@ public struct APIServerAddresses: Sendable {
         follower.objects.keys.prefix + Self.folder + Array(address.utf8)
     }
 
-    /// Says for 15 seconds that there is an API server at an address.
-    public func renew(_ address: String) async throws(EtcdError) {
+    /// The entry that every version of Martlet writes, by which ``ServerRecords`` recognizes older ones.
+    static func value(_ address: String) -> [UInt8] {
         let endpoints = CoreV1.Endpoints {
             $0.subsets = [.init { $0.addresses = [.init { $0.ip = address }] }]
         }
+        return ObjectCodec.encodeForEtcd(endpoints.tree)
+    }
+
+    /// Says for 15 seconds that there is an API server at an address.
+    public func renew(_ address: String) async throws(EtcdError) {
         var transaction = EtcdTransaction()
         let lease = try await follower.client.grantLease(seconds: Self.leaseSeconds)
         transaction.operations = [
-            .put(key: key(address), value: ObjectCodec.encodeForEtcd(endpoints.tree), lease: lease)
+            .put(key: key(address), value: Self.value(address), lease: lease)
         ]
         _ = try await follower.client.execute(transaction)
     }

@@ -16,6 +16,8 @@ struct HealthCheck {
         case storageSpace
         /// Whether objects can be encrypted, if a service has the keys.
         case keyServices
+        /// Whether this member's keys agree with those of the others.
+        case memberKeys
         /// Whether caches of objects follow the store.
         case caches
         /// Whether the objects that every cluster has are there.
@@ -38,6 +40,7 @@ struct HealthCheck {
         HealthCheck(name: "etcd-readiness", subject: .leader, endpoints: ["readyz"]),
         HealthCheck(name: "storage-space", subject: .storageSpace, endpoints: ["readyz"]),
         HealthCheck(name: "kms-providers", subject: .keyServices, endpoints: ["healthz", "readyz"]),
+        HealthCheck(name: "member-keys", subject: .memberKeys, endpoints: ["readyz"]),
         HealthCheck(name: "informer-sync", subject: .caches, endpoints: ["readyz"]),
         start("start-apiserver-admission-initializer", .caches),
         start("generic-apiserver-start-informers", .caches),
@@ -185,6 +188,7 @@ extension APIServer {
         case .store: registry.storage.problem.map { "etcd failed: \($0)" }
         case .storageSpace: registry.storage.spaceProblem
         case .keyServices: registry.storage.keyServiceProblem
+        case .memberKeys: registry.environment.otherMembers?.keyConflict
         case .caches: registry.hub.problem
         case .builtInObjects: hasBuiltInObjects() ? nil : "not finished"
         case .shutdown: isStopping.isSet ? "process is shutting down" : nil

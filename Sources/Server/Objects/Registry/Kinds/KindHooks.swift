@@ -58,6 +58,7 @@ extension MessageType {
         CoreV1.Pod.messageType: PodHooks(),
         CoreV1.Secret.messageType: SecretHooks(),
         CoreV1.Service.messageType: ServiceHooks(),
+        MartletSchedulingV1.SchedulingPolicy.messageType: SchedulingPolicyHooks(),
         ResourceV1.ResourceClaim.messageType: ResourceClaimHooks(),
         ResourceV1.ResourceClaimTemplate.messageType: ResourceClaimHooks(),
     ]

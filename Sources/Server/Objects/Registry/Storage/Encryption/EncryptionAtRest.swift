@@ -110,6 +110,9 @@ public final class EncryptionAtRest: ValueEncryption {
         }
     }
 
+    /// The keys of the current configuration.
+    package var fingerprints: EncryptionFingerprints { EncryptionFingerprints(state.withLock { $0.current }) }
+
     public var keyServiceState: KeyServiceState {
         let services = state.withLock { $0.current }.keyServices
         guard !services.isEmpty else { return .notNeeded }

@@ -19,6 +19,8 @@ struct ValueCipher: Sendable, Hashable {
     private let key: Key
     /// What the values of this key begin with.
     let prefix: [UInt8]
+    /// Provider, name and a short digest of the key, which may be published.
+    let fingerprint: String
 
     /// Returns nil for a key of another size than the provider has.
     init?(_ provider: Provider, name: String, key bytes: [UInt8]) {
@@ -30,11 +32,14 @@ struct ValueCipher: Sendable, Hashable {
             }
         guard let key else { return nil }
         self.key = key
+        let digest = SHA256.hexDigest(SHA256.authenticationCode(Array("martlet key fingerprint".utf8), key: bytes))
+        fingerprint = "\(provider.rawValue):\(name):\(digest.prefix(8))"
         prefix = EncryptedValue.prefix + Array("\(provider.rawValue):v1:\(name):".utf8)
     }
 
     init(_ service: KeyServiceSettings) {
         key = .service(service)
+        fingerprint = "kms:\(service.name)"
         prefix = EncryptedValue.prefix + Array("kms:v2:\(service.name):".utf8)
     }
 

@@ -1,0 +1,70 @@
+import Joining
+import Logging
+import Posix
+import Registry
+import Store
+
+/// Applies the ``StartRules`` to the files of a data directory, and records what it serves.
+struct DataDirectory: Sendable {
+    let rules: StartRules
+    private let settings: Settings
+    /// False for a kube-apiserver with given certificates: its directory is temporary, and has no keys of the cluster.
+    private let keepsRecord: Bool
+    /// Nil until the server serves.
+    private var recorded: ServedRecord?
+    private let logger: Logger = Logger(label: "serve")
+
+    /// - Throws: ``StartRefusal``, ``FileError``.
+    init(_ settings: Settings) throws {
+        let path = settings.dataDirectory
+        self.settings = settings
+        if case .ownAuthority = settings.trust { keepsRecord = true } else { keepsRecord = false }
+        let contents = try DirectoryContents(path)
+        let record =
+            keepsRecord ? try ServedRecord.read(in: path) ?? ServedRecord(inferredFrom: contents) : ServedRecord()
+        rules = StartRules(
+            directory: path, record: record, hasLog: contents.hasLog, plan: settings.cluster,
+            isNameGiven: settings.isNameGiven, usesEtcd: settings.etcd != nil,
+            hasEncryptionFile: settings.encryption != nil, isSigningKeyGiven: settings.serviceAccountSigningKey != nil)
+        try rules.checkStorage()
+        if keepsRecord, !contents.hasLog, !rules.usesEtcd, settings.cluster.start == .alone,
+            Files.exists(path + "/pki/ca.crt")
+        {
+            logger.notice("\(path) has a CA but no store: creating an empty cluster")
+        }
+    }
+
+    /// Call this after a new member has fetched its keys.
+    func checkKeyFiles() throws(StartRefusal) { try rules.checkKeyFiles(exists: Files.exists) }
+
+    func check(_ keys: SharedKeys) throws(StartRefusal) {
+        if let warning = try rules.checkSigningKey(accepted: keys.tokenKeys) { logger.warning("\(warning)") }
+    }
+
+    /// Call this before clients can connect.
+    mutating func record(cluster: String?, _ keys: SharedKeys, _ store: Store) throws {
+        guard keepsRecord else { return }
+        let status = store.memberStatus
+        let name = status?.members.first { $0.number == status?.me }?.name
+        let record = ServedRecord(
+            backend: rules.usesEtcd ? .etcd : .log, cluster: cluster, member: name == "" ? nil : name,
+            namedOthers: rules.namesOthers, encrypts: keys.encryption.encrypts, signingKey: keys.tokenKeys.first,
+            isSigningKeyGiven: rules.isSigningKeyGiven)
+        recorded = record
+        guard record != rules.record else { return }
+        do { try record.write(in: rules.directory, disk: settings.disk) } catch let error as FileError
+            where error.isDiskFull
+        {
+            // The server must start, so that objects can be deleted.
+            logger.warning("\(error): the next start tries again")
+        }
+    }
+
+    /// Records whether a reloaded encryption configuration encrypts.
+    func close() {
+        let encrypts = settings.encryption?.encryption.fingerprints.encrypts ?? false
+        guard var record = recorded, record.encrypts != encrypts else { return }
+        record.encrypts = encrypts
+        do { try record.write(in: rules.directory, disk: settings.disk) } catch { logger.warning("\(error)") }
+    }
+}

@@ -1,0 +1,92 @@
+import FoundationEssentials
+import Posix
+import Store
+
+/// What a data directory has served: the file `served.json`. An empty record, `{}`, permits any start.
+///
+/// It is not in `log/`, whose loss it must outlive, nor in `pki/`, which operators copy to other directories.
+package struct ServedRecord: Codable, Equatable, Sendable {
+    enum Backend: String, Codable, Sendable {
+        case log, etcd
+        /// After an export, or if a directory without a record does not show which it was.
+        case either
+    }
+
+    /// Nil if the directory has not served.
+    var backend: Backend?
+    /// The UID of the namespace kube-system, which a restore, a recovery and a migration keep.
+    var cluster: String?
+    /// The member's name in its cluster; nil for a server without peers.
+    var member: String?
+    /// Whether `--join` or `--initial-cluster` named other members.
+    var namedOthers: Bool?
+    /// Whether objects were written encrypted.
+    var encrypts: Bool?
+    /// The ID of the key that signed service account tokens.
+    var signingKey: String?
+    /// Whether that key came from `--service-account-signing-key-file`.
+    var isSigningKeyGiven: Bool?
+
+    static func path(in directory: String) -> String { directory + "/served.json" }
+
+    /// Returns nil if there is no file.
+    static func read(in directory: String) throws -> ServedRecord? {
+        let path = path(in: directory)
+        guard Files.exists(path) else { return nil }
+        let bytes = try Files.read(path)
+        do { return try JSONDecoder().decode(ServedRecord.self, from: Data(bytes)) } catch {
+            throw StartRefusal.file(
+                "\(path) is damaged: check that the flags are those of the last start, and remove it")
+        }
+    }
+
+    func write(in directory: String, disk: some Disk = PosixDisk()) throws {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
+        try Files.write(
+            Array(try encoder.encode(self)) + [UInt8(ascii: "\n")], to: Self.path(in: directory), disk: disk)
+        // The service's user must be able to read what a command wrote as root. The record has no secrets.
+        try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: Self.path(in: directory))
+    }
+
+    /// Lets a directory serve the store that a command has just created in it, with whichever keys it then has.
+    package static func acceptNewStore(in directory: String) throws {
+        guard Files.exists(path(in: directory)) || Files.exists(directory + "/admin.kubeconfig") else { return }
+        try ServedRecord().write(in: directory)
+    }
+
+    /// Lets a directory serve the etcd that its store was exported to. The next start decides between the two.
+    package static func acceptExport(of directory: String) throws {
+        var record = try read(in: directory) ?? ServedRecord(inferredFrom: DirectoryContents(directory))
+        guard record.backend == .log else { return }
+        record.backend = .either
+        try record.write(in: directory)
+    }
+}
+
+extension ServedRecord {
+    /// For a directory without the file: a new one, or one of a version that kept no record.
+    init(inferredFrom contents: DirectoryContents) {
+        self.init()
+        guard contents.hasKubeconfig else { return }
+        backend = contents.hasEtcdCopy ? (contents.hasLog ? .either : .etcd) : .log
+    }
+}
+
+/// The files that show how a data directory was used.
+struct DirectoryContents: Sendable {
+    var hasLog: Bool
+    var hasEtcdCopy: Bool
+    /// Every version writes it once it serves, and not before.
+    var hasKubeconfig: Bool
+}
+
+extension DirectoryContents {
+    init(_ directory: String) throws(FileError) {
+        let names: [String] = Files.exists(directory + "/log") ? try Files.names(in: directory + "/log") : []
+        self.init(
+            hasLog: names.contains { $0.hasPrefix("member") || $0.hasSuffix(".log") || $0.contains("salvage") },
+            hasEtcdCopy: Files.exists(directory + "/etcd"), hasKubeconfig: Files.exists(directory + "/admin.kubeconfig")
+        )
+    }
+}

@@ -1,0 +1,136 @@
+import Joining
+import Store
+
+/// A start that contradicts what the data directory has served. The text has the remedy.
+enum StartRefusal: Error, Equatable {
+    /// A flag is missing or wrong.
+    case flag(String)
+    /// A file is missing or belongs elsewhere.
+    case file(String)
+}
+
+/// Decides whether the flags and files of a start fit what its data directory has served. Pure.
+struct StartRules: Sendable {
+    let directory: String
+    var record: ServedRecord
+    /// Whether there was a log before this start.
+    var hasLog: Bool
+    var plan: ClusterPlan
+    var isNameGiven: Bool = false
+    var usesEtcd: Bool = false
+    var hasEncryptionFile: Bool = false
+    var isSigningKeyGiven: Bool = false
+
+    private var hasServed: Bool { record.backend != nil }
+    private var override: String { "run: echo {} > \(ServedRecord.path(in: directory))" }
+    private var isJoining: Bool { if case .join = plan.start { true } else { false } }
+    /// Whether the flags name members that can supply a log.
+    var namesOthers: Bool { isJoining || !plan.otherFounders.isEmpty }
+
+    /// Checks the back end, before any file is created.
+    func checkStorage() throws(StartRefusal) {
+        guard hasServed else { return }
+        if usesEtcd, record.backend == .log, hasLog {
+            throw .flag(
+                "--etcd-servers is set, but \(directory) has served its own store, whose changes etcd lacks: remove the "
+                    + "flag, or move the objects to etcd first (martlet store export). To use etcd as it is, \(override)"
+            )
+        }
+        if !usesEtcd, record.backend == .etcd, !isJoining {
+            throw .flag(
+                "--etcd-servers is missing, but \(directory) has served a cluster in etcd: set the flag, or import the "
+                    + "objects first (martlet store import --data-dir \(directory)). To serve "
+                    + "\(hasLog ? "the store in log/" : "an empty cluster") instead, \(override)")
+        }
+        if !usesEtcd, !hasLog, !namesOthers {
+            let remedy = record.member == nil ? "put it back" : "put it back, join the other members again"
+            throw .file(
+                "\(directory)/log, the cluster's database, is missing, and nodes would stop all pods of an empty cluster: "
+                    + "\(remedy), or restore a snapshot (martlet store restore SNAPSHOT --data-dir \(directory)). To "
+                    + "serve an empty cluster with the same keys, \(override)")
+        }
+        if record.encrypts == true, !hasEncryptionFile {
+            throw .flag(
+                "--encryption-provider-config is missing, but \(directory) has served encrypted objects: set the flag. To "
+                    + "stop encrypting, make identity the first provider and rewrite the objects first. If the keys are "
+                    + "lost, \(override)")
+        }
+    }
+
+    /// Checks the files in `pki/` that clients depend on, before missing ones are generated.
+    func checkKeyFiles(exists: (String) -> Bool) throws(StartRefusal) {
+        guard hasServed else { return }
+        var needed = [(name: "ca.crt", effect: "no client would trust a new CA")]
+        if !isSigningKeyGiven { needed.append(("sa.key", "a new key would invalidate all service account tokens")) }
+        for (name, effect) in needed where !exists("\(directory)/pki/\(name)") {
+            throw .file(
+                "\(directory)/pki/\(name) is missing, and \(effect): copy it from another member or a backup. To "
+                    + "generate a new one, \(override)")
+        }
+    }
+
+    /// Returns a warning if the tokens of the last start become invalid because their key was replaced.
+    ///
+    /// - Parameter accepted: The IDs of the keys that verify tokens.
+    func checkSigningKey(accepted: [String]) throws(StartRefusal) -> String? {
+        guard let earlier = record.signingKey, !accepted.contains(earlier) else { return nil }
+        let remedy = "pass the earlier key as --service-account-key-file"
+        guard record.isSigningKeyGiven == true, !isSigningKeyGiven else {
+            return "the service account key has changed, so earlier tokens are rejected: to accept them, \(remedy)"
+        }
+        throw .flag(
+            "--service-account-signing-key-file is missing, so the tokens that this server has issued would be "
+                + "rejected: set the flag, or \(remedy). To invalidate them, \(override)")
+    }
+
+    /// Checks the member of the log, before it sends a message. An empty record does not override the log.
+    func check(_ member: RecordedMember) throws(StartRefusal) {
+        guard hasLog else { return }
+        guard !member.others.isEmpty else {
+            // A member that was left alone has a name, and may keep its flags.
+            guard namesOthers, member.name.isEmpty || record.namedOthers == false else { return }
+            throw .flag(
+                "\(isJoining ? "--join" : "--initial-cluster") names other members, but \(directory) has a cluster of its "
+                    + "own: to add members to it, use --peer-listen instead, and martlet store member add. To join "
+                    + "another cluster, use an empty --data-dir")
+        }
+        let isNamed = !member.name.isEmpty
+        let owner =
+            "\(directory) belongs to \(isNamed ? "member \(member.name)" : "a member") of a cluster with "
+            + member.others.joined(separator: ", ")
+        let flags = isNamed ? "--name \(member.name) --peer-listen \(member.peerAddress)" : "its earlier flags"
+        guard plan.opensPeerPort else {
+            throw .flag(
+                "--peer-listen and --initial-cluster are missing, but \(owner): start it with \(flags). Only if the others "
+                    + "are lost permanently, run martlet store recover")
+        }
+        guard isNamed else { return }
+        // Without --name, the name is the host's, which may change.
+        let expected = isNameGiven ? plan.name : record.member ?? member.name
+        guard member.name == expected || member.name == plan.name else {
+            throw .flag(
+                "--name is \(plan.name), but \(owner): if this is that member, set --name \(member.name). A copy of a "
+                    + "member must not run: empty the directory, and run martlet store member add \(plan.name)")
+        }
+        let defaults = [ClusterPlan.listenDefault, "localhost:\(plan.listenPort)"]
+        guard plan.isAddressGiven || defaults.contains(member.peerAddress) else {
+            throw .flag("--peer-listen is missing, but \(owner): start it with \(flags)")
+        }
+    }
+
+    /// Checks the objects, before the built-in ones are created.
+    ///
+    /// - Parameter cluster: The UID of kube-system; nil if there is no such namespace.
+    func check(cluster: String?) throws(StartRefusal) {
+        guard hasServed, cluster == nil || cluster != record.cluster ?? cluster else { return }
+        let found = "\(cluster == nil ? "an empty" : "another") cluster, not the one that \(directory) has served"
+        guard !usesEtcd else {
+            throw .flag(
+                "--etcd-servers and --etcd-prefix lead to \(found): correct them, or restore etcd. To serve it anyway, "
+                    + override)
+        }
+        throw .file(
+            "\(directory)/log has \(found): put the right log back, or move this one away and restore a snapshot "
+                + "(martlet store restore). To serve it anyway, \(override)")
+    }
+}

@@ -1,0 +1,36 @@
+public import Etcd
+import Store
+import StoreCore
+
+/// What each Martlet server on an etcd publishes about itself. kube-apiserver ignores these keys.
+public struct ServerRecords: Sendable {
+    /// A record outlives a restart of its server, and does not stay after a migration back.
+    private static let leaseSeconds: Int = 60
+    private static let folder: [UInt8] = Array("martlet/members/".utf8)
+    /// The prefix of the records in the local copy.
+    public static let copiedPrefix: [UInt8] = Array("/etcd/".utf8) + folder
+
+    private let follower: EtcdFollower
+
+    public init(of follower: EtcdFollower) { self.follower = follower }
+
+    public func write(_ record: [UInt8], id: String) async throws(EtcdError) {
+        let key: [UInt8] = follower.objects.keys.prefix + Self.folder + Array(id.utf8)
+        let lease = try await follower.client.grantLease(seconds: Self.leaseSeconds)
+        var transaction = EtcdTransaction()
+        transaction.operations = [.put(key: key, value: record, lease: lease)]
+        _ = try await follower.client.execute(transaction)
+    }
+
+    /// Returns the addresses of the running Martlet servers, including those that write no record.
+    ///
+    /// - Source: kube-apiserver's own entries have a generation; see UpdateLease in
+    ///   pkg/controlplane/reconcilers/lease.go.
+    public func martletAddresses() throws(StoreError) -> [String] {
+        let folder = Array("/etcd/masterleases/".utf8)
+        return try follower.copy.range(RangeQuery(.prefix(folder))).entries.compactMap { entry in
+            let address = String(decoding: entry.key.dropFirst(folder.count), as: UTF8.self)
+            return entry.value == APIServerAddresses.value(address) ? address : nil
+        }
+    }
+}

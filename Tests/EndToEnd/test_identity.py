@@ -1,0 +1,230 @@
+"""A start must fit its data directory, and members must agree on their keys.
+
+MARTLET_SLIP_SEED selects other slips, and MARTLET_SLIPS their number."""
+import base64
+import json
+import os
+import random
+import select
+import shutil
+import subprocess
+
+import pytest
+
+from conftest import eventually
+from members import Members, is_leader
+from plane import BIN, ROOT, ControlPlane, make_key_and_certificate
+from test_encryption import write
+from test_etcd import post
+
+API_ONLY = ("--disable", "controllers,scheduler")
+DEFAULT = "/api/v1/namespaces/default"
+POLICY = "/apis/scheduling.martlet.dev/v1/schedulingpolicies/default"
+
+
+def martlet(*words):
+    return subprocess.run([BIN / "martlet", *words], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def status(plane):
+    return martlet("store", "status", "--kubeconfig", plane.kubeconfig)
+
+
+def refusal(plane):
+    """Starts a server. Returns the last line of its log if it refuses, and "" if it serves."""
+    plane.launch()
+    eventually(lambda: select.select([plane.process.stdout], [], [], 1)[0])
+    if line := plane.process.stdout.readline():
+        plane.url = line.split()[1]
+        return ""
+    code, log = plane.process.wait(), (plane.folder / "stderr.txt").read_text()
+    assert code in (64, 65), log[-2000:]
+    return log.splitlines()[-1]
+
+
+def is_ready(plane):
+    return plane.curl("/readyz")[0] == 200
+
+
+def patch_policy(plane, **spec):
+    return plane.curl(POLICY, "-XPATCH", "-H", "Content-Type: application/merge-patch+json", "-d", json.dumps({"spec": spec}))
+
+
+def endpoints(plane):
+    return {address["ip"] for subset in plane.get(f"{DEFAULT}/endpoints/kubernetes")["subsets"] for address in subset["addresses"]}
+
+
+def test_the_commit_is_shown_everywhere(plane):
+    commit = plane.get("/version")["gitCommit"]
+    assert len(commit) >= 40 or not (ROOT / ".git").exists()
+    assert commit[:8] in martlet("--version") and martlet("--version") in status(plane)
+    metrics = plane.curl("/metrics")[1]
+    assert f'martlet_build_info{{commit="{commit}' in metrics and f'git_commit="{commit}"' in metrics
+
+
+def test_a_lost_log_or_key_is_not_replaced_silently(tmp_path):
+    plane = ControlPlane(tmp_path, *API_ONLY).start()
+    post(plane, f"{DEFAULT}/configmaps", {"metadata": {"name": "precious"}})
+    martlet("store", "snapshot", tmp_path / "backup.snap", "--kubeconfig", plane.kubeconfig)
+    assert plane.stop() == 0
+    for name in ("pki/sa.key", "pki/ca.crt"):
+        kept = (plane.data / name).rename(tmp_path / "kept")
+        assert f"{name} is missing" in refusal(plane) and not (plane.data / name).exists()
+        kept.rename(plane.data / name)
+
+    # Earlier versions kept no record.
+    (plane.data / "served.json").unlink()
+    old_log = (plane.data / "log").rename(tmp_path / "log")
+    message = refusal(plane)
+    assert "martlet store restore" in message and not (plane.data / "log").exists()
+    subprocess.run(message.split("run: ")[1], shell=True, check=True)
+    assert plane.start().curl(f"{DEFAULT}/configmaps/precious")[0] == 404
+    assert plane.stop() == 0
+
+    shutil.rmtree(plane.data / "log")
+    old_log.rename(plane.data / "log")
+    assert "has another cluster" in refusal(plane)
+    shutil.rmtree(plane.data / "log")
+    martlet("store", "restore", tmp_path / "backup.snap", "--data-dir", plane.data)
+    plane.start().get(f"{DEFAULT}/configmaps/precious")
+
+
+def test_the_back_end_changes_only_by_import_and_export(tmp_path, etcd):
+    urls = etcd().urls
+    on_etcd = (*API_ONLY, "--etcd-servers", urls)
+    plane = ControlPlane(tmp_path, *on_etcd).start()
+    assert plane.stop() == 0
+    plane.flags = (*on_etcd, "--etcd-prefix", "/typo")
+    assert "lead to an empty cluster" in refusal(plane)
+    plane.flags = API_ONLY
+    assert "--etcd-servers is missing" in refusal(plane)
+    martlet("store", "import", "--etcd", urls, "--data-dir", plane.data)
+    post(plane.start(), f"{DEFAULT}/configmaps", {"metadata": {"name": "later"}})
+    assert plane.stop() == 0
+    plane.flags = on_etcd
+    assert "has served its own store" in refusal(plane)
+    martlet("store", "export", plane.data, "--etcd", urls, "--etcd-prefix", "/back")
+    plane.flags = (*on_etcd, "--etcd-prefix", "/back")
+    plane.start().get(f"{DEFAULT}/configmaps/later")
+
+
+def test_members_know_each_other(tmp_path):
+    first, second, third = planes = Members(tmp_path, 3, *API_ONLY).planes
+    for number, plane in enumerate(planes, 1):
+        plane.flags += ("--advertise-address", f"192.0.2.{number}")
+    first.launch()
+    second.start()
+    # Like a member of an older version, one that has never run has published nothing.
+    eventually(lambda: "upgrade n3 first" in patch_policy(second, rebalance={"mode": "Plan"})[1])
+    assert patch_policy(second, strategy="bin-packing")[0] == 200
+    assert third.start().stop() == 0
+    eventually(lambda: patch_policy(second, rebalance={"mode": "Plan"})[0] == 200)
+
+    shutil.copy(make_key_and_certificate(tmp_path, "other")[0], third.data / "pki/sa.key")
+    third.flags += ("--event-ttl", "2h")
+    third.start()
+    eventually(lambda: "n3 rejects the service account tokens" in third.curl("/readyz/member-keys")[1])
+    eventually(lambda: "n3 is not ready, because" in status(second) and is_ready(second))
+    assert "2h on n3" in status(second) and not is_ready(third) and third.curl("/livez")[0] == 200
+    eventually(lambda: second.curl("/martlet/store/leader?to=n3", "-XPOST") and is_leader(third))
+    eventually(lambda: not is_leader(third) and endpoints(second) == {"192.0.2.1", "192.0.2.2"})
+
+    first.kill()
+    third.kill()
+    eventually(lambda: "the others may be serving" in status(second))
+    assert status(second).count(martlet("--version")) == 3
+
+
+def test_servers_on_etcd_know_each_other(tmp_path, etcd):
+    cluster = etcd()
+
+    def serve(name, address):
+        (tmp_path / name).mkdir()
+        flags = ("--name", name, "--advertise-address", address, "--etcd-servers", cluster.urls)
+        return ControlPlane(tmp_path / name, *API_ONLY, *flags).start()
+
+    first, second = serve("b", "192.0.2.1"), serve("a", "192.0.2.2")
+    eventually(lambda: "a is not ready, because" in status(first) and is_ready(first) and not is_ready(second))
+    eventually(lambda: endpoints(first) == {"192.0.2.1"})
+    address = base64.b64decode(eventually(lambda: cluster.get("/registry/masterleases/192.0.2.1"))[0]["value"])
+    record = json.loads(base64.b64decode(cluster.get("--prefix", "/registry/martlet/members/a")[0]["value"]))
+    assert first.stop() == 0
+    eventually(lambda: is_ready(second) and endpoints(second) == {"192.0.2.2"})
+
+    # After a rollback, a server has an address and no record.
+    cluster.put("/registry/masterleases/192.0.2.1", address)
+    assert endpoints(second), "a linearizable read"
+    code, body = patch_policy(second, rebalance={"mode": "Plan"})
+    assert code == 422 and "upgrade 192.0.2.1 first" in body
+    assert [cause["field"] for cause in json.loads(body)["details"]["causes"]] == ["spec.rebalance"]
+
+    # A version that lacks one nested field.
+    record["policyFields"].remove("spec.rebalance.maxEvictionsPerNode")
+
+    def patched(**rebalance):
+        cluster.put("/registry/martlet/members/c", json.dumps({**record, "name": "c", "address": "192.0.2.1"}).encode())
+        assert endpoints(second), "a linearizable read"
+        return patch_policy(second, rebalance=rebalance)
+
+    eventually(lambda: patched(mode="Plan")[0] == 200)
+    eventually(lambda: "upgrade c first" in patched(maxEvictionsPerNode=3)[1])
+    cluster.ctl("del", "/registry/martlet/members/c")
+    assert endpoints(second) and patch_policy(second, rebalance={"mode": "Off"})[0] == 200, "a stored field can change"
+
+
+@pytest.mark.parametrize("count", [1, 3])
+def test_after_one_slip_a_member_serves_correctly_or_not_at_all(tmp_path, count):
+    write(tmp_path / "keys.json", "one")
+    write(tmp_path / "other.json", "two")
+    shared = (*API_ONLY, "--encryption-provider-config", tmp_path / "keys.json")
+    if count > 1:
+        shared += ("--service-account-issuer", "https://issuer.example", "--api-audiences", "api")
+    planes = Members(tmp_path, count, *shared).start().planes
+    witness, victim = planes[0], planes[-1]
+    post(witness, f"{DEFAULT}/serviceaccounts", {"metadata": {"name": "app"}})
+    token = post(witness, f"{DEFAULT}/serviceaccounts/app/token", {"spec": {}})["status"]["token"]
+    post(witness, f"{DEFAULT}/secrets", {"metadata": {"name": "first"}})
+    secrets, authority = {"first"}, (victim.data / "pki/ca.crt").read_text()
+    assert victim.stop() == 0
+
+    flags = dict(zip(victim.flags[::2], victim.flags[1::2]))
+    files = ["log", "log/member", "log/0000000001.log", "pki", "served.json", "admin.kubeconfig"]
+    files += sorted(f"pki/{file.name}" for file in (victim.data / "pki").iterdir())
+    slips = [({flag: None}, None, None) for flag in flags]
+    slips += [({"--initial-cluster": None, "--join-token": None}, None, None), ({"--name": "n2"}, None, None)]
+    slips += [({}, file, None) for file in files] + [({}, file, b"") for file in files if "." in file]
+    if count > 1:  # A single member has nobody to compare with, and its operator may replace a key.
+        slips += [({flag: "https://other.example"}, None, None) for flag in ("--service-account-issuer", "--api-audiences")]
+        slips += [({"--encryption-provider-config": tmp_path / "other.json"}, None, None)]
+        key = make_key_and_certificate(tmp_path, "other")[0].read_bytes()
+        slips += [({}, file, key) for file in files if file.endswith(".key")]
+    random.Random(int(os.environ.get("MARTLET_SLIP_SEED", "1"))).shuffle(slips)
+
+    def serves_correctly():
+        assert {item["metadata"]["name"] for item in victim.get(f"{DEFAULT}/secrets")["items"]} == secrets
+        assert victim.curl("/api", token=token)[0] == 200
+        assert (victim.data / "pki/ca.crt").read_text() == authority
+
+    for number, (changed, name, content) in enumerate(slips[:int(os.environ.get("MARTLET_SLIPS", "6"))]):
+        if count > 1:
+            secrets.add(post(witness, f"{DEFAULT}/secrets", {"metadata": {"name": f"s{number}"}})["metadata"]["name"])
+        victim.flags = [word for pair in {**flags, **changed}.items() if pair[1] for word in pair]
+        if name:
+            kept = (victim.data / name).rename(tmp_path / f"kept-{number}")
+            if content is not None:
+                (victim.data / name).write_bytes(content)
+        print(changed or name, content and "another key", end=": ")
+        if not (problem := refusal(victim)):
+            if (verdict := victim.curl("/readyz/member-keys"))[0] == 200:
+                serves_correctly()
+            else:
+                problem = verdict[1]
+                assert witness.curl("/readyz/member-keys")[0] == 200
+            assert victim.stop() == 0
+        print(problem or "serves")
+        if name and (problem or not (victim.data / name).exists()):
+            kept.replace(victim.data / name)
+    victim.flags = [word for pair in flags.items() for word in pair]
+    victim.start()
+    eventually(lambda: is_ready(victim))
+    serves_correctly()
