@@ -14,8 +14,11 @@ SEED = 1
 REGRESSIONS = [
     "CustomResourceDefinition:status.storedVersions",
     "Endpoints:subsets.0.addresses+Endpoints:subsets.0.ports",
+    "ResourceQuota:spec.hard+Pod:spec.containers.0.resources.limits",
+    "ReplicationController:spec.selector+ReplicationController:spec.template.metadata.labels",
 ]
 APPS = "/apis/apps/v1/namespaces/default"
+RESOURCE = "/apis/resource.k8s.io/v1"
 CONTAINER = {"name": "a", "image": "c"}
 STRICT = {"simulated.martlet.dev/strict": "true"}
 
@@ -38,7 +41,7 @@ def create(run):
         paths.append(f"{path}/{name}")
 
     yield create
-    for path in paths:
+    for path in reversed(paths):
         assert run.server.ask("DELETE", path, NOW)[0] == 200
         assert run.server.ask("GET", path)[0] == 404
 
@@ -89,6 +92,34 @@ def test_a_pod_with_too_many_rules_is_unschedulable(run, create):
     rules = [{**rule, "topologyKey": f"a{number}"} for number in range(1001)]
     create(DEFAULT + "/pods", "rules", spec={"containers": [CONTAINER], "topologySpreadConstraints": rules})
     wait_for(run, DEFAULT + "/pods/rules", "exceeds the scheduler's limit of 1000 pod affinity terms")
+
+
+def create_pod_with_claims(create, name, claims):
+    """Each claim is a list of requests for devices of the class `name`."""
+    create(f"{RESOURCE}/deviceclasses", name, spec={})
+    devices = [{"name": f"d{number}", "allowMultipleAllocations": True} for number in range(64)]
+    pool = {"name": name, "resourceSliceCount": 1}
+    spec = {"driver": "example.com", "pool": pool, "allNodes": True, "devices": devices}
+    create(f"{RESOURCE}/resourceslices", name, spec=spec)
+    for number, claim in enumerate(claims):
+        requests = [{"name": f"r{n}", "exactly": {"deviceClassName": name, **one}} for n, one in enumerate(claim)]
+        spec = {"devices": {"requests": requests}}
+        create(f"{RESOURCE}/namespaces/default/resourceclaims", f"{name}-{number}", spec=spec)
+    used = [{"name": f"c{number}", "resourceClaimName": f"{name}-{number}"} for number in range(len(claims))]
+    create(DEFAULT + "/pods", name, spec={"containers": [CONTAINER], "resourceClaims": used})
+
+
+def test_a_pod_with_too_many_devices_is_unschedulable(run, create):
+    create_pod_with_claims(create, "devices", [[{}] * 32] * 17)
+    wait_for(run, DEFAULT + "/pods/devices", "exceeds the scheduler's limit of 512 devices")
+
+
+def test_the_selectors_of_a_pod_share_one_limit(run, create):
+    # No device matches the last selector, so all of them are evaluated for every device.
+    expressions = [f"{[number] * 60}.all(a, {[0] * 60}.all(b, a >= b))" for number in range(31)] + ["false"]
+    selectors = [{"cel": {"expression": expression}} for expression in expressions]
+    create_pod_with_claims(create, "selectors", [[{"selectors": selectors}]])
+    wait_for(run, DEFAULT + "/pods/selectors", "steps to find devices")
 
 
 def test_a_reconcile_that_exceeds_its_budget_writes_nothing(run, create):

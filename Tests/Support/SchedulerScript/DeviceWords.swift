@@ -16,7 +16,7 @@ import SchedulerEngine
 /// Compares an attribute: `model:a100`. Fails for devices without it.
 struct AttributeTests: DeviceSelecting {
     func selects(
-        _ device: DeviceDescription, of driver: String, by expression: String
+        _ device: DeviceDescription, of driver: String, by expression: String, steps: inout Int
     ) throws(DeviceSelectorError) -> Bool {
         let parts = expression.split(separator: ":").map(String.init)
         guard parts.count == 2, let value = device.attributes[parts[0]] else {

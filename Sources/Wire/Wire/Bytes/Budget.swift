@@ -102,6 +102,15 @@ public final class Budget: Sendable {
         return budget.exceeded == nil ? value : nil
     }
 
+    /// Runs `work` without a limit, and adds what it spends to `steps`.
+    public static func counting<Value, Failure: Error>(steps: inout Int, _ work: () throws(Failure) -> Value)
+        throws(Failure) -> Value
+    {
+        let budget = Budget(steps: .max, bytes: .max, isCancellable: false)
+        defer { steps += .max - budget.stepsLeft.load(ordering: .relaxed) }
+        return try budget.run(work)
+    }
+
     /// Fills the current budget for a retry that another client has caused.
     public static func refill() {
         current?.stepsLeft.store(stepsMax, ordering: .relaxed)

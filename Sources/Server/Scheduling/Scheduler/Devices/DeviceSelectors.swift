@@ -12,6 +12,15 @@ final class DeviceSelectors: DeviceSelecting {
     private let expressions = Mutex<[String: Compiled]>([:])
 
     func selects(
+        _ device: DeviceDescription, of driver: String, by source: String, steps: inout Int
+    ) throws(DeviceSelectorError) -> Bool {
+        steps += 10 * (1 + device.attributes.count + device.capacity.count)
+        return try Budget.counting(steps: &steps) { () throws(DeviceSelectorError) in
+            try selects(device, of: driver, by: source)
+        }
+    }
+
+    private func selects(
         _ device: DeviceDescription, of driver: String, by source: String
     ) throws(DeviceSelectorError) -> Bool {
         let expression: DeviceExpression

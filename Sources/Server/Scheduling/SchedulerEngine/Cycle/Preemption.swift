@@ -162,12 +162,12 @@ extension SchedulerEngine {
         // Spares as many pods as possible: first those that a budget protects, then the most important.
         let (protected, others) = budgets.split(potential)
         var candidate = PreemptionCandidate(node: node, victims: [], violations: 0)
-        for victim in protected + others {
+        for (index, victim) in (protected + others).enumerated() {
             trial.restore(victim)
             if failingTrial(trial, for: entry, cache) == nil { continue }
             trial.remove(victim)
             candidate.victims.append(victim)
-            if protected.contains(where: { $0 === victim }) { candidate.violations += 1 }
+            if index < protected.count { candidate.violations += 1 }
         }
         candidate.victims.sort(by: PreemptionCandidate.isMoreImportant)
         return candidate.victims.isEmpty ? .unresolvable([]) : .possible(candidate)

@@ -15,6 +15,8 @@ struct DeviceAllocator {
 
     /// Largest number of devices that a claim can have.
     static let devicesMax = 32
+    /// The same for all claims of a pod. The search recurses for each device.
+    static let podDevicesMax: Int = 512
     /// Largest number of devices and requests that are tried on a node, where Kubernetes limits the time.
     static let stepsMax = 200_000
     /// After so many steps without a result, counting the remaining devices is cheaper than going on.
@@ -64,6 +66,7 @@ struct DeviceAllocator {
     private var shares: [DeviceID: [[String: DeviceAmount]]] = [:]
     private var counters: [Int: AvailableCounters] = [:]
     private var steps = 0
+    private var work = DeviceWork()
 
     private init(
         _ specs: [DeviceClaimSpec], on node: String, _ pools: [DevicePool], _ usage: DeviceUsage,
@@ -79,9 +82,11 @@ struct DeviceAllocator {
     ///   - pools: Those that the node reaches, in the order in which they are tried.
     static func allocate(
         _ specs: [DeviceClaimSpec], on node: String, _ pools: [DevicePool], _ usage: DeviceUsage,
-        _ classes: [String: DeviceClassDescription], _ selectors: any DeviceSelecting
+        _ classes: [String: DeviceClassDescription], _ selectors: any DeviceSelecting, work: inout DeviceWork
     ) -> Result {
         var allocator = DeviceAllocator(specs, on: node, pools, usage, selectors)
+        allocator.work = work
+        defer { work = allocator.work }
         do throws(DeviceFailure) { try allocator.prepare(classes) } catch { return .failure(error) }
         switch allocator.search(Goal(), isChosen: false, from: (0, 0)) {
         case .done:
@@ -98,6 +103,7 @@ struct DeviceAllocator {
 
     /// Looks up the classes, and the devices of requests for all.
     private mutating func prepare(_ classes: [String: DeviceClassDescription]) throws(DeviceFailure) {
+        var most = 0
         for (claim, spec) in specs.enumerated() {
             var requests: [[Choice]] = []
             for request in spec.requests {
@@ -113,11 +119,17 @@ struct DeviceAllocator {
                     claim,
                     ": number of requested devices \(least) exceeds the claim limit of \(Self.devicesMax)")
             }
+            most += min(
+                Self.devicesMax, requests.reduce(0) { $0 + min(Self.devicesMax, max(1, $1.map(\.count).max() ?? 0)) })
+            if most > Self.podDevicesMax {
+                throw DeviceFailure(
+                    nil, "the pod exceeds the scheduler's limit of \(Self.podDevicesMax) devices, so request fewer")
+            }
             choices.append(requests)
         }
     }
 
-    private func choice(
+    private mutating func choice(
         _ spec: DeviceRequest.Choice, of request: DeviceRequest, _ claim: Int,
         _ classes: [String: DeviceClassDescription]
     ) throws(DeviceFailure) -> Choice {
@@ -126,6 +138,7 @@ struct DeviceAllocator {
             throw DeviceFailure(
                 claim, ", request \(name): could not retrieve device class \(spec.deviceClass): not found")
         }
+        try work.spend(1)
         var choice = Choice(spec: spec, classSelectors: deviceClass.selectors)
         guard spec.count == nil else { return choice }
         var all: [Candidate] = []
@@ -145,10 +158,13 @@ struct DeviceAllocator {
         return choice
     }
 
-    private func isSelected(_ device: PoolDevice, by choice: Choice, _ claim: Int) throws(DeviceFailure) -> Bool {
+    private mutating func isSelected(_ device: PoolDevice, by choice: Choice, _ claim: Int) throws(DeviceFailure)
+        -> Bool
+    {
+        try work.spend(1)
         for (index, selector) in choice.classSelectors.enumerated() {
             do throws(DeviceSelectorError) {
-                guard try device.isSelected(by: selector, selectors) else { return false }
+                guard try device.isSelected(by: selector, selectors, steps: &work.steps) else { return false }
             } catch {
                 throw DeviceFailure(
                     nil, "class \(choice.spec.deviceClass): selector #\(index): \(error.message)")
@@ -156,7 +172,7 @@ struct DeviceAllocator {
         }
         for (index, selector) in choice.spec.selectors.enumerated() {
             do throws(DeviceSelectorError) {
-                guard try device.isSelected(by: selector, selectors) else { return false }
+                guard try device.isSelected(by: selector, selectors, steps: &work.steps) else { return false }
             } catch { throw DeviceFailure(claim, ": selector #\(index): \(error.message)") }
         }
         return true
@@ -172,6 +188,7 @@ struct DeviceAllocator {
         if steps > Self.stepsMax {
             return .failed(DeviceFailure(nil, "node \(node): timed out trying to allocate devices"))
         }
+        do { try work.spend(10) } catch { return .failed(error) }
         guard goal.claim < specs.count else { return .done }
         guard goal.request < choices[goal.claim].count else {
             let rest = search(Goal(claim: goal.claim + 1), isChosen: false, from: (0, 0))
@@ -213,6 +230,7 @@ struct DeviceAllocator {
             let devices = pools[index].devices
             for position in devices.indices.dropFirst(index == start.pool ? start.device : 0) {
                 let device = devices[position]
+                work.steps += 1
                 guard isFree(device, for: goal, choice) else { continue }
                 do throws(DeviceFailure) {
                     guard try isSelected(device, by: choice, goal.claim) else { continue }
@@ -241,11 +259,14 @@ struct DeviceAllocator {
         }
         var matching = DeviceMatching()
         return goals.indices.allSatisfy { index in
+            guard !work.isExceeded else { return true }
             let goal = goals[index]
             let choice = choices[goal.claim][goal.request][goal.choice]
             let devices = available(for: goal, choice, from: index == 0 ? start : (0, 0))
             let contested = devices.filter { !choice.spec.isAdmin && !$0.description.isShareable }.map(\.id)
-            return matching.add(count: choice.count - goal.device - (devices.count - contested.count), of: contested)
+            return matching.add(
+                count: choice.count - goal.device - (devices.count - contested.count), of: contested, steps: &work.steps
+            )
         }
     }
 
@@ -302,6 +323,7 @@ struct DeviceAllocator {
 
     /// Chooses a device if taints, counters and constraints allow it.
     private mutating func take(_ candidate: Candidate, for goal: Goal, _ choice: Choice) -> Bool {
+        work.steps += 5
         let device = candidate.device
         let (description, request) = (device.description, specs[goal.claim].requests[goal.request])
         guard isFree(device, for: goal, choice), hasCapacity(device, choice),

@@ -12,6 +12,8 @@ final class DeviceCache {
     private(set) var failure: DeviceFailure?
 
     let demand: DeviceDemand
+    /// Since the devices or nodes last changed.
+    private var work = DeviceWork()
     private let shape: Int
     private var position = DeviceChanges.Position()
     fileprivate(set) var lastUse: UInt64 = 0
@@ -33,6 +35,7 @@ final class DeviceCache {
         let current = DeviceChanges.Position(changes, table)
         guard current != position else { return }
         failure = nil
+        work = DeviceWork()
         if let devices = changes.nodes(since: position),
             let nodes = table.descriptionChanges.positions(since: position.ofNodes)
         {
@@ -47,8 +50,10 @@ final class DeviceCache {
     func status(of node: Int, _ devices: borrowing DeviceTable, _ table: borrowing NodeTable) -> FilterStatus {
         if let known = FilterStatus(rawValue: statuses[node]) { return known }
         guard let description = table.nodes[node]?.description else { return .absent }
-        let result = devices.evaluate(demand, on: description)
-        statuses[node] = result.status.rawValue
+        let result = devices.evaluate(demand, on: description, work: &work)
+        work.endNode()
+        // The next attempt has a new limit, and continues with this node.
+        if result.failure == nil || !work.isExceeded { statuses[node] = result.status.rawValue }
         preferences?[node] = result.preference
         shares?.set(devices.portions(of: result.allocations), on: node)
         failure = failure ?? result.failure

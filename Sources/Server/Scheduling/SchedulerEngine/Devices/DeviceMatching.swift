@@ -5,10 +5,11 @@ struct DeviceMatching {
     private var holders: [DeviceID: Int] = [:]
 
     /// Adds a request for `count` of `devices`. Returns false if there are too few for all requests.
-    mutating func add(count: Int, of devices: [DeviceID]) -> Bool {
+    mutating func add(count: Int, of devices: [DeviceID], steps: inout Int) -> Bool {
         accepted.append(devices)
         for _ in 0..<max(0, count) {
             var visited: Set<Int> = []
+            defer { steps += visited.reduce(0) { $0 + accepted[$1].count } }
             guard findDevice(for: accepted.count - 1, &visited) else { return false }
         }
         return true

@@ -1,8 +1,10 @@
 /// Evaluates the expressions that select devices. They are in CEL, which the engine does not know.
 public protocol DeviceSelecting: Sendable {
-    /// - Parameter driver: The domain of attributes that name none.
+    /// - Parameters:
+    ///   - driver: The domain of attributes that name none.
+    ///   - steps: Is increased by the work of the evaluation.
     func selects(
-        _ device: DeviceDescription, of driver: String, by expression: String
+        _ device: DeviceDescription, of driver: String, by expression: String, steps: inout Int
     ) throws(DeviceSelectorError) -> Bool
 }
 
@@ -17,7 +19,7 @@ public struct NoDeviceSelectors: DeviceSelecting {
     public init() {}
 
     public func selects(
-        _ device: DeviceDescription, of driver: String, by expression: String
+        _ device: DeviceDescription, of driver: String, by expression: String, steps: inout Int
     ) throws(DeviceSelectorError) -> Bool {
         throw DeviceSelectorError("expressions are not supported here")
     }
@@ -40,13 +42,14 @@ final class PoolDevice {
     }
 
     func isSelected(
-        by expression: String, _ selectors: any DeviceSelecting
+        by expression: String, _ selectors: any DeviceSelecting, steps: inout Int
     ) throws(DeviceSelectorError) -> Bool {
+        steps += 1 + expression.utf8.count / 128
         if let known = results[expression] { return try known.get() }
         if results.count >= Self.resultsMax { results = [:] }
         let result: Result<Bool, DeviceSelectorError>
         do throws(DeviceSelectorError) {
-            result = .success(try selectors.selects(description, of: id.driver, by: expression))
+            result = .success(try selectors.selects(description, of: id.driver, by: expression, steps: &steps))
         } catch { result = .failure(error) }
         results[expression] = result
         return try result.get()

@@ -309,14 +309,15 @@ extension DeviceTable {
 
     /// - Parameter scores: Within a pool, devices with higher scores are tried first.
     func evaluate(
-        _ demand: DeviceDemand, on node: NodeDescription, preferring scores: [DeviceID: Int32] = [:]
+        _ demand: DeviceDemand, on node: NodeDescription, preferring scores: [DeviceID: Int32] = [:],
+        work: inout DeviceWork
     ) -> NodeResult {
         var result = NodeResult()
         result.extended = demand.extended?.claim(on: node)
         let missing = demand.missing + (result.extended.map { [$0.spec] } ?? [])
         if !missing.isEmpty {
             let pools = scores.isEmpty ? pools(of: node) : pools(of: node).map { $0.preferring(scores) }
-            switch DeviceAllocator.allocate(missing, on: node.name, pools, usage, classes, selectors) {
+            switch DeviceAllocator.allocate(missing, on: node.name, pools, usage, classes, selectors, work: &work) {
             case .found(let allocations): result.allocations = allocations
             case .nothing: result.status = .devices
             case .invalidPools: result.status = .invalidPools

@@ -73,9 +73,13 @@ extension SchedulerEngine {
     /// Takes the devices for a pod that gets this node.
     mutating func allocateDevices(for entry: PodEntry, on node: Int, preferring scores: [DeviceID: Int32]) {
         guard let demand = entry.podClass.key.devices, let description = table.nodes[node]?.description else { return }
-        var result = devices.evaluate(demand, on: description, preferring: scores)
+        var work = DeviceWork()
+        var result = devices.evaluate(demand, on: description, preferring: scores, work: &work)
         // The search may exceed its limit in another order.
-        if result.status != .feasible, !scores.isEmpty { result = devices.evaluate(demand, on: description) }
+        if result.status != .feasible {
+            work = .unlimited
+            result = devices.evaluate(demand, on: description, work: &work)
+        }
         let (placed, change) = devices.place(entry.description, of: groups[of: entry.description]?.description, result)
         record(change)
         entry.placedClaims = placed

@@ -146,13 +146,13 @@ extension SchedulerEngine {
     /// Adds the other pods of groups that lose all of their pods or none.
     func withGroups(_ victims: [PodEntry]) -> [PodEntry] {
         var all = victims
+        let known = Set(victims.map(\.number))
+        var added: Set<PodName?> = []
         for victim in victims {
-            guard let group = groups[of: victim.description], group.description?.isDisruptedWhole == true else {
-                continue
-            }
-            let others = group.members.values.filter { member in
-                member.nodeName != nil && !all.contains { $0 === member }
-            }
+            guard let group = groups[of: victim.description], group.description?.isDisruptedWhole == true,
+                added.insert(victim.description.groupName).inserted
+            else { continue }
+            let others = group.members.values.filter { $0.nodeName != nil && !known.contains($0.number) }
             all += others.sorted { $0.number < $1.number }
         }
         return all
