@@ -117,6 +117,12 @@ class Trial:
         self.step("apply", "PATCH", path + "?fieldManager=other&force=true", tree, "apply-patch+yaml")
         media = MERGE if tree["apiVersion"] == "example.com/v1" else "strategic-merge-patch+json"
         self.step("patch", "PATCH", path, reverse(tree), media)
+        parts = [key for key in tree if key not in ("apiVersion", "kind", "metadata")]
+        operations = [{"op": "add", "path": f"/{key}", "value": tree[key]} for key in parts]
+        operations.append({"op": "add", "path": "/metadata/annotations/changed", "value": "again"})
+        self.step("JSON patch", "PATCH", path, operations, "json-patch+json")
+        if tree["kind"] == "Pod" and not subresource:
+            self.step("resize", "PATCH", path + "/resize", tree, media)
 
     def delete(self, path):
         status, body = self.step("delete", "DELETE", path, NOW)

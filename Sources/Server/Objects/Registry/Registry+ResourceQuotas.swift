@@ -52,9 +52,10 @@ extension Registry {
             let change = QuotaChange(
                 from: old.map(quota.includes) == true ? before ?? [:] : [:],
                 to: new.map(quota.includes) == true ? after ?? [:] : [:], isLimited: isLimited)
-            let isConcerned = change.amounts.keys.contains {
-                quota.spec.hard[$0] != nil || quota.status.hard[$0] != nil
-            }
+            guard !change.amounts.isEmpty else { return nil }
+            let isConcerned =
+                quota.spec.hard.keys.contains { change.amounts[$0] != nil }
+                || quota.status.hard.keys.contains { change.amounts[$0] != nil }
             guard isConcerned else { return nil }
             let key = layout.key(CoreV1.ResourceQuota.messageType, resource, namespace: namespace, name: name)
             return Merge(key, change.bytes)

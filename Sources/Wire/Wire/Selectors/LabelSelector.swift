@@ -50,6 +50,14 @@ extension LabelSelector {
         !isNothing && requirements.allSatisfy { $0.matches(labels) }
     }
 
+    /// Whether the selector matches the labels of an object or an ObjectMeta, which are decoded only once.
+    public func matches(_ object: Message) -> Bool {
+        guard !requirements.isEmpty else { return !isNothing }
+        if case .message(let metadata)? = object["metadata"] { return matches(metadata) }
+        guard case .map(let labels)? = object["labels"] else { return matches(ValueMap()) }
+        return matches(labels)
+    }
+
     /// The value that a label must have, if the selector requires exactly one.
     public func exactValue(of key: String) -> String? {
         guard let requirement = requirements.first(where: { $0.key == key }) else { return nil }

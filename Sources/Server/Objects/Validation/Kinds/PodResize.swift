@@ -85,10 +85,10 @@ enum PodResize {
         for (index, (new, old)) in zip(new, old).enumerated() {
             let path = "\(name)[\(index)]"
             let (now, before) = (new.resources, old.resources)
-            if before.requests.keys.contains(where: { now.requests[$0] == nil }) {
+            if !Set(now.requests.keys).isSuperset(of: before.requests.keys) {
                 errors.forbidden("\(path).resources.requests", "resource requests cannot be removed")
             }
-            if before.limits.keys.contains(where: { now.limits[$0] == nil }) {
+            if !Set(now.limits.keys).isSuperset(of: before.limits.keys) {
                 errors.forbidden("\(path).resources.limits", "resource limits cannot be removed")
             }
             let isInit = name == "initContainers"

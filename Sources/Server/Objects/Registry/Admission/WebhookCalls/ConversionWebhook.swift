@@ -111,7 +111,8 @@ enum ConvertedObject {
         ] where old != new {
             throw WebhookFailure("must have the same \(field): \(old) != \(new)")
         }
-        for (key, value) in new.labels.sorted(by: { $0.key < $1.key }) where old.labels[key] != value {
+        let oldLabels = old.labels
+        for (key, value) in new.labels.sorted(by: { $0.key < $1.key }) where oldLabels[key] != value {
             if let problem = Syntax.qualifiedName(key).first ?? Syntax.labelValue(value).first {
                 throw WebhookFailure("metadata.labels: Invalid value: \(key.quoted): \(problem)")
             }
