@@ -29,6 +29,18 @@ struct VolumeLabelTests {
         #expect(["left \(labels.conflicts.count)"] == example.expected.filter { $0.hasPrefix("left ") })
     }
 
+    @Test("of one pod are compared with at most 16 others")
+    func manyConflicts() {
+        var labels = VolumeLabels()
+        let counts = (0..<40).map {
+            labels.set(
+                ObjectKey(namespace: "a", name: "\($0)"), ["v": .init(label: ":::s0:c\($0)", policy: "MountOption")]
+            ).count
+        }
+        #expect(counts == (0..<40).map { 2 * min($0, 16) })
+        #expect(labels.conflicts.count == 40 * 16)
+    }
+
     @Test("are those of the containers, or else of the pod")
     func labels() {
         func options(_ level: String) -> CoreV1.SELinuxOptions { CoreV1.SELinuxOptions { $0.level = level } }

@@ -1,6 +1,7 @@
 """A kubelet of the tests' own: logs, commands and ports of one pod, over WebSocket and SPDY."""
 import base64
 import hashlib
+import contextlib
 import http.server
 import io
 import json
@@ -14,6 +15,8 @@ import urllib.parse
 import spdy
 
 SUCCESS = {"metadata": {}, "status": "Success"}
+#: The value of `tailLines` for a log that never ends.
+ENDLESS = "999999"
 
 
 def failure(code):
@@ -76,6 +79,14 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_response(200)
         self.send_header("transfer-encoding", "chunked")
         self.end_headers()
+        if query.get("tailLines") == [ENDLESS]:
+            with contextlib.suppress(OSError):
+                while True:
+                    self.wfile.write(b"10000\r\n" + b"x" * 0x10000 + b"\r\n")
+                    self.server.endless_bytes += 0x10000
+            self.close_connection = True
+            self.server.dropped.set()
+            return
         lines = ["first\n", "second\n"] if "follow" in query else ["first\n"]
         for line in lines:
             self.wfile.write(f"{len(line):x}\r\n{line}\r\n".encode())
@@ -189,6 +200,8 @@ class Kubelet(http.server.ThreadingHTTPServer):
     def __init__(self, key, certificate, client_ca):
         super().__init__(("127.0.0.1", 0), Handler)
         self.seen, self.going_on, self.metrics = [], threading.Event(), ""
+        self.dropped = threading.Event()
+        self.endless_bytes = 0
         self.speaks_websocket = True
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(certificate, key)

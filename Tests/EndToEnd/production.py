@@ -97,18 +97,21 @@ def is_populated(plane, namespace):
     return all(ask(connect(plane), "GET", f"/api/v1/namespaces/{namespace}/{path}")[0] == 200 for path in paths)
 
 
-@contextlib.contextmanager
-def shared_plane(folder):
+def audit_and_encryption(folder):
+    """Returns the server's flags."""
     # The server's user may have no access to the checkout.
     (folder / "audit-policy.yaml").write_text((EXAMPLE / "audit-policy.yaml").read_text())
+    return (
+        f"--audit-policy-file={folder}/audit-policy.yaml",
+        f"--audit-log-path={folder}/audit.log",
+        f"--encryption-provider-config={write_encryption(folder)}",
+    )
+
+
+@contextlib.contextmanager
+def shared_plane(folder):
     with serve_webhook(folder) as webhook:
-        plane = ControlPlane(
-            folder,
-            f"--simulated-nodes={NODES}",
-            f"--audit-policy-file={folder}/audit-policy.yaml",
-            f"--audit-log-path={folder}/audit.log",
-            f"--encryption-provider-config={write_encryption(folder)}",
-        ).start()
+        plane = ControlPlane(folder, f"--simulated-nodes={NODES}", *audit_and_encryption(folder)).start()
         for resource, body in admission_objects(webhook):
             status, response = ask(connect(plane), "POST", f"{ADMISSION}/{resource}", body)
             assert status == 201, response

@@ -11,6 +11,7 @@ import re
 import pytest
 from conftest import eventually
 from plane import ControlPlane
+from production import audit_and_encryption
 
 pytestmark = pytest.mark.release
 
@@ -62,7 +63,7 @@ class Tenant:
 
 @pytest.fixture
 def tenant(tmp_path):
-    tenant = Tenant(ControlPlane(tmp_path).start())
+    tenant = Tenant(ControlPlane(tmp_path, *audit_and_encryption(tmp_path)).start())
     rule = {"apiGroups": ["example.com"], "resources": ["things"], "verbs": ["*"]}
     tenant.set_up(RBAC + "roles", named("things", rules=[rule]))
     for kind, role in [("ClusterRole", "admin"), ("Role", "things")]:

@@ -7,7 +7,8 @@ import time
 import pytest
 
 from conftest import KUBECTLS, eventually
-from kubelet import Kubelet
+from kubelet import ENDLESS, Kubelet
+from members import connect
 from test_settings import make_key_and_certificate
 
 
@@ -54,6 +55,18 @@ def test_logs_come_from_the_kubelet_as_they_are_written(kubelet, kubectl, namesp
     kubelet.going_on.set()
     assert following.stdout.readline() == "second\n"
     assert following.wait(60) == 0
+
+
+@pytest.mark.parametrize("kubectl", ["new"], indirect=True)
+def test_a_stalled_reader_of_a_log_is_dropped(kubelet, plane, namespace, pod):
+    connection = connect(plane)
+    path = f"/api/v1/namespaces/{namespace}/pods/web/log?tailLines={ENDLESS}"
+    connection.request("GET", path, headers={"Authorization": "Bearer admin-token"})
+    with connection.getresponse() as response:
+        assert response.status == 200
+        assert pod("logs", "web").stdout == "first\n"
+        assert kubelet.dropped.wait(400)
+    assert kubelet.endless_bytes < 100 << 20
 
 
 @pytest.mark.parametrize("speaks_websocket", [True, False])
