@@ -14,7 +14,8 @@ struct FeatureGates {
 
     /// - Throws: ``SettingError`` naming the gate.
     init(_ text: String) throws(SettingError) {
-        let given = try Self.values(text)
+        let given: [String: Bool]
+        do { given = try FeatureGateList.values(text) } catch { throw Self.problem(error.description) }
         try Self.refuse(
             given.compactMap { name, value in
                 guard let gate = FeatureGate(named: name) else { return "unrecognized feature gate: \(name)" }
@@ -51,34 +52,6 @@ struct FeatureGates {
         throw problem(problems.count == 1 ? first : "[\(problems.sorted().joined(separator: ", "))]")
     }
 
-    /// Splits `A=true,kube:B=false`.
-    private static func values(_ text: String) throws(SettingError) -> [String: Bool] {
-        var values: [String: Bool] = [:]
-        for part in text.split(separator: ",") {
-            let named = part.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-            if named.count > 1, named[0] != "kube" { throw problem("component not registered: \(named[0])") }
-            let halves = named[named.count - 1].split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-                .map { $0.drop(while: \.isWhitespace) }
-            let name = String(halves[0])
-            guard halves.count == 2 else { throw problem("missing bool value for \(name)") }
-            guard let value = bool(String(halves[1])) else {
-                throw problem(
-                    "invalid value of \(name)=\(halves[1]), err: strconv.ParseBool: "
-                        + "parsing \"\(halves[1])\": invalid syntax")
-            }
-            values[name] = value
-        }
-        return values
-    }
-
-    /// Parses a boolean like Go.
-    static func bool(_ text: String) -> Bool? {
-        switch text {
-        case "1", "t", "T", "true", "TRUE", "True": true
-        case "0", "f", "F", "false", "FALSE", "False": false
-        default: nil
-        }
-    }
 }
 
 extension FeatureGate {

@@ -19,7 +19,7 @@ struct RuntimeConfig {
             let halves = part.split(separator: "=", maxSplits: 1).map { String($0) }
             guard let version = halves.first else { continue }
             let given = halves.count > 1 ? halves[1] : "true"
-            guard let isOn = FeatureGates.bool(given) else {
+            guard let isOn = FeatureGateList.bool(given) else {
                 throw SettingError("--runtime-config", "takes true or false for \(version), not \"\(given)\"")
             }
             let meant = Self.groups[version].map { part in optional.filter { part.isEmpty || $0.contains(part) } }

@@ -1,3 +1,4 @@
+import Kubernetes
 import ControlPlane
 import Logging
 import Synchronization
@@ -58,7 +59,7 @@ struct GoCommandLine {
         }
         // Go takes no separate word as the value of a boolean. Martlet always has.
         let text: String = attached ?? (["true", "false"].contains(rest.first) ? rest.removeFirst() : "true")
-        if let value = FeatureGates.bool(text) { return "\(value)" }
+        if let value = FeatureGateList.bool(text) { return "\(value)" }
         problems.append(SettingError("--\(flag.name)", "takes true or false, not \"\(text)\""))
         return nil
     }
