@@ -266,7 +266,7 @@ struct Rollout {
 
 extension AppsV1.ReplicaSet {
     /// The replica set of a deployment's template, without size and annotations.
-    fileprivate init(newestOf deployment: AppsV1.Deployment) {
+    init(newestOf deployment: AppsV1.Deployment) {
         let hash = PodTemplateHash.of(
             deployment.spec.template, collisionCount: deployment.status.collisionCount)
         self.init {

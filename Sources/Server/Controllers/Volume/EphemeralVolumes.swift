@@ -67,7 +67,7 @@ public struct EphemeralVolumes: Controller {
 }
 
 extension CoreV1.Pod {
-    fileprivate func claim(
+    func claim(
         _ name: String, _ source: CoreV1.EphemeralVolumeSource
     ) -> CoreV1.PersistentVolumeClaim {
         CoreV1.PersistentVolumeClaim {
