@@ -349,7 +349,7 @@ targets += group(
             "OfflineValidation",
             uses: """
                 APIClient APIErrors Authentication Authorization BuiltInObjects CEL Controllers Kubernetes Manifests PKI
-                Posix Registry Store Wire
+                PodSecurity Posix Registry Store StoreCore Validation Wire
                 """),
         module(
             "WireProgram",

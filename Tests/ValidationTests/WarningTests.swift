@@ -1,3 +1,4 @@
+import APIErrors
 import CaseFiles
 import Kubernetes
 import Testing
@@ -15,14 +16,14 @@ import Wire
         let lines = example.script.map(\.text)
         guard let split = lines.firstIndex(where: { $0.hasPrefix("---") }) else {
             let new = try Self.created(lines)
-            #expect(ObjectRules.warnings(for: new, old: nil) == example.expected)
+            #expect(ObjectRules.warnings(for: new, old: nil).map(\.text) == example.expected)
             return
         }
         let subresource = lines[split].split(separator: " ").dropFirst().first.map(String.init)
         let old = try Self.created(Array(lines[..<split]))
         var new = try Self.decoded(Array(lines[(split + 1)...]))
         ObjectRules.prepareForUpdate(&new, old: old, subresource: subresource, Self.context)
-        #expect(ObjectRules.warnings(for: new, old: old, subresource: subresource) == example.expected)
+        #expect(ObjectRules.warnings(for: new, old: old, subresource: subresource).map(\.text) == example.expected)
     }
 
     @Test("have at most 100 warnings about pairs of ports or files")
@@ -39,7 +40,7 @@ import Wire
               volumes: [{name: v, configMap: {name: c, items: [\(items)]}}]
             """
         ])
-        let warnings = ObjectRules.warnings(for: pod, old: nil)
+        let warnings = ObjectRules.warnings(for: pod, old: nil).map(\.text)
         #expect(warnings.count { $0.contains("overlapping paths") } == 100)
         #expect((100..<200).contains(warnings.count { $0.contains("duplicate port definition") }))
     }
@@ -52,7 +53,7 @@ import Wire
         let new = try object("old, orphan, example.com/a, mine, resources-finalizer.argocd.argoproj.io")
         let end = "to avoid accidental conflicts with other finalizer writers"
         #expect(
-            try OtherWarnings.finalizers(of: new, old: object("old")) == [
+            try OtherWarnings.finalizers(of: new, old: object("old")).map(\.text) == [
                 #"metadata.finalizers: "mine": prefer a domain-qualified finalizer name \#(end)"#,
                 #"metadata.finalizers: "resources-finalizer.argocd.argoproj.io": prefer a domain-qualified finalizer name "#
                     + "including a path (/) \(end)",

@@ -77,7 +77,7 @@ struct CustomObjectTests {
             "status":1,"status":2}
             """#)
         #expect(
-            read.issues == [
+            read.issues.map(\.text) == [
                 #"unknown field "metadata.nam""#, #"duplicate field "metadata.name""#,
                 #"duplicate field "status""#, #"duplicate field "spec.b[0].c""#,
                 #"duplicate field "spec.a""#,

@@ -18,7 +18,7 @@ struct StrictnessTests {
         do {
             let read = try ObjectCodec.decode(Array(body.utf8), media, default: type)
             let json = text(ObjectCodec.encode(read.object, .json))
-            return read.issues.flatMap { $0.split(separator: "\n").map(String.init) } + [json]
+            return read.issues.flatMap { $0.text.split(separator: "\n").map(String.init) } + [json]
         } catch {
             switch error {
             case .unrecognized(let text): return ["unrecognized: \(text)"]

@@ -75,6 +75,8 @@ public struct APIError: Error, Hashable, Sendable {
     public var details: Details?
     /// A token to continue an expired list; empty if there is none.
     public var continueToken = ""
+    /// The reasons for which an object is rejected, if they are known as values. They are not part of the response.
+    public var diagnostics: [Diagnostic] = []
 
     public init(code: Int, reason: StatusReason, message: String, details: Details? = nil) {
         self.code = code

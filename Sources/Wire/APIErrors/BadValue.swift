@@ -4,10 +4,17 @@ public import Wire
 /// An invalid value that an error can contain.
 public protocol BadValue {
     var rendered: String { get }
+    /// Nil if the value is not a string.
+    var rejectedString: String? { get }
+}
+
+extension BadValue {
+    public var rejectedString: String? { nil }
 }
 
 extension String: BadValue {
     public var rendered: String { goQuoted }
+    public var rejectedString: String? { self }
 }
 
 extension Int: BadValue {

@@ -43,6 +43,7 @@ public struct FieldError: Error, Hashable, Sendable {
     public let detail: String
     /// The value in the message: a quoted string, or JSON for other types; nil if it is omitted.
     public let badValue: String?
+    public var hints: Diagnostic.Hints = Diagnostic.Hints()
 
     public init(_ type: Kind, field: String, value: (any BadValue)? = nil, detail: String = "") {
         self.type = type
@@ -50,6 +51,7 @@ public struct FieldError: Error, Hashable, Sendable {
         self.detail = detail
         // Many errors can show the same large value.
         badValue = type.showsValue && !(value is Omitted) && Budget.spend() ? value?.rendered : nil
+        if badValue != nil { hints.value = value?.rejectedString }
         _ = Budget.spend(steps: 20 + byteCount / 8)
     }
 

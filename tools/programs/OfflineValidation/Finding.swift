@@ -1,3 +1,4 @@
+import Wire
 import Manifests
 
 /// An error or a warning about a line of a file.
@@ -8,13 +9,49 @@ package struct Finding: Hashable, Sendable {
         case warning
     }
 
+    package var rule: Rule
     package var severity: Severity
     package var line: Int
-    /// The path of the field; empty if the finding is about the whole object.
-    package var field = ""
+    /// Kubernetes' path of the field; empty if the finding is about the whole object.
+    package var field: String
+    /// The path of the value as it is written in the manifest: `metadata.labels.app` for the field `metadata.labels`.
+    package var path: String
+    /// The reason of a field error, such as `FieldValueInvalid`, or the name of the policy, LimitRange, Pod Security
+    /// check or feature gate. Empty if the rule says it all.
+    package var cause: String = ""
+    /// The rejected value, if it is a string.
+    package var value: String?
     /// In the server's words, with the field.
     package var message: String
     package var suggestion: String?
+
+    package init(
+        rule: Rule, severity: Severity, line: Int, field: String = "", message: String, suggestion: String? = nil
+    ) {
+        self.rule = rule
+        self.severity = severity
+        self.line = line
+        self.field = field
+        path = field
+        self.message = message
+        self.suggestion = suggestion
+    }
+}
+
+extension Manifest {
+    /// Returns a finding at the line of a field.
+    func finding(
+        _ rule: Rule, _ severity: Finding.Severity, at field: String = "", _ message: String, suggestion: String? = nil
+    ) -> Finding {
+        var finding = Finding(
+            rule: rule, severity: severity, line: origin.line ?? 1, field: field, message: message,
+            suggestion: suggestion)
+        if let location = outline.map({ FieldLocation(field, in: $0) }) {
+            finding.line = location.node.line
+            finding.path = location.path
+        }
+        return finding
+    }
 }
 
 /// The result for one object, or for a part of a file that is no object.

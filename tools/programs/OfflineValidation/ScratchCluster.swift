@@ -1,8 +1,11 @@
+import StoreCore
+import PodSecurity
+import Validation
+import Manifests
 import APIClient
 import APIErrors
 import Authentication
 import Authorization
-import CEL
 import Controllers
 import Kubernetes
 import PKI
@@ -11,37 +14,32 @@ import Registry
 import Store
 import Wire
 
-/// The API server's registry over an empty store in a temporary directory. Has no sockets and no controllers.
+/// The API server's registry over its own keys in a ``ScratchStore``. Has no sockets and no controllers.
 final class ScratchCluster {
     /// The outcome of a write.
     struct Response {
         var error: APIError?
-        var warnings: [String] = []
+        var warnings: [Diagnostic] = []
         /// The object as it is stored.
         var object: EncodedObject?
+
+        var hasUnknownFields: Bool { warnings.contains { $0.cause == .unknownField } }
     }
 
-    private let directory: String
-    private let store: Store
+    private let shared: ScratchStore
     private let registry: Registry
     private var definitions: [String: ApiextensionsV1.CustomResourceDefinition] = [:]
+    /// The prerequisites of pods so far, and whether each had to be assumed.
+    private var prerequisites: [ObjectIdentity: Bool] = [:]
 
-    private static let directoryPrefix = "martlet-validate-"
     private static let user = UserInfo(name: "martlet-wire", groups: ["system:masters", "system:authenticated"])
     /// These need a running service, or the state of a real cluster.
     private static let disabledPlugins: Set = [
         "MutatingAdmissionWebhook", "ValidatingAdmissionWebhook", "ResourceQuota", "PersistentVolumeClaimResize",
     ]
 
-    /// - Throws: If the temporary directory cannot be written.
-    init(services: ServiceRange, nodePorts: NodePortRange) throws {
-        Files.removeAbandonedDirectories(prefix: Self.directoryPrefix)
-        directory = try Files.makeTemporaryDirectory(prefix: Self.directoryPrefix)
-        var options = StoreOptions()
-        options.merge = Registry.merged
-        options.disk = UnsyncedDisk()
-        store = try Store.open(directory: directory + "/log", options: options)
-        TimeZoneDatabase.use(TimeZones.find)
+    init(in shared: ScratchStore, services: ServiceRange, _ settings: Validator.Settings) throws {
+        self.shared = shared
         // No other component creates what admission waits for.
         var environment = Registry.Environment(
             now: { SystemTime().now }, makeUID: SecureRandom.uuid, random: SecureRandom.number,
@@ -49,18 +47,19 @@ final class ScratchCluster {
         environment.recipeUse = .never
         var admission = AdmissionSettings()
         admission.disabledPlugins = Self.disabledPlugins
+        admission.podSecurity.latestMinor = settings.target.version.minor
         registry = try Registry(
-            store: store, environment: environment, serviceRange: services, nodePorts: nodePorts,
+            store: shared.store, cluster: shared.newClusterName(), environment: environment, serviceRange: services,
+            nodePorts: settings.nodePorts,
             authorizer: Authorizer(), tokens: TokenRequests(issuer: "offline", audiences: []) { _ in "" },
             admission: admission)
+        _ = registry.resources.change { catalog in
+            catalog = shared.resources.current
+            return true
+        }
     }
 
-    /// Removes the store. Must be called once.
-    func close() throws {
-        store.close()
-        try Files.removeDirectory(directory)
-    }
-
+    var disabledFields: DisabledFields { registry.resources.current.disabledFields }
     var servedTypes: [MessageType] { registry.resources.current.types }
 
     func resource(apiVersion: String, kind: String) -> ResourceDefinition? {
@@ -76,10 +75,18 @@ final class ScratchCluster {
         var operation = operation(.create, resource, namespace: namespace)
         operation.body = .encoded(bytes, mediaType: mediaType.rawValue)
         operation.write.isDryRun = isDryRun
+        if isDryRun, resource.type === ApiextensionsV1.CustomResourceDefinition.messageType,
+            !registry.admission.hasExpressions
+        {
+            if let known = shared.definitionResponses[bytes] { return known }
+            let response = await execute(operation)
+            if response.error == nil { shared.remember(response, toDefinition: bytes) }
+            return response
+        }
         let verbs: [String] = resource.resource.verbs
         guard !verbs.contains("create") || !verbs.contains("list") else { return await execute(operation) }
         do throws(APIError) { _ = try registry.decode(operation) } catch { return Response(error: error) }
-        return Response(warnings: operation.warnings.all)
+        return Response(warnings: operation.warnings.diagnostics)
     }
 
     /// Creates or updates an object with server-side apply.
@@ -101,7 +108,10 @@ final class ScratchCluster {
             caller: Self.user, verb: verb, type: resource.type, resource: resource.resource,
             namespace: resource.resource.isNamespaced ? namespace : nil)
         operation.definition = resource
-        if let warning = resource.deprecationWarning { operation.warnings.add(warning) }
+        operation.warnings = Warnings(keepsDiagnostics: true)
+        if let warning = resource.deprecationWarning {
+            operation.warnings.add(Diagnostic(.deprecatedAPI, field: "apiVersion", text: warning))
+        }
         return operation
     }
 
@@ -112,7 +122,7 @@ final class ScratchCluster {
                 response.object = object
             }
         } catch { response.error = error }
-        response.warnings = operation.warnings.all
+        response.warnings = operation.warnings.diagnostics
         return response
     }
 
@@ -120,7 +130,34 @@ final class ScratchCluster {
 
     /// Creates an object that a real cluster is assumed to have, unless it exists.
     func assume(_ object: Message) async throws(APIError) {
-        do throws(APIError) { _ = try await write(.create, object) } catch  where error.isAlreadyExists { return }
+        do throws(APIError) { try await write(.create, object) } catch  where error.isAlreadyExists { return }
+    }
+
+    /// Creates what admission looks up for a pod, unless it exists.
+    func assume(prerequisites objects: [Message]) async {
+        for object in objects where prerequisites[ObjectIdentity(object)] == nil {
+            // If the object cannot exist, admission rejects the pod that names it.
+            prerequisites[ObjectIdentity(object)] = await execute(operation(.create, object, by: .system)).error == nil
+        }
+    }
+
+    /// Whether a cluster-scoped prerequisite is not among the files, so that its content is not known.
+    func isAssumed(_ type: MessageType, name: String) -> Bool {
+        prerequisites[ObjectIdentity(apiVersion: type.apiVersion, kind: type.kind, name: name)] == true
+    }
+
+    /// Creates an object as its controller would, in a dry run.
+    func create(_ dependent: Dependent) async -> Response {
+        var operation = operation(
+            .create, dependent.object,
+            by: UserInfo(
+                name: "system:serviceaccount:kube-system:\(dependent.controller)",
+                groups: ["system:serviceaccounts", "system:serviceaccounts:kube-system", "system:authenticated"]))
+        operation.warnings = Warnings(keepsDiagnostics: true)
+        operation.write.isDryRun = true
+        // The owner has the same warnings about fields.
+        operation.write.readsWarnings = false
+        return await execute(operation)
     }
 
     /// Does what controllers do soon after an object is stored: they establish a definition, and bind a claim.
@@ -129,23 +166,23 @@ final class ScratchCluster {
     func settle(_ stored: EncodedObject) async throws(APIError) {
         let object: Message = try stored.tree()
         if let definition = ApiextensionsV1.CustomResourceDefinition(object) {
-            try await establish(definition)
+            try await establish(definition, isStored: stored.revision != .none)
         } else if var claim = CoreV1.PersistentVolumeClaim(object), claim.status.phase != "Bound" {
             claim.status.phase = "Bound"
             claim.status.capacity = claim.spec.resources.requests
-            _ = try await write(.update, claim.tree, subresource: "status")
+            try await write(.update, claim.tree, subresource: "status")
         }
     }
 
-    private func establish(_ stored: ApiextensionsV1.CustomResourceDefinition) async throws(APIError) {
-        var definition = stored
+    private func establish(_ accepted: ApiextensionsV1.CustomResourceDefinition, isStored: Bool) async throws(APIError)
+    {
+        var definition = accepted
         let name: String = definition.metadata.name
-        if definition.spec.conversion?.strategy == "Webhook" {
-            definition.spec.conversion = ApiextensionsV1.CustomResourceConversion { $0.strategy = "None" }
-            definition = ApiextensionsV1.CustomResourceDefinition(unchecked: try await write(.update, definition.tree))
-        }
         definition.status = DefinitionStatus.of(definition, among: Array(definitions.values), now: SystemTime().now)
-        _ = try await write(.update, definition.tree, subresource: "status")
+        // Some fields are immutable once a definition is established.
+        if isStored { try await write(.update, definition.tree, subresource: "status") }
+        definition.spec.conversion = nil
+        registry.resources.serve(definition)
         definitions[name] = definition
         guard let conflict = definition.status.conditions.first(where: { $0.type == "NamesAccepted" }),
             conflict.status != "True"
@@ -155,18 +192,19 @@ final class ScratchCluster {
             causes: [APIError.Cause(reason: conflict.reason, message: conflict.message, field: "spec.names")])
     }
 
-    private func write(
-        _ verb: Operation.Verb, _ object: Message, subresource: String? = nil
-    ) async throws(APIError) -> Message {
+    private func write(_ verb: Operation.Verb, _ object: Message, subresource: String? = nil) async throws(APIError) {
+        var operation = operation(verb, object, by: Self.user)
+        operation.subresource = operation.resource.subresources.first { $0.name == subresource }
+        if let error = await execute(operation).error { throw error }
+    }
+
+    private func operation(_ verb: Operation.Verb, _ object: Message, by caller: UserInfo) -> Operation {
         let metadata = object.objectMeta
         var operation = Operation(
-            caller: Self.user, verb: verb, of: object.type,
+            caller: caller, verb: verb, of: object.type,
             namespace: metadata.namespace.isEmpty ? nil : metadata.namespace)
         operation.name = verb == .create ? nil : metadata.name
-        operation.subresource = operation.resource.subresources.first { $0.name == subresource }
         operation.body = .tree(object)
-        let response = await execute(operation)
-        if let error = response.error { throw error }
-        return try response.object?.tree() ?? object
+        return operation
     }
 }

@@ -11,7 +11,8 @@ struct UnknownKind {
         func finding(_ severity: Finding.Severity, _ field: String, _ message: String, _ suggestion: String?) -> Finding
         {
             Finding(
-                severity: severity, line: manifest.outline?[field]?.line ?? manifest.origin.line ?? 1, field: field,
+                rule: severity == .error ? .unknownKind : .missingSchema, severity: severity,
+                line: manifest.outline?[field]?.line ?? manifest.origin.line ?? 1, field: field,
                 message: message, suggestion: suggestion)
         }
         let message = "no matches for kind \"\(identity.kind)\" in version \"\(identity.apiVersion)\""

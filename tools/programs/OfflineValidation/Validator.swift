@@ -1,18 +1,18 @@
+import Controllers
 import APIErrors
 import Kubernetes
 import Manifests
 import Registry
 import Wire
 
-/// Checks objects as an API server would if they were all applied to one cluster, in whatever order they are given.
-///
-/// Has no rules of its own. It writes the objects to a ``ScratchCluster``, and ``Diagnosis`` locates the responses.
-package struct Validator {
+/// Checks units of manifests as API servers would. Each unit is applied to its own cluster.
+package final class Validator {
     package struct Settings: Sendable {
         /// Of objects without `metadata.namespace`.
         package var namespace = "default"
         package var fieldValidation = FieldValidation.strict
-        fileprivate var nodePorts = NodePortRange.standard
+        package var target: Target = .standard
+        private(set) var nodePorts = NodePortRange.standard
 
         package init() {}
 
@@ -24,247 +24,91 @@ package struct Validator {
         }
     }
 
-    /// Objects are written in this order, so that each finds what decides about it.
-    private enum Stage: CaseIterable {
-        case namespaces, definitions, consulted, policies, bindings, others
+    private let settings: Settings
+    private let store: ScratchStore
+
+    /// - Throws: If the temporary directory cannot be written.
+    package init(settings: Settings = Settings()) throws {
+        self.settings = settings
+        store = try ScratchStore(features: settings.target.features)
     }
 
-    private let manifests: [Manifest]
-    private let settings: Settings
-    private let cluster: ScratchCluster
-    private let policies: PolicyIndex
-    private var verdicts: [Verdict]
-    /// The first manifest of each object.
-    private var first: [Key: Int] = [:]
-    /// The previous versions that are not stored yet.
-    private var previous: [Key: Manifest] = [:]
-    /// The objects whose previous version is stored.
-    private var existing: Set<Key> = []
-    /// Why the namespaces with invalid names cannot exist.
-    private var invalidNamespaces: [String: APIError] = [:]
+    /// Removes the temporary directory. Must be called once.
+    package func close() throws { try store.close() }
 
-    /// Returns a verdict for each entry, in the same order.
+    /// Gives all later units a CustomResourceDefinition, without validating it. It replaces an earlier one of its name,
+    /// and a unit's own definition replaces it.
     ///
-    /// - Parameter previous: Earlier versions of the objects. An object that has one is checked as an update.
-    /// - Throws: If the temporary directory cannot be written.
-    package static func check(
-        _ entries: [ManifestReader.Entry], previous: [Manifest] = [], settings: Settings = Settings()
-    ) async throws -> [Verdict] {
+    /// - Throws: 400 if it cannot be decoded, or lacks its names.
+    package func define(_ manifest: Manifest) throws(APIError) {
+        let object: Message
+        do { object = try manifest.decoded() } catch { throw .badRequest(error.explanation) }
+        guard var definition = ApiextensionsV1.CustomResourceDefinition(object),
+            ![definition.spec.group, definition.spec.names.kind, definition.spec.names.plural].contains("")
+        else { throw .badRequest("a CustomResourceDefinition needs a group, a kind and a plural name") }
+        definition.metadata.name = "\(definition.spec.names.plural).\(definition.spec.group)"
+        definition.spec.conversion = nil
+        definition.status = ApiextensionsV1.CustomResourceDefinitionStatus()
+        definition.status = DefinitionStatus.of(definition, among: [], now: Timestamp(seconds: 0))
+        store.resources.serve(definition)
+    }
+
+    /// Whether a kind is built in, or has a shared definition.
+    package func serves(_ identity: ObjectIdentity) -> Bool {
+        KindHistory.of(identity) != nil
+            || store.resources.current.definition(apiVersion: identity.apiVersion, name: "", kind: identity.kind) != nil
+    }
+
+    /// Returns a verdict for each entry of a unit, in the same order.
+    ///
+    /// - Parameters:
+    ///   - previous: Earlier versions of the objects. An object that has one is checked as an update.
+    ///   - namespace: Replaces that of the settings.
+    package func check(_ entries: [ManifestReader.Entry], previous: [Manifest] = [], namespace: String? = nil)
+        async throws -> [Verdict]
+    {
+        var settings = settings
+        if let namespace { settings.namespace = namespace }
         // As kubectl does before it creates an object.
         let manifests: [Manifest] = entries.compactMap { entry in
             if case .success(let manifest) = entry { manifest.removingMetadata("resourceVersion") } else { nil }
         }
         let cluster = try ScratchCluster(
-            services: Assumptions.serviceRange(for: manifests + previous), nodePorts: settings.nodePorts)
-        var validator = Validator(manifests, previous: previous, settings, cluster)
-        await validator.run()
-        try cluster.close()
-        var checked = validator.verdicts[...]
+            in: store, services: Assumptions.serviceRange(for: manifests + previous), settings)
+        var unit = UnitCheck(manifests, previous: previous, settings, cluster)
+        var checked = await unit.run()[...]
         return entries.compactMap { entry in
             guard case .failure(let problem) = entry else { return checked.popFirst() }
-            var finding = Finding(
-                severity: .error, line: problem.origin.line ?? 1, message: problem.message,
-                suggestion: problem.suggestion)
-            if case .foreign = problem.cause, finding.suggestion == nil {
-                finding.suggestion = "--ignore-non-manifests skips such documents"
-            }
-            return Verdict(origin: problem.origin, identity: nil, findings: [finding])
+            return Verdict(origin: problem.origin, identity: nil, findings: [Self.finding(about: problem)])
         }
     }
 
-    private init(_ manifests: [Manifest], previous: [Manifest], _ settings: Settings, _ cluster: ScratchCluster) {
-        self.manifests = manifests
-        self.settings = settings
-        self.cluster = cluster
-        policies = PolicyIndex(manifests)
-        verdicts = manifests.map { Verdict(origin: $0.origin, identity: $0.identity) }
-        for (index, manifest) in manifests.enumerated().reversed() where !manifest.identity.name.isEmpty {
-            first[key(of: manifest)] = index
+    /// Checks a single unit.
+    package static func check(
+        _ entries: [ManifestReader.Entry], previous: [Manifest] = [], settings: Settings = Settings()
+    ) async throws -> [Verdict] {
+        let validator = try Validator(settings: settings)
+        let verdicts = try await validator.check(entries, previous: previous)
+        try validator.close()
+        return verdicts
+    }
+
+    private static func finding(about problem: ManifestProblem) -> Finding {
+        var finding = Finding(
+            rule: .syntax, severity: .error, line: problem.origin.line ?? 1, message: problem.message,
+            suggestion: problem.suggestion)
+        if case .incomplete = problem.cause { finding.rule = .notAManifest }
+        if case .foreign = problem.cause {
+            finding.rule = .notAManifest
+            finding.suggestion = finding.suggestion ?? "--ignore-non-manifests skips such documents"
         }
-        for manifest in previous where first[key(of: manifest)] != nil { self.previous[key(of: manifest)] = manifest }
+        return finding
     }
+}
 
-    private mutating func run() async {
-        let stages: [Stage: [Int]] = Dictionary(grouping: manifests.indices) { stage(of: manifests[$0].identity) }
-        func indices(_ wanted: Stage...) -> [Int] { wanted.flatMap { stages[$0] ?? [] } }
-        for index in indices(.namespaces) { await check(index) }
-        await assumeNamespaces()
-        // Before new definitions and policies can reject them. What fails here is tried again before its update.
-        for index in indices(.definitions, .consulted, .others) { _ = await storePrevious(of: manifests[index]) }
-        for index in indices(.definitions, .consulted) { await check(index) }
-        await assumePrerequisites(of: indices(.others))
-        for index in indices(.policies, .bindings, .others) { await check(index) }
-        if !indices(.bindings).isEmpty {
-            for index in indices(.namespaces, .definitions, .consulted) { await checkPolicies(index) }
-        }
-        for index in verdicts.indices { verdicts[index].findings.sort { $0.line < $1.line } }
-    }
-
-    private func stage(of identity: ObjectIdentity) -> Stage {
-        switch identity.qualifiedKind {
-        case "Namespace": .namespaces
-        case "CustomResourceDefinition.apiextensions.k8s.io": .definitions
-        case "ValidatingAdmissionPolicy.admissionregistration.k8s.io",
-            "MutatingAdmissionPolicy.admissionregistration.k8s.io":
-            .policies
-        case "ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io",
-            "MutatingAdmissionPolicyBinding.admissionregistration.k8s.io":
-            .bindings
-        case "LimitRange", "ServiceAccount", "PriorityClass.scheduling.k8s.io", "RuntimeClass.node.k8s.io",
-            "StorageClass.storage.k8s.io", "IngressClass.networking.k8s.io":
-            .consulted
-        case let kind: policies.parameterKinds.contains(kind) ? .consulted : .others
-        }
-    }
-
-    // MARK: Identity
-
-    private struct Key: Hashable {
-        let kind: String
-        let namespace: String
-        let name: String
-    }
-
-    /// A custom kind counts as namespaced, since its definition may not be known yet.
-    private func key(of manifest: Manifest) -> Key {
-        let identity = manifest.identity
-        let isNamespaced = Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced ?? true
-        return Key(
-            kind: identity.qualifiedKind, namespace: isNamespaced ? namespace(of: manifest) : "", name: identity.name)
-    }
-
-    private func namespace(of manifest: Manifest) -> String {
-        manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
-    }
-
-    private func resource(of manifest: Manifest) -> ResourceDefinition? {
-        cluster.resource(apiVersion: manifest.identity.apiVersion, kind: manifest.identity.kind)
-    }
-
-    // MARK: Assumptions
-
-    private mutating func assumeNamespaces() async {
-        for name in Set(manifests.map(namespace(of:))) {
-            do throws(APIError) { try await cluster.assume(CoreV1.Namespace { $0.metadata.name = name }.tree) } catch {
-                invalidNamespaces[name] = error
-            }
-        }
-    }
-
-    private func assumePrerequisites(of indices: [Int]) async {
-        var known: Set<ObjectIdentity> = []
-        for index in indices {
-            let objects = Assumptions.prerequisites(of: manifests[index], in: namespace(of: manifests[index]))
-            for object in objects where known.insert(ObjectIdentity(object)).inserted {
-                // If the object cannot exist, admission rejects the pod that names it.
-                do throws(APIError) { try await cluster.assume(object) } catch { continue }
-            }
-        }
-    }
-
-    // MARK: Checks
-
-    private mutating func check(_ index: Int) async {
-        let manifest: Manifest = manifests[index]
-        guard let resource = resource(of: manifest) else {
-            let kind = UnknownKind(manifest, served: cluster.servedTypes)
-            verdicts[index].isSkipped = kind.finding.severity == .warning
-            return add([kind.finding] + diagnosis(of: manifest, nil).duplicates, to: index)
-        }
-        let diagnosis: Diagnosis = diagnosis(of: manifest, resource.type)
-        add(diagnosis.duplicates, to: index)
-        if resource.resource.isNamespaced, let error = invalidNamespaces[namespace(of: manifest)] {
-            return add(diagnosis.findings(aboutNamespace: error), to: index)
-        }
-        let key: Key = key(of: manifest)
-        if let other = first[key], other != index {
-            add([diagnosis.repetition(of: manifests[other].origin)], to: index)
-            return add(diagnosis.findings(in: await create(manifest, resource, isDryRun: true)), to: index)
-        }
-        if let error = await storePrevious(of: manifest) { add([diagnosis.unusablePrevious(error)], to: index) }
-        let isUpdate: Bool = existing.contains(key)
-        let isKept: Bool = stage(of: manifest.identity) != .others || hasNodePorts(manifest)
-        var response = await create(manifest, resource, isDryRun: isUpdate || !isKept)
-        // An update may keep values that a new object cannot have, but only a create reports all decoding problems.
-        if isUpdate, response.error?.code != 400 {
-            let hasUnknownFields: Bool = diagnosis.hasUnknownFields(response)
-            if !hasUnknownFields || settings.fieldValidation != .strict {
-                let warnings: [String] = response.warnings
-                response = await apply(manifest, resource, isDryRun: false)
-                response.warnings += warnings
-            } else {
-                response.object = nil
-            }
-        }
-        if isKept, let stored = response.object { response.error = await settle(stored) }
-        add(diagnosis.findings(in: response), to: index)
-    }
-
-    /// Adds what policies say about an object that was stored before them.
-    private mutating func checkPolicies(_ index: Int) async {
-        let manifest: Manifest = manifests[index]
-        guard let resource = resource(of: manifest) else { return }
-        let response =
-            existing.contains(key(of: manifest))
-            ? await apply(manifest, resource, isDryRun: true) : await create(manifest, resource, isDryRun: true)
-        let findings: [Finding] = diagnosis(of: manifest, resource.type).findings(in: response)
-        add(findings.filter { PolicyIndex.isFromPolicy($0.message) }, to: index)
-    }
-
-    /// Two Services cannot have the same node port.
-    private func hasNodePorts(_ manifest: Manifest) -> Bool {
-        manifest.identity.qualifiedKind == "Service"
-            && manifest.content?.maps("spec", "ports").contains { $0["nodePort"] != nil } == true
-    }
-
-    /// Stores the previous version of an object, if there is one that is not stored yet. Returns why it is rejected.
-    private mutating func storePrevious(of manifest: Manifest) async -> APIError? {
-        guard !previous.isEmpty else { return nil }
-        let key: Key = key(of: manifest)
-        guard let old = previous[key] else { return nil }
-        guard let resource = resource(of: old) else {
-            return .badRequest("\(old.identity.apiVersion) \(old.identity.kind) is not served")
-        }
-        let response = await apply(old, resource, isDryRun: false)
-        guard let stored = response.object else { return response.error }
-        previous[key] = nil
-        existing.insert(key)
-        return await settle(stored)
-    }
-
-    private func settle(_ stored: EncodedObject) async -> APIError? {
-        do throws(APIError) { try await cluster.settle(stored) } catch { return error }
-        return nil
-    }
-
-    private func create(
-        _ manifest: Manifest, _ resource: ResourceDefinition, isDryRun: Bool
-    ) async -> ScratchCluster.Response {
-        var response = await cluster.create(
-            manifest.bytes, manifest.isProtobuf ? .protobuf : .json, as: resource, in: namespace(of: manifest),
-            isDryRun: isDryRun)
-        // The name is checked last.
-        if isDryRun, response.error?.reason == .alreadyExists { response.error = nil }
-        return response
-    }
-
-    private func apply(
-        _ manifest: Manifest, _ resource: ResourceDefinition, isDryRun: Bool
-    ) async -> ScratchCluster.Response {
-        let json: [UInt8]
-        do { json = try manifest.removingMetadata("resourceVersion", "uid", "managedFields").json() } catch {
-            return ScratchCluster.Response(error: .badRequest(error.explanation))
-        }
-        return await cluster.apply(
-            json, as: resource, in: namespace(of: manifest), name: manifest.identity.name, isDryRun: isDryRun)
-    }
-
-    private func diagnosis(of manifest: Manifest, _ type: MessageType?) -> Diagnosis {
-        Diagnosis(manifest: manifest, type: type, fieldValidation: settings.fieldValidation, policies: policies)
-    }
-
-    private mutating func add(_ findings: [Finding], to index: Int) {
-        var known = Set(verdicts[index].findings)
-        verdicts[index].findings += findings.filter { known.insert($0).inserted }
+extension Manifest {
+    /// Returns the object of a built-in kind.
+    func decoded() throws(DecodeError) -> Message {
+        try ObjectCodec.decode(bytes, isProtobuf ? .protobuf : .json).object
     }
 }

@@ -69,6 +69,19 @@ public struct Program: Sendable {
     /// The levels of recursion of its evaluation.
     var depth: Int { expression.depth }
 
+    func longestSelection(from variable: String) -> [String] { Self.longestSelection(expression, from: variable) }
+
+    private static func longestSelection(_ expression: Expression, from variable: String) -> [String] {
+        var root = expression
+        var fields: [String] = []
+        while case .select(let operand, let field, _, _) = root.kind {
+            fields.append(field)
+            root = operand
+        }
+        if case .identifier(variable) = root.kind { return fields.reversed() }
+        return root.children.map { longestSelection($0, from: variable) }.max { $0.count < $1.count } ?? []
+    }
+
     /// Whether the expression has `variable.field`.
     func selects(_ field: String, of variable: String) -> Bool { Self.selects(expression, field, of: variable) }
 

@@ -8,13 +8,19 @@ package struct FieldLocation {
     package private(set) var keys: [String?] = []
     /// The part of the path that is not in the file.
     package private(set) var rest: Substring
+    /// The path of ``node``.
+    private var written: String = ""
 
     /// - Parameter path: `spec.containers[0].resources.limits[cpu]`. Keys may contain dots.
     package init(_ path: String, in root: Outline) {
         node = root
         rest = path[...]
+        if rest.first == ".", root[path] == nil { rest.removeFirst() }
         while !rest.isEmpty, descend() { if rest.first == "." { rest.removeFirst() } }
     }
+
+    /// The path as it is written in the file, and then the part that is not.
+    package var path: String { written + (written.isEmpty || rest.isEmpty || rest.first == "[" ? "" : ".") + rest }
 
     private mutating func descend() -> Bool {
         if rest.first == "[" { return descendIntoBrackets() }
@@ -38,7 +44,7 @@ package struct FieldLocation {
         guard let end = rest.firstIndex(of: "]") else { return false }
         let inner = String(rest[..<end].dropFirst())
         if let index = Int(inner), node.elements.indices.contains(index) {
-            enter(node.elements[index], key: nil)
+            enter(node.elements[index], index: index)
         } else if let member = node[inner] {
             enter(member, key: inner)
         } else {
@@ -48,6 +54,9 @@ package struct FieldLocation {
         return true
     }
 
+    /// Fields that get their default from another one, whose name is in lower case here.
+    private static let aliases: [String: String] = ["clusterIPs": "clusterip", "serviceAccountName": "serviceaccount"]
+
     /// Some paths follow Kubernetes' internal types, which differ from the files.
     private mutating func descendByInternalName() -> Bool {
         let name = String(rest.prefix { $0 != "." && $0 != "[" })
@@ -55,51 +64,71 @@ package struct FieldLocation {
             enter(metadata, key: "metadata")
             return true
         }
+        let alias = Self.aliases[name] ?? name.lowercased()
+        if !name.isEmpty, let member = node.members.last(where: { $0.key.lowercased() == alias }) {
+            enter(member.value, key: member.key)
+            rest = member.value.text == nil ? rest.dropFirst(name.count) : ""
+            return true
+        }
+        if keys.isEmpty, let spec = node["spec"], spec[name] != nil {
+            enter(spec, key: "spec")
+            return true
+        }
         // A definition has these fields at the top if all its versions agree on them.
         let shared = ["validation", "subresources", "additionalPrinterColumns", "selectableFields"]
         guard shared.contains(name), let versions = node["versions"], let first = versions.elements.first
         else { return false }
         enter(versions, key: "versions")
-        enter(first, key: nil)
+        enter(first, index: 0)
         if name == "validation" { rest = "schema" + rest.dropFirst(name.count) }
         return true
     }
 
-    private mutating func enter(_ part: Outline, key: String?) {
+    private mutating func enter(_ part: Outline, key: String) {
         node = part
         keys.append(key)
+        written += written.isEmpty ? key : ".\(key)"
     }
 
-    /// Returns the line that a message about the field is about. For a list or a map, that is the line of the entry
-    /// that the message quotes.
+    private mutating func enter(_ part: Outline, index: Int) {
+        node = part
+        keys.append(nil)
+        written += "[\(index)]"
+    }
+
+    /// Returns the entry of a list or a map that has a value, or a key of that name; this location if there is none.
+    ///
+    /// - Parameter isRepeated: Whether the last such entry is meant.
+    package func narrowed(to value: String?, isRepeated: Bool = false) -> FieldLocation {
+        guard let value, !value.isEmpty else { return self }
+        var start = self
+        start.rest = ""
+        // A value that is not in the file is a default, which another field may have as well.
+        return start.find(value, named: rest.split(separator: ".").last.map(String.init), backwards: isRepeated) ?? self
+    }
+
+    private func find(_ value: String, named name: String?, backwards: Bool) -> FieldLocation? {
+        if node.text == value, name == nil || keys.last == name { return self }
+        let members = node.members
+        let count = members.count + node.elements.count
+        for step in 0..<count {
+            let index = backwards ? count - 1 - step : step
+            var part = self
+            if members.isEmpty {
+                part.enter(node.elements[index], index: index)
+            } else {
+                part.enter(members[index].value, key: members[index].key)
+                if name == nil, members[index].key == value { return part }
+            }
+            if let found = part.find(value, named: name, backwards: backwards) { return found }
+        }
+        return nil
+    }
+
+    /// Returns the line for a cause from a remote server, which has its value only as text: `Invalid value: "x": ...`.
     package func line(for message: String) -> Int {
-        guard let value = Self.quotedValue(in: message) else { return node.line }
-        var found: [Outline] = []
-        let name: Substring? = rest.isEmpty ? nil : rest.split(separator: ".").last
-        Self.search(node, key: nil) { key, part in
-            // A value that is not in the file is a default, which another field may have as well.
-            if let name, key?[...] != name { return }
-            if part.text == value || name == nil && key == value { found.append(part) }
-        }
-        // The message has the canonical form of a quantity, and names its resource.
-        if rest.isEmpty, keys.last == "requests" || keys.last == "limits",
-            let named = node.members.first(where: { message.contains(" \($0.key) ") })
-        {
-            return named.value.line
-        }
-        return (message.hasPrefix("Duplicate") ? found.last : found.first)?.line ?? node.line
-    }
-
-    /// Returns the value in `Invalid value: "x": ...`; nil if it is empty, has escapes, or is not a string.
-    private static func quotedValue(in message: String) -> String? {
-        guard let colon = message.firstIndex(of: ":"), message[colon...].hasPrefix(": \"") else { return nil }
-        let value = message[colon...].dropFirst(3).prefix { $0 != "\"" }
-        return value.isEmpty || value.contains("\\") ? nil : String(value)
-    }
-
-    private static func search(_ node: Outline, key: String?, _ visit: (String?, Outline) -> Void) {
-        visit(key, node)
-        for member in node.members { search(member.value, key: member.key, visit) }
-        for element in node.elements { search(element, key: nil, visit) }
+        guard let colon = message.firstIndex(of: ":"), message[colon...].hasPrefix(": \"") else { return node.line }
+        let value = String(message[colon...].dropFirst(3).prefix { $0 != "\"" })
+        return narrowed(to: value, isRepeated: message.hasPrefix("Duplicate")).node.line
     }
 }

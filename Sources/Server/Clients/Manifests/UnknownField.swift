@@ -9,13 +9,16 @@ package struct UnknownField {
 
     private static let prefix = "unknown field \""
 
-    /// Reads a warning of the server. Returns nil for other warnings.
-    ///
-    /// - Parameter type: The type of the object; nil if it is not known.
+    /// Reads a warning of a remote server, which sends only text. Returns nil for other warnings.
     package init?(warning: String, in manifest: Manifest, type: MessageType?) {
         guard warning.hasPrefix(Self.prefix), warning.hasSuffix("\"") else { return nil }
-        path = String(warning.dropFirst(Self.prefix.count).dropLast())
-        let location: FieldLocation? = manifest.outline.map { [path] in FieldLocation(path, in: $0) }
+        self.init(path: String(warning.dropFirst(Self.prefix.count).dropLast()), in: manifest, type: type)
+    }
+
+    /// - Parameter type: The type of the object; nil if it is not known.
+    package init(path: String, in manifest: Manifest, type: MessageType?) {
+        self.path = path
+        let location: FieldLocation? = manifest.outline.map { FieldLocation(path, in: $0) }
         line = location?.node.line
         guard let type, let location, location.rest.isEmpty else {
             suggestion = nil

@@ -7,6 +7,8 @@ public struct PodSecurityConfiguration: Hashable, Sendable {
     public var usernames: Set<String> = []
     public var namespaces: Set<String> = []
     public var runtimeClasses: Set<String> = []
+    /// The minor version that `latest` stands for. Offline validation sets it to that of its target.
+    public var latestMinor: Int = StandardVersion.newestMinor
 
     public init() {}
 

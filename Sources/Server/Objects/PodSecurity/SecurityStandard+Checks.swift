@@ -67,12 +67,14 @@ extension SecurityStandard {
     ]
 
     /// Returns why a pod does not meet this standard; empty if it does.
-    package func violations(by pod: CheckedPod) -> [Violation] {
-        checks.compactMap { $0(pod) }
+    ///
+    /// - Parameter latest: The minor version that `latest` stands for.
+    package func violations(by pod: CheckedPod, latest: Int = .max) -> [Violation] {
+        checks(latest: latest).compactMap { $0(pod) }
     }
 
-    private var checks: [SecurityCheck.Run] {
-        let minor = if case .minor(let minor) = version { minor } else { Int.max }
+    private func checks(latest: Int) -> [SecurityCheck.Run] {
+        let minor = if case .minor(let minor) = version { min(minor, latest) } else { latest }
         switch level {
         case .privileged: return []
         case .baseline: return Self.baseline.compactMap { $0.revision(at: minor) }

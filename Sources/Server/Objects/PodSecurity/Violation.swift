@@ -6,10 +6,22 @@ public struct Violation: Hashable, Sendable {
     public let reason: String
     /// `hostNetwork=true`
     public let detail: String
+    /// The first field to correct, which may be absent.
+    let place: Place
 
-    init(_ reason: String, _ detail: String) {
+    enum Place: Hashable, Sendable {
+        case annotations
+        /// A path in the pod's spec.
+        case spec(String)
+        /// A path in a container; in the pod's spec without a name.
+        case container(String?, String)
+        case volume(String)
+    }
+
+    init(_ reason: String, _ detail: String, at place: Place) {
         self.reason = reason
         self.detail = detail
+        self.place = place
     }
 }
 

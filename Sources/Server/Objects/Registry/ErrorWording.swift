@@ -10,6 +10,13 @@ extension FieldError {
 }
 
 extension APIError {
+    /// 422 with a cause for each error.
+    static func invalid(_ kind: GroupKind, _ name: String, errors: [FieldError]) -> APIError {
+        var error = invalid(kind, name, causes: errors.map(\.cause))
+        if error.reason == .invalid { error.diagnostics = errors.map(Diagnostic.init) }
+        return error
+    }
+
     /// 500: a stored object is invalid.
     package static func damaged(_ type: MessageType, _ error: ProtobufError) -> APIError {
         .internalError("a stored \(type.kind) cannot be read: \(error)")

@@ -1,12 +1,12 @@
 /// Generates names as Kubernetes does: a prefix and five characters.
-enum GeneratedName {
+package enum GeneratedName {
     /// Has no vowels and no easily confused characters, so that suffixes contain no words.
     private static let alphabet = Array("bcdfghjklmnpqrstvwxz2456789".utf8)
     private static let suffixCount = 5
     /// A longer prefix is truncated, so that the name is a valid DNS label.
     private static let prefixBytesMax = 58
 
-    static func make(prefix: String, random: UInt64) -> String {
+    package static func make(prefix: String, random: UInt64) -> String {
         String(prefix.prefix(prefixBytesMax)) + suffix(random)
     }
 

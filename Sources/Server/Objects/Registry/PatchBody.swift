@@ -35,7 +35,7 @@ struct PatchBody: Sendable {
         var object = patched.object
         var all = issues + patched.issues
         do throws(SchemaError) {
-            all += try object.removeUnknownFields(areReported: validation != .ignore)
+            all += try object.removeUnknownFields(areReported: validation != .ignore).map(\.text)
         } catch { throw .unreadablePatch(shown: patched.shown, reason: error.description) }
         if validation == .strict, !all.isEmpty {
             throw .unreadablePatch(

@@ -73,12 +73,12 @@ extension Registry {
             let (kind, group) = ObjectRules.qualifiedKind(of: seen.type)
             throw .invalid(
                 GroupKind(group: group, kind: kind), tree.metadata.name,
-                causes: errors.map(\.cause))
+                errors: errors)
         }
         guard operation.write.readsWarnings else { return }
-        for text in ObjectRules.warnings(for: seen, old: seenBefore, subresource: subresource) {
-            operation.warnings.add(text)
+        for warning in ObjectRules.warnings(for: seen, old: seenBefore, subresource: subresource) {
+            operation.warnings.add(warning)
         }
-        for text in hooks?.warnings(about: tree) ?? [] { operation.warnings.add(text) }
+        for warning in hooks?.warnings(about: tree) ?? [] { operation.warnings.add(warning) }
     }
 }

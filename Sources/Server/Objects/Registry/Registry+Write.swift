@@ -126,8 +126,11 @@ extension Registry {
             do throws(ManagedFieldsError) { _ = try ManagedFields(of: request.object, isStored: false) } catch {
                 request.object.managedFields = managedFields
                 operation.warnings.add(
-                    ".metadata.managedFields was in an invalid state after admission; this could be caused by an "
-                        + "outdated mutating admission controller; please fix your requests: \(error.message)")
+                    Diagnostic(
+                        .ignored, field: "metadata.managedFields",
+                        text:
+                            ".metadata.managedFields was in an invalid state after admission; this could be caused by an "
+                            + "outdated mutating admission controller; please fix your requests: \(error.message)"))
             }
         }
         // A webhook or a policy may have changed it.
@@ -153,10 +156,12 @@ extension Registry {
         guard !uids.isEmpty else { return }
         let moment = operation.verb == .patch ? " after mutating admission happens" : ""
         operation.warnings.add(
-            ".metadata.ownerReferences contains duplicate entries\(moment); API server dedups "
-                + "owner references in 1.20+, and may reject such requests as early as 1.24; "
-                + "please fix your requests; duplicate UID(s) observed: "
-                + uids.joined(separator: ", "))
+            Diagnostic(
+                .suspicious, field: "metadata.ownerReferences",
+                text: ".metadata.ownerReferences contains duplicate entries\(moment); API server dedups "
+                    + "owner references in 1.20+, and may reject such requests as early as 1.24; "
+                    + "please fix your requests; duplicate UID(s) observed: "
+                    + uids.joined(separator: ", ")))
     }
 
     private func generatedName(_ prefix: String) -> String {

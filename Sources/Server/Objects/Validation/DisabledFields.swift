@@ -1,5 +1,5 @@
 public import Kubernetes
-internal import Wire
+package import Wire
 
 /// The fields of features that are off. They are removed when an object is written, so that nobody relies on a field
 /// that nothing acts on. An object that has one already keeps it.
@@ -131,6 +131,8 @@ public struct DisabledFields: Sendable {
 
     private let plans: [MessageType: Plan]
     private let uses: [MessageType: ConditionPlan]
+    /// The feature of each row that is off.
+    private let features: [String]
 
     public init(_ features: Features) {
         let rows = (Self.pods + Self.devices + Self.others + Self.groupsOfPods).filter { !features[$0.feature] }
@@ -158,6 +160,7 @@ public struct DisabledFields: Sendable {
             }
         }
         self.plans = plans
+        self.features = rows.map(\.feature)
         uses = OnePassRules.kinds.reduce(into: [:]) { uses, type in
             uses[type] = plans[type].map { ConditionPlan($0.isUsed(in: type), of: type) }
         }
@@ -172,6 +175,34 @@ public struct DisabledFields: Sendable {
         if used.isEmpty { return }
         if let old { used.subtract(plan.rows(in: old)) }
         if !used.isEmpty { plan.remove(used, from: &new) }
+    }
+
+    /// Whether an object of a type can have one of the fields.
+    package func concern(_ type: MessageType) -> Bool { plans[type] != nil }
+
+    /// Returns the fields that a new object would lose, each with its feature gate.
+    package func fields(in message: Message, at path: String = "") -> [(path: String, feature: String)] {
+        guard let plan = plans[message.type], !plan.rows(in: message).isEmpty else { return [] }
+        var found: [(path: String, feature: String)] = []
+        for field in message.type.fields {
+            guard let value = message[field.number] else { continue }
+            let inner = field.isInline ? path : path.isEmpty ? field.name : "\(path).\(field.name)"
+            if let own = plan.own.first(where: { $1.fields.contains(field.number) && $1.isUsed(by: message) }) {
+                found.append((inner, features[own.mark.rawValue.trailingZeroBitCount]))
+            } else {
+                found += fields(below: value, at: inner)
+            }
+        }
+        return found
+    }
+
+    private func fields(below value: Value, at path: String) -> [(path: String, feature: String)] {
+        switch value {
+        case .message(let child): fields(in: child, at: path)
+        case .list(let list): list.enumerated().flatMap { fields(below: $1, at: "\(path)[\($0)]") }
+        case .map(let map): map.entries.flatMap { fields(below: $0.value, at: "\(path)[\($0.key)]") }
+        default: []
+        }
     }
 
     /// Whether a draft of a kind in ``OnePassRules`` may have one of the fields.

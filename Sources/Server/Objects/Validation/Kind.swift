@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 /// The declaration of a kind. A nil subresource is the object itself.
@@ -37,11 +38,11 @@ struct Kind<View: MessageView> {
     var checkStatus: (@Sendable (View, View, inout ErrorCollector) -> Void)?
 
     /// Warnings about a valid object; the old one is nil for a create.
-    var warnings: (@Sendable (View, View?) -> [String])?
+    var warnings: (@Sendable (View, View?) -> [Diagnostic])?
     /// Which objects `warnings` runs for.
     var warnsIf: FieldCondition = .always
     /// Warnings about an updated status.
-    var statusWarnings: (@Sendable (View) -> [String])?
+    var statusWarnings: (@Sendable (View) -> [Diagnostic])?
 }
 
 /// The same functions for untyped messages.

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Kubernetes
 public import Wire
 
@@ -27,7 +28,7 @@ public final class KindRules: Sendable {
     typealias CreateCheck = @Sendable (Message, inout ErrorCollector) -> Void
     typealias UpdateCheck = @Sendable (Message, Message, String?, inout ErrorCollector) -> Void
     typealias StatusCheck = @Sendable (Message, Message, inout ErrorCollector) -> Void
-    typealias Warnings = @Sendable (Message, Message?) -> [String]
+    typealias Warnings = @Sendable (Message, Message?) -> [Diagnostic]
 
     public let traits: Traits
     /// Nil for kinds without a declaration.

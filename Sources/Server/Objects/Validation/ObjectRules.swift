@@ -140,7 +140,7 @@ public enum ObjectRules {
     ///   - subresource: `status`, `scale`, `resize`, ...; nil for the object itself.
     public static func warnings(
         for new: Message, old: Message?, subresource: String? = nil
-    ) -> [String] {
+    ) -> [Diagnostic] {
         let rules = KindRules.of(new.type)
         if subresource == "status" { return rules.statusWarnings?(new, old) ?? [] }
         guard let warnings = rules.warnings, new.meets(rules.warnsIf) else { return [] }

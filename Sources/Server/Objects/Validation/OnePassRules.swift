@@ -1,3 +1,4 @@
+import APIErrors
 internal import Kubernetes
 public import Wire
 
@@ -54,7 +55,7 @@ public final class OnePassRules: Sendable {
     }
 
     /// As ``ObjectRules/warnings(for:old:subresource:)``.
-    public func warnings(about draft: Draft) -> [String] {
+    public func warnings(about draft: Draft) -> [Diagnostic] {
         guard let warnings = rules.warnings, draft.meets(rules.warnsIf) else { return [] }
         return warnings(draft.message, nil)
     }

@@ -3,6 +3,18 @@ public struct AppliedFieldError: Error, Equatable {
     /// `.spec.replicas`, or empty.
     public let path: String
     public let message: String
+    /// The way from the value to the root of the configuration.
+    var steps: [Outline.Step] = []
+
+    /// The path with indices instead of the keys of list items: `spec.ports[1]`.
+    public var field: String { Outline.text(of: steps.reversed()) }
+
+    /// Returns why server-side apply cannot merge a configuration.
+    public static func all(in written: ValueMap, as type: MessageType) -> [AppliedFieldError] {
+        var reader = AppliedFields()
+        _ = reader.read(written, as: type)
+        return reader.errors
+    }
 
     /// All errors, in Kubernetes' words.
     public static func message(_ errors: [AppliedFieldError]) -> String {
@@ -28,6 +40,8 @@ struct AppliedFields {
     private mutating func fields(of object: ValueMap, _ type: MessageType) -> FieldSet {
         var set = FieldSet()
         for entry in object.entries {
+            let known = errors.count
+            defer { if errors.count > known { locate(from: known, below: .key(entry.key)) } }
             if let field = type.path(to: entry.key)?.field {
                 append(entry.value, field.mergeSchema, field.step, field, to: &set)
             } else if let structure = type.structure {
@@ -84,6 +98,8 @@ struct AppliedFields {
             isEmpty = map.isEmpty
         case (.map(let members), .map(let map)):
             for entry in map.entries {
+                let known = errors.count
+                defer { if errors.count > known { locate(from: known, below: .key(entry.key)) } }
                 guard append(entry, members, field, to: &children) else { break }
             }
             children.sort()
@@ -103,6 +119,8 @@ struct AppliedFields {
         guard Budget.spend(steps: 40 * list.count) else { return set }
         var seen: Set<PathElement> = []
         for (index, item) in list.enumerated() {
+            let known = errors.count
+            defer { if errors.count > known { locate(from: known, below: .index(index)) } }
             guard let step = step(of: item, keys, element, "element \(index): ") else { return set }
             if !seen.insert(step).inserted { error("duplicate entries for key \(step)") }
             append(item, element.schema, step, field, isItem: true, to: &set)
@@ -139,6 +157,8 @@ struct AppliedFields {
         if field.isList, !isItem {
             if value.asList == nil { error("expected list, got &{\(value.goText)}") }
             for (index, item) in (value.asList ?? []).enumerated() where field.kind == .message {
+                let known = errors.count
+                defer { if errors.count > known { locate(from: known, below: .index(index)) } }
                 path.append(PathElement(canonical: "i:\(index)"))
                 checkWhole(item, field, isItem: true)
                 path.removeLast()
@@ -167,6 +187,10 @@ struct AppliedFields {
         case (.string, _), (.bytes, _), (.time, _), (.microTime, _), (.duration, _):
             error("expected string, got &value.valueUnstructured{Value:\(value.goText)}")
         }
+    }
+
+    private mutating func locate(from first: Int, below step: Outline.Step) {
+        for index in first..<errors.count { errors[index].steps.append(step) }
     }
 
     /// Records an error at the current path.

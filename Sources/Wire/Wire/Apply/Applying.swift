@@ -33,11 +33,10 @@ public struct AppliedConfiguration: Sendable {
 }
 
 extension AppliedFieldError {
-    /// Converts the decoder's message, `unknown field "spec.selector.x"`; nil if it is not an error here.
-    fileprivate init?(unknownField issue: String) {
-        let prefix = "unknown field \""
-        guard issue.hasPrefix(prefix) else { return nil }
-        self.init(path: "." + issue.dropFirst(prefix.count).dropLast(), message: "field not declared in schema")
+    /// Nil for other issues, which are not errors here.
+    fileprivate init?(unknownField issue: DecodingIssue) {
+        guard case .unknownField(let field) = issue else { return nil }
+        self.init(path: "." + field, message: "field not declared in schema")
     }
 }
 

@@ -144,7 +144,7 @@ extension Field {
 
 extension MessageType {
     /// The field with a JSON name, and the inlined messages that contain it, outermost first.
-    func path(to name: String) -> (via: [Field], field: Field)? {
+    package func path(to name: String) -> (via: [Field], field: Field)? {
         if let field = field(name), !field.isInline { return ([], field) }
         for outer in fields where outer.isInline {
             if let (via, field) = outer.type?.path(to: name) { return ([outer] + via, field) }

@@ -6,6 +6,14 @@ public struct MalformedField: Equatable, Sendable {
     public let value: String
     /// In Kubernetes' words.
     public let message: String
+    /// Nil if the schema does not say.
+    public let expected: Expectation?
+
+    /// What the schema has in the place of the value.
+    public enum Expectation: Equatable, Sendable {
+        case list, map
+        case value(FieldKind)
+    }
 
     /// Each field costs one pass over the object.
     private static let countMax = 20
@@ -13,7 +21,9 @@ public struct MalformedField: Equatable, Sendable {
     /// Decodes an object, and continues after each malformed field as if it were null.
     ///
     /// - Returns: The malformed fields, and the issues of strict validation in the rest of the object.
-    public static func all(in json: [UInt8], as type: MessageType) -> (fields: [MalformedField], issues: [String]) {
+    public static func all(in json: [UInt8], as type: MessageType) -> (
+        fields: [MalformedField], issues: [DecodingIssue]
+    ) {
         var json = json
         var fields: [MalformedField] = []
         while fields.count < countMax {
@@ -25,15 +35,25 @@ public struct MalformedField: Equatable, Sendable {
                 else { break }
                 let value = String(decoding: json[range], as: UTF8.self)
                 guard value != "null" else { break }
-                fields.append(MalformedField(path: path, value: value, message: message))
+                fields.append(
+                    MalformedField(
+                        path: Outline.text(of: path), value: value, message: message,
+                        expected: expectation(at: path[...], in: type)))
                 json.replaceSubrange(range, with: "null".utf8)
             }
         }
         return (fields, [])
     }
 
+    private static func expectation(at path: ArraySlice<Outline.Step>, in type: MessageType) -> Expectation? {
+        guard case .key(let name)? = path.first, let field = type.path(to: name)?.field else { return nil }
+        var rest = path.dropFirst()
+        if field.isList || field.isMap, rest.popFirst() == nil { return field.isList ? .list : .map }
+        return rest.isEmpty ? .value(field.kind) : field.type.flatMap { expectation(at: rest, in: $0) }
+    }
+
     /// Returns the innermost value that begins at, contains or ends at an offset; nil if that is the whole text.
-    private static func value(at offset: Int, in json: [UInt8]) -> (path: String, range: Range<Int>)? {
+    private static func value(at offset: Int, in json: [UInt8]) -> (path: [Outline.Step], range: Range<Int>)? {
         var outline: Outline
         do throws(JSONError) { outline = try Outline(json: json, firstLine: 1) } catch { return nil }
         var path: [Outline.Step] = []
@@ -50,7 +70,7 @@ public struct MalformedField: Equatable, Sendable {
                 found = range
                 continue descent
             }
-            return found.map { (Outline.text(of: path), $0) }
+            return found.map { (path, $0) }
         }
     }
 }

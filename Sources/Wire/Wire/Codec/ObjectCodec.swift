@@ -4,8 +4,8 @@ public struct DecodedObject: Sendable {
     /// From the body, or the default.
     public var apiVersion: String
     public var kind: String
-    /// Errors of strict validation, in order and in Kubernetes' words: `unknown field "dta"`.
-    public var issues: [String]
+    /// Errors of strict validation, in order.
+    public var issues: [DecodingIssue]
     /// Whether a JSON or YAML body has its own kind and apiVersion.
     public var names: (kind: Bool, apiVersion: Bool) = (true, true)
 }
@@ -253,7 +253,7 @@ extension ObjectCodec {
         var decoded = try document.json.withRawSpan { (json) throws(DecodeError) in
             try decodeJSON(json, expected)
         }
-        if let issue = document.issue { decoded.issues.insert(issue, at: 0) }
+        if !document.repeated.isEmpty { decoded.issues.insert(.duplicateKeys(document.repeated), at: 0) }
         return decoded
     }
 

@@ -40,7 +40,7 @@ public struct Outline: Sendable {
         return found
     }
 
-    enum Step {
+    enum Step: Equatable {
         case key(String)
         case index(Int)
     }

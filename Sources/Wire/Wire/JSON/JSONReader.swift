@@ -3,7 +3,7 @@ import Encodings
 /// Reads JSON into a tree, by the schema and as strictly as kube-apiserver.
 ///
 /// Names are case-sensitive, and `null` means absent. Unknown and duplicate fields are not errors: they are collected
-/// as ``issues``, in order and in Kubernetes' words, so that the caller can reject them, warn or ignore them. The
+/// as ``issues``, in order, so that the caller can reject them, warn or ignore them. The
 /// last of duplicate fields applies, but messages and maps are merged.
 struct JSONReader {
     /// The current path in the object.
@@ -17,7 +17,7 @@ struct JSONReader {
     /// The decoded object, and its top-level apiVersion and kind; empty if absent.
     struct Result {
         var message: Message
-        var issues: [String]
+        var issues: [DecodingIssue]
         var apiVersion: String
         var kind: String
     }
@@ -25,7 +25,7 @@ struct JSONReader {
     private var syntax: JSONSyntax
     private var apiVersion = ""
     private var kind = ""
-    private(set) var issues: [String] = []
+    private(set) var issues: [DecodingIssue] = []
     private var notesLeft = 10 * InputLimits.issuesMax
     private var returnsLeft = InputLimits.returnsMax
     private var steps: [Step] = []
@@ -100,7 +100,7 @@ struct JSONReader {
         repeat {
             let key = try syntax.key()
             guard let index = find(key, names) else {
-                recordIssue("unknown field", .key(key))
+                recordIssue(DecodingIssue.unknownField, .key(key))
                 try syntax.skipValue()
                 continue
             }
@@ -130,8 +130,8 @@ struct JSONReader {
             }
         } while try syntax.nextMember()
         var content = ValueMap()
-        for index in content.add(members) { recordIssue("duplicate field", .key(keys[index])) }
-        for path in repeated { recordIssue("duplicate field", at: path) }
+        for index in content.add(members) { recordIssue(DecodingIssue.duplicateField, .key(keys[index])) }
+        for path in repeated { recordIssue(DecodingIssue.duplicateField, at: path) }
         message.content = content
     }
 
@@ -142,7 +142,7 @@ struct JSONReader {
             throw .mismatch("too many repeated fields", offset: key.lowerBound)
         }
         returnsLeft -= 1
-        recordIssue("duplicate field", .key(key))
+        recordIssue(DecodingIssue.duplicateField, .key(key))
     }
 
     private func find(_ key: Range<Int>, _ names: JSONNames) -> Int? {
@@ -244,7 +244,7 @@ struct JSONReader {
             steps.removeLast()
             keys.append(key)
         } while try syntax.nextMember()
-        for index in map.add(entries) { recordIssue("duplicate field", .key(keys[index])) }
+        for index in map.add(entries) { recordIssue(DecodingIssue.duplicateField, .key(keys[index])) }
     }
 
     private mutating func element(_ field: Field) throws(JSONError) -> Value {
@@ -418,15 +418,15 @@ extension JSONReader {
 
 /// Error messages.
 extension JSONReader {
-    private mutating func recordIssue(_ what: String, _ last: Step) {
+    private mutating func recordIssue(_ what: (String) -> DecodingIssue, _ last: Step) {
         guard issues.count < InputLimits.issuesMax, notesLeft > 0 else { return }
         recordIssue(what, at: path(last))
     }
 
-    private mutating func recordIssue(_ what: String, at path: String) {
+    private mutating func recordIssue(_ what: (String) -> DecodingIssue, at path: String) {
         guard issues.count < InputLimits.issuesMax, notesLeft > 0 else { return }
         notesLeft -= 1
-        let issue = "\(what) \"\(path)\""
+        let issue = what(path)
         guard !issues.contains(issue) else { return }
         issues.append(issue)
     }

@@ -158,7 +158,7 @@ extension ObjectPatch {
             let read = try bytes.withRawSpan { (span) throws(JSONError) in
                 try JSONReader.read(span, as: type)
             }
-            return PatchedObject(object: read.message, issues: read.issues, text: shown)
+            return PatchedObject(object: read.message, issues: read.issues.map(\.text), text: shown)
         } catch {
             throw .unreadable(shown: shown(), reason: "\(error)")
         }

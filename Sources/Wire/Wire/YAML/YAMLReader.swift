@@ -8,11 +8,7 @@ public struct YAMLAsJSON: Sendable {
     public var repeated: [String]
 
     /// The strict validation error for duplicate keys.
-    public var issue: String? {
-        repeated.isEmpty
-            ? nil
-            : "yaml: unmarshal errors:\n" + repeated.map { "  \($0)" }.joined(separator: "\n")
-    }
+    public var issue: String? { repeated.isEmpty ? nil : DecodingIssue.duplicateKeys(repeated).text }
 
     /// Reads the first document; an empty file is `null`.
     ///

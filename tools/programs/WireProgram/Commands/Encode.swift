@@ -54,7 +54,7 @@ struct Encode: ParsableCommand {
                 .data, "\(manifest.origin.documentPlace): \(error.explanation)\(malformedField(in: manifest))")
         }
         let duplicates: [String] = manifest.duplicateIssues
-        try report(duplicates + read.issues.filter { !duplicates.contains($0) }, of: manifest)
+        try report(duplicates + read.issues.map(\.text).filter { !duplicates.contains($0) }, of: manifest)
         return ObjectCodec.encode(read.object, .protobuf, apiVersion: read.apiVersion)
     }
 

@@ -19,14 +19,22 @@ public struct AdmissionExpression: Sendable {
     }
 
     /// Why an expression has no value, with Kubernetes' message.
-    public struct Failure: Error {
+    public struct Failure: Error, Equatable {
+        public enum Cause: Sendable { case compilation, budget, evaluation }
+
         public let message: String
+        public let cause: Cause
         /// Whether the budget is exhausted, so that further expressions are not evaluated.
-        public let isOverBudget: Bool
+        public var isOverBudget: Bool { cause == .budget }
+
+        public init(message: String, cause: Cause) {
+            self.message = message
+            self.cause = cause
+        }
 
         static let overBudget = Failure(
             message: "validation failed due to running out of cost budget, no further validation rules will be run",
-            isOverBudget: true)
+            cause: .budget)
     }
 
     /// Maximum cost units of all validations of a policy for one request.
@@ -63,10 +71,13 @@ public struct AdmissionExpression: Sendable {
 
     var depth: Int { program?.depth ?? 1 }
 
+    /// Returns the longest chain of fields that the expression selects from a variable; empty if there is none.
+    public func longestSelection(from variable: String) -> [String] { program?.longestSelection(from: variable) ?? [] }
+
     /// - Parameter budget: The cost is subtracted from it.
     public func value(_ input: ExpressionInput, budget: inout Int) throws(Failure) -> CELValue {
         guard let program else {
-            throw Failure(message: "compilation error: \(compilationError ?? "")", isOverBudget: false)
+            throw Failure(message: "compilation error: \(compilationError ?? "")", cause: .compilation)
         }
         var cost = 0
         let result: Result<CELValue, EvaluationError>
@@ -77,7 +88,7 @@ public struct AdmissionExpression: Sendable {
         guard cost <= budget else { throw .overBudget }
         budget -= cost
         do throws(EvaluationError) { return try result.get() } catch {
-            throw Failure(message: "expression '\(source)' resulted in error: \(error)", isOverBudget: false)
+            throw Failure(message: "expression '\(source)' resulted in error: \(error)", cause: .evaluation)
         }
     }
 

@@ -8,7 +8,7 @@ enum CapabilityChecks {
     ]
 
     static let baseline: SecurityCheck.Run = { pod in
-        additions(pod, except: harmless).map { Violation("non-default capabilities", $0) }
+        additions(pod, except: harmless).map { Violation("non-default capabilities", $0.detail, at: $0.place) }
     }
 
     static let restricted: SecurityCheck.Run = { pod in
@@ -17,17 +17,26 @@ enum CapabilityChecks {
         if !keeping.isEmpty {
             details.append(#"\#(keeping.asContainers) must set securityContext.capabilities.drop=["ALL"]"#)
         }
-        if let added = additions(pod, except: ["NET_BIND_SERVICE"]) { details.append(added) }
-        return details.isEmpty ? nil : Violation("unrestricted capabilities", details.joined(separator: "; "))
+        var place: Violation.Place = .container(keeping.first, "securityContext.capabilities.drop")
+        if let added = additions(pod, except: ["NET_BIND_SERVICE"]) {
+            details.append(added.detail)
+            if keeping.isEmpty { place = added.place }
+        }
+        return details.isEmpty
+            ? nil : Violation("unrestricted capabilities", details.joined(separator: "; "), at: place)
     }
 
-    private static func additions(_ pod: CheckedPod, except allowed: Set<String>) -> String? {
+    private static func additions(_ pod: CheckedPod, except allowed: Set<String>) -> (
+        detail: String, place: Violation.Place
+    )? {
         let added = { (container: CheckedContainer) in
             (container.context?.capabilities?.add ?? []).filter { !allowed.contains($0) }
         }
         let bad = pod.names { !added($0).isEmpty }
         if bad.isEmpty { return nil }
-        return "\(bad.asContainers) must not include \(pod.containers.flatMap(added).distinct.inQuotes) "
+        let detail =
+            "\(bad.asContainers) must not include \(pod.containers.flatMap(added).distinct.inQuotes) "
             + "in securityContext.capabilities.add"
+        return (detail, .container(bad.first, "securityContext.capabilities.add"))
     }
 }

@@ -5,7 +5,9 @@ enum PrivilegeChecks {
     static let privileged: SecurityCheck.Run = { pod in
         let bad = pod.names { $0.context?.privileged == true }
         if bad.isEmpty { return nil }
-        return Violation("privileged", "\(bad.asContainers) must not set securityContext.privileged=true")
+        return Violation(
+            "privileged", "\(bad.asContainers) must not set securityContext.privileged=true",
+            at: .container(bad.first, "securityContext.privileged"))
     }
 
     static let escalation: SecurityCheck.Run = { pod in
@@ -13,7 +15,8 @@ enum PrivilegeChecks {
         if bad.isEmpty { return nil }
         return Violation(
             "allowPrivilegeEscalation != false",
-            "\(bad.asContainers) must set securityContext.allowPrivilegeEscalation=false")
+            "\(bad.asContainers) must set securityContext.allowPrivilegeEscalation=false",
+            at: .container(bad.first, "securityContext.allowPrivilegeEscalation"))
     }
 
     static let procMount: SecurityCheck.Run = { pod in
@@ -25,6 +28,7 @@ enum PrivilegeChecks {
         return Violation(
             "procMount",
             "\(bad.asContainers) must not set securityContext.procMount to "
-                + pod.containers.compactMap(mount).distinct.inQuotes)
+                + pod.containers.compactMap(mount).distinct.inQuotes,
+            at: .container(bad.first, "securityContext.procMount"))
     }
 }

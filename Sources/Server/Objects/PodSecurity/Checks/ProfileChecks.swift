@@ -24,7 +24,9 @@ enum ProfileChecks {
         let values = types.filter { !isRestrictive($0) }.distinct + annotations
         return Violation(
             "forbidden AppArmor \(values.count == 1 ? "profile" : "profiles")",
-            "\(all.joined(separator: " and ")) must not set AppArmor profile type to \(values.inQuotes)")
+            "\(all.joined(separator: " and ")) must not set AppArmor profile type to \(values.inQuotes)",
+            at: annotations.isEmpty
+                ? .container(containers.first, "securityContext.appArmorProfile.type") : .annotations)
     }
 
     // MARK: Seccomp
@@ -39,7 +41,8 @@ enum ProfileChecks {
         if bad.isEmpty { return nil }
         return Violation(
             "seccompProfile",
-            "forbidden \(bad.count == 1 ? "annotation" : "annotations") \(bad.joined(separator: ", "))")
+            "forbidden \(bad.count == 1 ? "annotation" : "annotations") \(bad.joined(separator: ", "))",
+            at: .annotations)
     }
 
     static let seccompIfSet: SecurityCheck.Run = { pod in
@@ -50,7 +53,8 @@ enum ProfileChecks {
         return Violation(
             "seccompProfile",
             "\(setters) must not set securityContext.seccompProfile.type to "
-                + types.filter { !isRestrictive($0) }.distinct.inQuotes)
+                + types.filter { !isRestrictive($0) }.distinct.inQuotes,
+            at: .container(bad.first, "securityContext.seccompProfile.type"))
     }
 
     static let seccomp: SecurityCheck.Run = { pod in
@@ -61,6 +65,7 @@ enum ProfileChecks {
         return Violation(
             "seccompProfile",
             "pod or \(silent.asContainers) must set securityContext.seccompProfile.type to "
-                + #""RuntimeDefault" or "Localhost""#)
+                + #""RuntimeDefault" or "Localhost""#,
+            at: .container(silent.first, "securityContext.seccompProfile.type"))
     }
 }

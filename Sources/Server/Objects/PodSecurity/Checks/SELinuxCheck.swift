@@ -19,7 +19,8 @@ enum SELinuxCheck {
             if all.contains(where: { !$0.role.isEmpty }) { problems.append("role may not be set") }
             return Violation(
                 "seLinuxOptions",
-                "\(setters) set forbidden securityContext.seLinuxOptions: \(problems.joined(separator: "; "))")
+                "\(setters) set forbidden securityContext.seLinuxOptions: \(problems.joined(separator: "; "))",
+                at: .container(bad.first, "securityContext.seLinuxOptions"))
         }
     }
 

@@ -16,7 +16,9 @@ enum SysctlCheck {
         { pod in
             let names = (pod.spec.securityContext?.sysctls ?? []).map(\.name)
             let bad = names.filter { (allowed[$0] ?? .max) > minor }
-            return bad.isEmpty ? nil : Violation("forbidden sysctls", bad.joined(separator: ", "))
+            return bad.isEmpty
+                ? nil
+                : Violation("forbidden sysctls", bad.joined(separator: ", "), at: .spec("securityContext.sysctls"))
         }
     }
 }

@@ -10,7 +10,7 @@ enum VolumeChecks {
 
     static let hostPaths: SecurityCheck.Run = { pod in
         let bad = pod.spec.volumes.filter { $0.volumeSource.hostPath != nil }.map(\.name)
-        return bad.isEmpty ? nil : Violation("hostPath volumes", named(bad))
+        return bad.isEmpty ? nil : Violation("hostPath volumes", named(bad), at: .volume(bad[0]))
     }
 
     static let restricted: SecurityCheck.Run = { pod in
@@ -21,7 +21,7 @@ enum VolumeChecks {
         return Violation(
             "restricted volume types",
             "\(named(bad.map(\.0))) \(bad.count == 1 ? "uses" : "use") "
-                + "restricted volume \(types.count == 1 ? "type" : "types") \(types.inQuotes)")
+                + "restricted volume \(types.count == 1 ? "type" : "types") \(types.inQuotes)", at: .volume(bad[0].0))
     }
 
     private static func named(_ volumes: [String]) -> String {

@@ -3,26 +3,39 @@ import Validation
 import Wire
 
 extension CoreV1.LimitRangeItem {
-    /// Returns how a pod violates this item of a limit range, with Kubernetes' messages.
-    func violations(by pod: CoreV1.Pod) -> [String] {
+    /// Kubernetes' message, and the path of the resources that it is about.
+    typealias Violation = (field: String, text: String)
+
+    /// Returns how a pod violates this item of a limit range.
+    func violations(by pod: CoreV1.Pod) -> [Violation] {
         switch type {
         case "Container":
-            (pod.spec.containers + pod.spec.initContainers).flatMap { container in
-                violations(container.resources.requests, container.resources.limits)
-            }
+            violations(pod.spec.containers, at: "containers")
+                + violations(pod.spec.initContainers, at: "initContainers")
         case "Pod":
-            violations(
-                PodAdmission.total(of: pod.spec, \.requests), PodAdmission.total(of: pod.spec, \.limits))
+            violations(PodAdmission.total(of: pod.spec, \.requests), PodAdmission.total(of: pod.spec, \.limits)).map {
+                ("spec.containers", $0)
+            }
         default: []
         }
     }
 
     /// Returns the violations of a claim. Only its requests are checked.
-    func violations(by claim: CoreV1.PersistentVolumeClaim) -> [String] {
+    func violations(by claim: CoreV1.PersistentVolumeClaim) -> [Violation] {
         guard type == "PersistentVolumeClaim" else { return [] }
         let requests = claim.spec.resources.requests
-        return min.inOrder.compactMap { Bounds($0, type, request: requests[$0.key]).belowMinimum }
+        let texts: [String] =
+            min.inOrder.compactMap { Bounds($0, type, request: requests[$0.key]).belowMinimum }
             + max.inOrder.compactMap { Bounds($0, type, request: requests[$0.key]).requestAboveMaximum }
+        return texts.map { ("spec.resources.requests", $0) }
+    }
+
+    private func violations(_ containers: [CoreV1.Container], at list: String) -> [Violation] {
+        containers.enumerated().flatMap { index, container -> [Violation] in
+            violations(container.resources.requests, container.resources.limits).map {
+                ("spec.\(list)[\(index)].resources", $0)
+            }
+        }
     }
 
     private func violations(_ requests: [String: Quantity], _ limits: [String: Quantity]) -> [String] {

@@ -24,7 +24,7 @@ struct LimitRanger: MutatingPlugin {
 
     func validate(_ request: AdmissionRequest) throws(APIError) {
         for range in ranges(for: request) {
-            var violations: [String] = []
+            var violations: [CoreV1.LimitRangeItem.Violation] = []
             for item in range.spec.limits {
                 try Budget.chargeRequest(steps: 10)
                 if let pod = CoreV1.Pod(request.object) {
@@ -33,7 +33,12 @@ struct LimitRanger: MutatingPlugin {
                     violations += item.violations(by: claim)
                 }
             }
-            guard violations.isEmpty else { throw request.refusal(Self.message(violations)) }
+            if violations.isEmpty { continue }
+            var error = request.refusal(Self.message(violations.map(\.text)))
+            error.diagnostics = violations.prefix(InputLimits.issuesMax).map {
+                Diagnostic(.limitRange(name: range.metadata.name), field: $0.field, text: $0.text)
+            }
+            throw error
         }
     }
 

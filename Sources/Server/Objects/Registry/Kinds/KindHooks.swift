@@ -19,7 +19,7 @@ protocol KindHooks: Sendable {
     ) throws(APIError) -> [FieldError]
 
     /// Returns warnings about a valid object, to follow the warnings of the kind's rules.
-    func warnings(about object: Message) -> [String]
+    func warnings(about object: Message) -> [Diagnostic]
 
     /// Gives an object values that no other object may have, just before it is stored.
     func reserve(
@@ -76,7 +76,7 @@ extension KindHooks {
         in object: Message, replacing old: Message?, _ operation: Operation, _ registry: Registry
     ) throws(APIError) -> [FieldError] { [] }
 
-    func warnings(about object: Message) -> [String] { [] }
+    func warnings(about object: Message) -> [Diagnostic] { [] }
 
     func reserve(
         for object: inout Message, replacing old: Message?, _ operation: Operation, _ registry: Registry

@@ -21,7 +21,7 @@ package struct ResourceCatalog: Sendable {
     /// The built-in parts of the API that are switched on.
     package private(set) var optionalAPIs = OptionalAPIs()
     /// The fields that are not stored, because their features are off.
-    private(set) var disabledFields = DisabledFields.standard
+    package private(set) var disabledFields = DisabledFields.standard
     /// Changes when the served resources change.
     package private(set) var generation = 0
 
@@ -41,7 +41,7 @@ package struct ResourceCatalog: Sendable {
             return builtIn(resource.name) { $0.apiVersion == apiVersion }
         }
         guard !custom.isEmpty, !BuiltIn.apiVersions.contains(apiVersion) else { return nil }
-        for entry in custom.values {
+        for entry in custom.values where !name.isEmpty || entry.kind.storage.kind == kind {
             let found = entry.definitions.first { definition in
                 definition.type.apiVersion == apiVersion
                     && (name.isEmpty ? definition.type.kind == kind : definition.resource.name == name)

@@ -8,7 +8,7 @@ import Wire
 package final class ServedResources: Sendable {
     private let catalog: Mutex<ResourceCatalog>
 
-    init(_ optionalAPIs: OptionalAPIs = OptionalAPIs(), showsMetrics: Bool = true) {
+    package init(_ optionalAPIs: OptionalAPIs = OptionalAPIs(), showsMetrics: Bool = true) {
         var first = ResourceCatalog()
         first.setOptionalAPIs(optionalAPIs)
         first.showsMetrics = showsMetrics
@@ -44,6 +44,11 @@ package final class ServedResources: Sendable {
             if let undecryptable { throw undecryptable }
             next = hasMore ? KeyRange(from: last + [0], to: range.end) : nil
         }
+    }
+
+    /// Serves the kind of a definition that is not stored. Its status must have accepted names.
+    package func serve(_ definition: ApiextensionsV1.CustomResourceDefinition) {
+        _ = setDefinition(ObjectCodec.bytes(definition.tree), name: definition.metadata.name)
     }
 
     /// Updates a definition. Called on the store's thread in the order of the changes, so that the definition is

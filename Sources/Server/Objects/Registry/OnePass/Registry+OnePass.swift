@@ -9,7 +9,7 @@ extension Registry {
     /// A new object after all steps before validating admission.
     private struct Completed {
         let object: Message
-        let warnings: [String]
+        let warnings: [Diagnostic]
         let isNameGenerated: Bool
         /// The object as it was sent; nil if the request is not audited.
         let sent: Message?
@@ -36,7 +36,7 @@ extension Registry {
         #endif
         onePassCount.increment()
         if let sent = completed.sent { operation.audit?.record(request: sent) }
-        for text in completed.warnings { operation.warnings.add(text) }
+        for warning in completed.warnings { operation.warnings.add(warning) }
         let admitted: AdmissionRequest = admissionRequest(completed.object, replacing: nil, operation)
         admitted.recordPhase(isMutating: true, isRejected: false, taking: completed.admission)
         try await Admission.validate(admitted)
@@ -103,7 +103,7 @@ extension Registry {
                 problem = error
             }
             let warnings: Warnings = Warnings()
-            for text in completed.warnings { warnings.add(text) }
+            for warning in completed.warnings { warnings.add(warning) }
             if expected == ObjectCodec.bytes(completed.object), operation.warnings.all == warnings.all { return }
             guard await isUnchanged(since: generation) else { return }
             func json(_ bytes: [UInt8]) -> String {

@@ -6,10 +6,10 @@ import Wire
 extension Message {
     /// Removes fields that the schema of a custom kind does not have.
     ///
-    /// - Returns: The errors of strict validation, with Kubernetes' messages; empty unless `areReported`.
-    mutating func removeUnknownFields(areReported: Bool) throws(SchemaError) -> [String] {
+    /// - Returns: The errors of strict validation; empty unless `areReported`.
+    mutating func removeUnknownFields(areReported: Bool) throws(SchemaError) -> [DecodingIssue] {
         guard let structure = type.structure else { return [] }
-        return try structure.coerce(&content, reportsUnknown: areReported).map { "unknown field \"\($0)\"" }
+        return try structure.coerce(&content, reportsUnknown: areReported).map(DecodingIssue.unknownField)
     }
 
     /// Removes fields that the schema of a custom kind does not have.
@@ -59,12 +59,12 @@ package enum Decoding {
         guard !decoded.issues.isEmpty else { return decoded.object }
         switch validation {
         case .ignore: break
-        case .warn: for issue in decoded.issues { warnings?.add(issue) }
+        case .warn: for warning in decoded.issues.flatMap(Diagnostic.all) { warnings?.add(warning) }
         case .strict:
             throw cannotHandle(
                 decoded.kind, as: type,
                 because:
-                    "strict decoding error: \(decoded.issues.joined(separator: ", "))")
+                    "strict decoding error: \(decoded.issues.map(\.text).joined(separator: ", "))")
         }
         return decoded.object
     }

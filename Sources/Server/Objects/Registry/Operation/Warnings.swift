@@ -1,3 +1,4 @@
+import APIErrors
 import Synchronization
 
 /// Warnings about a request that is accepted; they become Warning headers of the response.
@@ -6,25 +7,30 @@ public final class Warnings: Sendable {
     private static let countMax = 100
     private static let charactersMax = 4096
     private static let charactersOfEachMax = 256
-    private let texts = Mutex<[String]>([])
+    private let added = Mutex<(texts: [String], diagnostics: [Diagnostic])>(([], []))
+    private let keepsDiagnostics: Bool
 
-    public init() {}
+    /// - Parameter keepsDiagnostics: Whether to collect ``diagnostics``, which a response does not need.
+    public init(keepsDiagnostics: Bool = false) { self.keepsDiagnostics = keepsDiagnostics }
 
-    /// Adds a warning, unless it is there already. Each problem of a YAML document becomes a
-    /// warning of its own.
-    public func add(_ text: String) {
-        let yaml = "yaml: unmarshal errors:\n"
-        let lines =
-            text.hasPrefix(yaml)
-            ? text.dropFirst(yaml.count).split(separator: "\n").map { String(trimmed($0)) } : [text]
-        texts.withLock { texts in
-            for line in lines where texts.count < Self.countMax && !texts.contains(line) {
-                texts.append(String(line.prefix(Self.charactersMax)))
-            }
+    /// Adds a warning that is not about a field.
+    public func add(_ text: String) { add(text, for: [Diagnostic(.suspicious, field: "", text: text)]) }
+
+    public func add(_ warning: Diagnostic) { add(warning.text, for: [warning]) }
+
+    /// Adds a warning, unless it is there already.
+    func add(_ text: String, for reasons: @autoclosure () -> [Diagnostic]) {
+        let kept = keepsDiagnostics ? reasons() : []
+        added.withLock { added in
+            guard added.texts.count < Self.countMax, !added.texts.contains(text) else { return }
+            added.texts.append(String(text.prefix(Self.charactersMax)))
+            added.diagnostics += kept
         }
     }
 
-    public var all: [String] { texts.withLock { $0 } }
+    public var all: [String] { added.withLock { $0.texts } }
+
+    package var diagnostics: [Diagnostic] { added.withLock { $0.diagnostics } }
 
     /// The warnings as they are sent. If together they are longer than ``charactersMax``, each is
     /// truncated, as in Kubernetes.

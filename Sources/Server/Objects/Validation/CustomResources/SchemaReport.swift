@@ -90,19 +90,19 @@ struct SchemaReport {
     }
 
     mutating func notSupported(_ value: Value, _ supported: [Value]) {
-        let texts = supported.map { value in
-            if case .string(let text) = value { return text.goQuoted }
-            return value.jsonText.goQuoted
-        }
-        errors.append(
-            FieldError(
-                .notSupported, field: field(), value: JSONValue(value),
-                detail: "supported values: \(texts.joined(separator: ", "))"))
+        let texts: [String] = supported.map { if case .string(let text) = $0 { text } else { $0.jsonText } }
+        var error = FieldError(
+            .notSupported, field: field(), value: JSONValue(value),
+            detail: "supported values: \(texts.map(\.goQuoted).joined(separator: ", "))")
+        error.hints.supportedValues = texts
+        errors.append(error)
     }
 
     /// Adds an error that Kubernetes reports without a field.
     mutating func unplaced(_ words: String) {
-        errors.append(FieldError(.invalid, field: base ?? "<nil>", value: "", detail: words))
+        var error = FieldError(.invalid, field: base ?? "<nil>", value: "", detail: words)
+        if !steps.isEmpty { error.hints.path = field() }
+        errors.append(error)
     }
 }
 

@@ -20,9 +20,11 @@ extension ErrorCollector {
     /// Checks an IP address. Refuses forms that other programs could parse differently.
     mutating func address(_ field: String?, _ text: String) {
         if let address = IPAddress(text, allowsMapped: true) {
-            if address.mappedIPv4 != nil { invalid(field, text, "must not be an IPv4-mapped IPv6 address") }
+            if address.mappedIPv4 != nil {
+                with(.strictAddresses) { $0.invalid(field, text, "must not be an IPv4-mapped IPv6 address") }
+            }
         } else if IPAddress(text.withoutLeadingZeros, allowsMapped: true) != nil {
-            invalid(field, text, "must not have leading 0s")
+            with(.strictAddresses) { $0.invalid(field, text, "must not have leading 0s") }
         } else {
             invalid(field, text, "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)")
         }
@@ -32,12 +34,12 @@ extension ErrorCollector {
     mutating func addressBlock(_ field: String?, _ text: String) {
         if let block = AddressRange(text, isLenient: true), text.hasSuffix("/\(block.prefixLength)") {
             if block.address.mappedIPv4 != nil {
-                invalid(field, text, "must not have an IPv4-mapped IPv6 address")
+                with(.strictAddresses) { $0.invalid(field, text, "must not have an IPv4-mapped IPv6 address") }
             } else if block.masked != block {
-                invalid(field, text, "must not have bits set beyond the prefix length")
+                with(.strictAddresses) { $0.invalid(field, text, "must not have bits set beyond the prefix length") }
             }
         } else if AddressRange(text.withoutLeadingZeros, isLenient: true) != nil {
-            invalid(field, text, "must not have leading 0s in IP or prefix length")
+            with(.strictAddresses) { $0.invalid(field, text, "must not have leading 0s in IP or prefix length") }
         } else {
             invalid(field, text, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")
         }

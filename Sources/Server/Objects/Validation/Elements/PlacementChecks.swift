@@ -184,6 +184,13 @@ enum PlacementChecks {
                     "operator", toleration.value,
                     "value must be empty when `operator` is 'Exists'")
             }
+        case "Lt", "Gt":
+            errors.without(.comparingTolerations) {
+                $0.notSupported("operator", toleration.operator, ["Equal", "Exists"])
+            }
+            if errors.isOn(.comparingTolerations), Int64(toleration.value)?.description != toleration.value {
+                errors.invalid("value", toleration.value, "must be a valid decimal integer in canonical form")
+            }
         default: errors.notSupported("operator", toleration.operator, ["Equal", "Exists"])
         }
         if !toleration.effect.isEmpty { errors.oneOf(taintEffects, "effect", toleration.effect) }

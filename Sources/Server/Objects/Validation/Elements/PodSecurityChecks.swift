@@ -13,8 +13,7 @@ enum PodSecurityChecks {
             .oneOf("fsGroupChangePolicy", "Always", "OnRootMismatch"),
             .each("seccompProfile", "windowsOptions", "appArmorProfile"),
             .oneOf("supplementalGroupsPolicy", "Merge", "Strict"),
-            // MountOption needs the feature gate SELinuxMount, which is off.
-            .oneOf("seLinuxChangePolicy", "Recursive")),
+            .when(.isSet("seLinuxChangePolicy"), .rule(changePolicy))),
         checks(
             CoreV1.SecurityContext.self, .within("runAsUser", ids), .within("runAsGroup", ids),
             .oneOf("procMount", "Default", "Unmasked"), .when(.equals("procMount", "Unmasked"), .rule(procMount)),
@@ -25,6 +24,12 @@ enum PodSecurityChecks {
     ]
 
     private static let ids = 0...Int(Int32.max)
+
+    @Sendable private static func changePolicy(_ context: CoreV1.PodSecurityContext, _ errors: inout ErrorCollector) {
+        guard let policy = context.seLinuxChangePolicy else { return }
+        guard policy == "MountOption" else { return errors.oneOf(["Recursive"], "seLinuxChangePolicy", policy) }
+        errors.without(.seLinuxMount) { $0.notSupported("seLinuxChangePolicy", policy, ["Recursive"]) }
+    }
 
     @Sendable private static func procMount(
         _ context: CoreV1.SecurityContext, _ errors: inout ErrorCollector
@@ -109,10 +114,8 @@ enum PodSecurityChecks {
         }
         guard !errors.pod.hasHostUsers else { return }
         let detail = "when `hostUsers` is false"
-        for (name, isShared) in [
-            ("hostNetwork", spec.hostNetwork), ("HostPID", spec.hostPID),
-            ("HostIPC", spec.hostIPC),
-        ] where isShared {
+        if spec.hostNetwork { errors.without(.hostNetworkInUserNamespace) { $0.forbidden("hostNetwork", detail) } }
+        for (name, isShared) in [("HostPID", spec.hostPID), ("HostIPC", spec.hostIPC)] where isShared {
             errors.forbidden(name, detail)
         }
         errors.eachContainer(of: spec, where: ContainerField.volumeDevices) { errors, _ in

@@ -191,14 +191,10 @@ enum ResourceChecks {
             return
         }
         let order = order(request, limit)
-        if isExact, order != 0 {
-            errors.invalid(
-                "requests", request.text,
-                "must be equal to \(name) limit of \(limit.text)")
-        } else if order > 0 {
-            errors.invalid(
-                "requests", request.text,
-                "must be less than or equal to \(name) limit of \(limit.text)")
+        guard isExact ? order != 0 : order > 0 else { return }
+        let relation = isExact ? "equal to" : "less than or equal to"
+        errors.about("requests[\(name)]") {
+            $0.invalid("requests", request.text, "must be \(relation) \(name) limit of \(limit.text)")
         }
     }
 }

@@ -28,8 +28,8 @@ extension ErrorCollector {
 
     /// Checks a service reference. Kubernetes reports a missing namespace at the name, and vice versa.
     mutating func webhookService(namespace: String, name: String, port: Int?) {
-        if namespace.isEmpty { required("name") }
-        if name.isEmpty { required("namespace") }
+        if namespace.isEmpty { about("namespace") { $0.required("name") } }
+        if name.isEmpty { about("name") { $0.required("namespace") } }
         servicePort("port", port ?? 0)
     }
 

@@ -13,6 +13,8 @@ struct JSONValue: BadValue {
     init(_ value: Value?) { self.value = value }
     init(_ view: (some FieldValue)?) { value = view?.value }
 
+    var rejectedString: String? { if case .string(let text)? = value { text } else { nil } }
+
     var rendered: String {
         guard let value else { return "null" }
         if case .string(let text) = value { return text.goQuoted }

@@ -133,6 +133,19 @@ struct ErrorCollector {
         if Budget.spend(bytes: 1024 + 8 * error.byteCount) { all.append(error) }
     }
 
+    /// Changes the hints of the errors that `body` adds.
+    mutating func hinting(_ change: (inout Diagnostic.Hints) -> Void, _ body: (inout ErrorCollector) -> Void) {
+        let known = all.count
+        body(&self)
+        for index in known..<all.count { change(&all[index].hints) }
+    }
+
+    /// Adds errors about `field` that Kubernetes reports at another path.
+    mutating func about(_ field: String, _ body: (inout ErrorCollector) -> Void) {
+        let actual = path(field)
+        hinting({ $0.path = actual }, body)
+    }
+
     mutating func required(_ field: String? = nil, _ detail: String = "") {
         add(FieldError(.required, field: path(field), detail: detail))
     }
@@ -150,9 +163,9 @@ struct ErrorCollector {
         _ field: String? = nil, _ value: any BadValue, _ supported: [String]
     ) {
         let list = supported.map(\.goQuoted).joined(separator: ", ")
-        add(
-            FieldError(
-                .notSupported, field: path(field), value: value, detail: "supported values: \(list)"))
+        var error = FieldError(.notSupported, field: path(field), value: value, detail: "supported values: \(list)")
+        error.hints.supportedValues = supported
+        add(error)
     }
 
     mutating func duplicate(_ field: String? = nil, _ value: any BadValue, _ detail: String = "") {

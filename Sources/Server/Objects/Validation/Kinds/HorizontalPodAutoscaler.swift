@@ -131,7 +131,11 @@ enum AutoscalerRules {
     // MARK: Checks
 
     private static func bounds(_ least: Int?, _ most: Int, _ errors: inout ErrorCollector) {
-        errors.atLeast(1, "minReplicas", least)
+        if least == 0 {
+            errors.without(.scaleToZero) { $0.atLeast(1, "minReplicas", least) }
+        } else {
+            errors.atLeast(1, "minReplicas", least)
+        }
         if most == 0 {
             errors.required("maxReplicas", "must be set and greater than 0")
         } else if most < 0 {

@@ -127,6 +127,7 @@ enum IngressRules {
             errors.required("service.name")
         } else {
             errors.invalid("service.name", service.name, Syntax.dnsLabel(service.name))
+            ServiceChecks.leadingDigit("service.name", service.name, &errors)
         }
         switch (service.port.name.isEmpty, service.port.number == 0) {
         case (false, false): errors.invalid(nil, "", "cannot set both port name & port number")

@@ -145,8 +145,10 @@ enum JobRules {
             template.spec.affinity = affinity.tree.isEmpty && old.spec.affinity == nil ? nil : affinity
             template.spec.tolerations = old.spec.tolerations
             template.spec.schedulingGates = old.spec.schedulingGates
-            keepAmounts(&template.spec.containers, old.spec.containers)
-            keepAmounts(&template.spec.initContainers, old.spec.initContainers)
+            if errors.isOn(.mutableJobResources) {
+                keepAmounts(&template.spec.containers, old.spec.containers)
+                keepAmounts(&template.spec.initContainers, old.spec.initContainers)
+            }
         }
         if template != old {
             errors.invalid("spec.template", InternalValue(new), "field is immutable")

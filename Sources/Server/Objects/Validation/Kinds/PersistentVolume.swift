@@ -123,9 +123,11 @@ enum PersistentVolumeRules {
             errors.invalid("volumeMode", JSONValue(new.spec.volumeMode), "field is immutable")
         }
         if let affinity = old.spec.nodeAffinity, !isSame(new.spec.nodeAffinity, affinity) {
-            errors.invalid(
-                "nodeAffinity", InternalValue(new.spec.nodeAffinity ?? CoreV1.VolumeNodeAffinity()),
-                "field is immutable, except for updating from beta label to GA")
+            errors.without(.mutableVolumeAffinity) {
+                $0.invalid(
+                    "nodeAffinity", InternalValue(new.spec.nodeAffinity ?? CoreV1.VolumeNodeAffinity()),
+                    "field is immutable, except for updating from beta label to GA")
+            }
         }
         if old.spec.volumeAttributesClassName != nil, new.spec.volumeAttributesClassName == nil {
             errors.forbidden("spec.volumeAttributesClassName", "update from non-nil value to nil is forbidden")

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Kubernetes
 internal import Wire
 
@@ -9,9 +10,11 @@ enum SchedulingPolicyRules {
         }
     ]
 
-    private static let applyWarning: String =
-        "spec.rebalance.mode: Apply evicts pods before their replacements are ready, which can take workloads down; "
-        + "review the moves in mode Plan, and protect workloads with PodDisruptionBudgets"
+    private static let applyWarning: Diagnostic =
+        Diagnostic(
+            .suspicious, at: "spec.rebalance.mode",
+            "Apply evicts pods before their replacements are ready, which can take workloads down; "
+                + "review the moves in mode Plan, and protect workloads with PodDisruptionBudgets")
 
     @Sendable private static func check(
         _ policy: MartletSchedulingV1.SchedulingPolicy, _ errors: inout ErrorCollector

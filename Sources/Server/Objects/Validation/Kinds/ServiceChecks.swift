@@ -212,13 +212,25 @@ enum ServiceChecks {
         }
         if let distribution = spec.trafficDistribution {
             errors.oneOf(["PreferClose", "PreferSameZone", "PreferSameNode"], "trafficDistribution", distribution)
+            if distribution == "PreferSameZone" || distribution == "PreferSameNode" {
+                errors.without(.preferSameTraffic) {
+                    $0.notSupported("trafficDistribution", distribution, ["PreferClose"])
+                }
+            }
         }
     }
 
     // MARK: Creation
 
-    /// What an allocator would refuse.
+    /// Checks whether the name of a Service may begin with a digit.
+    static func leadingDigit(_ field: String, _ name: String, _ errors: inout ErrorCollector) {
+        guard let first = name.utf8.first, 0x30...0x39 ~= first else { return }
+        errors.without(.relaxedServiceNames) { $0.invalid(field, name, Syntax.dns1035Label(name)) }
+    }
+
+    /// Checks the name, and what an allocator would refuse.
     static func create(_ service: CoreV1.Service, _ errors: inout ErrorCollector) {
+        leadingDigit("metadata.name", service.metadata.name, &errors)
         guard errors.isClean(since: 0) else { return }
         let range = errors.context.nodePorts
         errors.at("spec") { errors in

@@ -7,10 +7,16 @@ enum FormatWarnings {
     static func definition(
         _ new: ApiextensionsV1.CustomResourceDefinition,
         old: ApiextensionsV1.CustomResourceDefinition?
-    ) -> [String] {
+    ) -> [Diagnostic] {
         let known = Set(old.map(unrecognized) ?? [])
         return unrecognized(in: new).filter { !known.contains($0) }
-            .map { "unrecognized format \($0.goQuoted)" }
+            .map { format in
+                var warning = Diagnostic(
+                    .ignored, field: "spec.versions", text: "unrecognized format \(format.goQuoted)")
+                warning.hints.path = "spec.versions.format"
+                warning.hints.value = format
+                return warning
+            }
     }
 
     private static func unrecognized(in definition: ApiextensionsV1.CustomResourceDefinition)

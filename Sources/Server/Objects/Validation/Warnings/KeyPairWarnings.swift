@@ -1,3 +1,4 @@
+import APIErrors
 internal import Kubernetes
 internal import Wire
 
@@ -6,12 +7,12 @@ internal import Wire
 /// Checks that the PEM data holds a certificate and a private key. Whether the two match takes cryptography, and is
 /// checked by the registry.
 enum KeyPairWarnings {
-    static func secret(_ secret: CoreV1.Secret) -> [String] {
+    static func secret(_ secret: CoreV1.Secret) -> [Diagnostic] {
         guard secret.type == "kubernetes.io/tls" else { return [] }
         let problem =
             problem(ofCertificate: PEMText(secret.data["tls.crt"] ?? []).labels)
             ?? problem(ofKey: PEMText(secret.data["tls.key"] ?? []).labels)
-        return problem.map { ["tls: \($0)"] } ?? []
+        return problem.map { [Diagnostic(.suspicious, field: "data", text: "tls: \($0)")] } ?? []
     }
 
     private static func problem(ofCertificate labels: [String]) -> String? {

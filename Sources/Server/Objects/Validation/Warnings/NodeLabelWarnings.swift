@@ -1,3 +1,4 @@
+import APIErrors
 internal import Kubernetes
 internal import Wire
 
@@ -23,49 +24,52 @@ enum NodeLabelWarnings {
     ///   preferred terms.
     static func term(
         _ term: CoreV1.NodeSelectorTerm, checksValues: Bool = false, at path: String
-    ) -> [String] {
-        var warnings: [String] = []
+    ) -> [Diagnostic] {
+        var warnings: [Diagnostic] = []
         for (index, expression) in term.matchExpressions.enumerated() {
             let place = "\(path).matchExpressions[\(index)]"
             if let text = deprecated[expression.key] {
-                warnings.append("\(place).key: \(expression.key) is \(text)")
+                warnings.append(Diagnostic(.deprecated, at: "\(place).key", "\(expression.key) is \(text)"))
             }
             guard checksValues else { continue }
             for (number, value) in expression.values.enumerated() {
                 for problem in Syntax.labelValue(value) {
-                    warnings.append("\(place).values[\(number)]: \(value) is invalid, \(problem)")
+                    warnings.append(
+                        Diagnostic(.suspicious, at: "\(place).values[\(number)]", "\(value) is invalid, \(problem)"))
                 }
             }
         }
         return warnings
     }
 
-    static func runtimeClass(_ runtimeClass: NodeV1.RuntimeClass) -> [String] {
+    static func runtimeClass(_ runtimeClass: NodeV1.RuntimeClass) -> [Diagnostic] {
         (runtimeClass.scheduling?.nodeSelector ?? [:]).keys.sorted().compactMap { key in
-            deprecated[key].map { "scheduling.nodeSelector: \($0)" }
+            deprecated[key].map {
+                Diagnostic(.deprecated, at: "scheduling.nodeSelector", $0, path: "scheduling.nodeSelector[\(key)]")
+            }
         }
     }
 
-    static func storageClass(_ storageClass: StorageV1.StorageClass) -> [String] {
+    static func storageClass(_ storageClass: StorageV1.StorageClass) -> [Diagnostic] {
         storageClass.allowedTopologies.enumerated().flatMap { index, term in
             term.matchLabelExpressions.enumerated().compactMap { place, expression in
                 deprecated[expression.key].map {
-                    "allowedTopologies[\(index)].matchLabelExpressions[\(place)].key: \($0)"
+                    Diagnostic(.deprecated, at: "allowedTopologies[\(index)].matchLabelExpressions[\(place)].key", $0)
                 }
             }
         }
     }
 
-    static func storageCapacity(_ capacity: StorageV1.CSIStorageCapacity) -> [String] {
+    static func storageCapacity(_ capacity: StorageV1.CSIStorageCapacity) -> [Diagnostic] {
         guard let topology = capacity.nodeTopology else { return [] }
         let expressions = topology.matchExpressions.enumerated().compactMap { index, expression in
             deprecated[expression.key].map {
-                "nodeTopology.matchExpressions[\(index)].key: \(expression.key) is \($0)"
+                Diagnostic(.deprecated, at: "nodeTopology.matchExpressions[\(index)].key", "\(expression.key) is \($0)")
             }
         }
         return expressions
             + topology.matchLabels.keys.sorted().compactMap { key in
-                deprecated[key].map { "nodeTopology.matchLabels.\(key): \($0)" }
+                deprecated[key].map { Diagnostic(.deprecated, at: "nodeTopology.matchLabels.\(key)", $0) }
             }
     }
 }

@@ -8,7 +8,7 @@ struct PodWarnings {
     private let annotations: [String: String]
     /// The path of the template with a trailing dot; empty for a pod.
     private let place: String
-    private var found: [String] = []
+    private var found: [Diagnostic] = []
 
     /// Holds for a pod or a template that may have warnings. Others are not looked at.
     static let mayApply: FieldCondition =
@@ -38,24 +38,26 @@ struct PodWarnings {
     /// - Parameter template: The path of the template, or nil for a pod.
     static func of(
         _ spec: CoreV1.PodSpec, _ metadata: MetaV1.ObjectMeta, template: String? = nil
-    ) -> [String] {
+    ) -> [Diagnostic] {
         var warnings = PodWarnings(
             spec: spec, annotations: metadata.annotations, place: template.map { "\($0)." } ?? "")
         warnings.collect()
         return warnings.found
     }
 
-    static func of(_ template: CoreV1.PodTemplateSpec, at path: String) -> [String] {
+    static func of(_ template: CoreV1.PodTemplateSpec, at path: String) -> [Diagnostic] {
         of(template.spec, template.metadata, template: path)
     }
 
     /// Warnings about a name that becomes part of host names.
-    static func ofName(_ name: String, usedIn users: String) -> [String] {
+    static func ofName(_ name: String, usedIn users: String) -> [Diagnostic] {
         let problems = Syntax.dnsLabel(name)
         guard !problems.isEmpty else { return [] }
         return [
-            "metadata.name: this is used in \(users), which can result in surprising behavior; "
-                + "a DNS label is recommended: [\(problems.joined(separator: " "))]"
+            Diagnostic(
+                .suspicious, at: "metadata.name",
+                "this is used in \(users), which can result in surprising behavior; "
+                    + "a DNS label is recommended: [\(problems.joined(separator: " "))]")
         ]
     }
 
@@ -63,8 +65,8 @@ struct PodWarnings {
         (self.spec, self.annotations, self.place) = (spec, annotations, place)
     }
 
-    private mutating func add(_ field: String, _ text: String) {
-        if found.count < ObjectWarnings.countMax { found.append("\(place)\(field): \(text)") }
+    private mutating func add(_ field: String, _ text: String, _ cause: Diagnostic.Cause = .suspicious) {
+        if found.count < ObjectWarnings.countMax { found.append(Diagnostic(cause, at: place + field, text)) }
     }
 
     /// Collects the warnings in Kubernetes' order.
@@ -72,7 +74,7 @@ struct PodWarnings {
         nodeLabels()
         spreadConstraints()
         for (key, text) in Self.deprecatedAnnotations where annotations[key] != nil {
-            add("metadata.annotations[\(key)]", text)
+            add("metadata.annotations[\(key)]", text, .deprecated)
         }
         found += VolumeWarnings.of(spec.volumes, at: place + "spec.volumes")
         duplicates("spec.hostAliases", "ip", spec.hostAliases.map(\.ip))
@@ -140,7 +142,7 @@ struct PodWarnings {
     private mutating func nodeLabels() {
         for key in spec.nodeSelector.keys.sorted() {
             guard let text = NodeLabelWarnings.deprecated[key] else { continue }
-            add("spec.nodeSelector[\(key)]", text)
+            add("spec.nodeSelector[\(key)]", text, .deprecated)
         }
         guard let affinity = spec.affinity?.nodeAffinity else { return }
         let path = "\(place)spec.affinity.nodeAffinity"
@@ -166,7 +168,7 @@ struct PodWarnings {
         for (index, constraint) in spec.topologySpreadConstraints.enumerated() {
             let path = "spec.topologySpreadConstraints[\(index)]"
             if let text = NodeLabelWarnings.deprecated[constraint.topologyKey] {
-                add("\(path).topologyKey", "\(constraint.topologyKey) is \(text)")
+                add("\(path).topologyKey", "\(constraint.topologyKey) is \(text)", .deprecated)
             }
             if constraint.labelSelector == nil { add("\(path).labelSelector", Self.noSelector) }
         }
@@ -236,8 +238,10 @@ struct PodWarnings {
                 && variable.value.contains(reference)
             guard !extends else { continue }
             found.append(
-                "\(path()).env[\(index)]: hides previous definition of "
-                    + "\(variable.name.goQuoted), which may be dropped when using apply")
+                Diagnostic(
+                    .suspicious, at: "\(path()).env[\(index)]",
+                    "hides previous definition of "
+                        + "\(variable.name.goQuoted), which may be dropped when using apply"))
         }
     }
 
@@ -247,7 +251,7 @@ struct PodWarnings {
         guard profile == nil, annotations[annotation] != nil else { return }
         add(
             "metadata.annotations[\(annotation)]",
-            "non-functional in v1.27+; use the \"seccompProfile\" field instead")
+            "non-functional in v1.27+; use the \"seccompProfile\" field instead", .deprecated)
     }
 
     /// Warns unless the annotation and the pod's own profile are equal, or the container has another one. A new pod has
@@ -261,7 +265,7 @@ struct PodWarnings {
         if let profile, profile == spec.securityContext?.appArmorProfile { return }
         add(
             "metadata.annotations[\(key)]",
-            "deprecated since v1.30; use the \"appArmorProfile\" field instead")
+            "deprecated since v1.30; use the \"appArmorProfile\" field instead", .deprecated)
     }
 }
 

@@ -18,7 +18,7 @@ enum PortWarnings {
         || (.several(["containers", "initContainers"]) || .some("containers", .several(["ports"])))
             && .any(["containerPort", "name"].map { .repeats("containers.ports.\($0)", "initContainers.ports.\($0)") })
 
-    static func of(_ containers: [PlacedContainer]) -> [String] {
+    static func of(_ containers: [PlacedContainer]) -> [Diagnostic] {
         let places = containers.flatMap { placed in
             placed.container.ports.enumerated().map { Place(container: placed, index: $0, port: $1) }
         }
@@ -26,23 +26,26 @@ enum PortWarnings {
         return overlaps(places) + repeatedNames(places)
     }
 
-    private static func overlaps(_ places: [Place]) -> [String] {
-        var warnings: [String] = []
+    private static func overlaps(_ places: [Place]) -> [Diagnostic] {
+        var warnings: [Diagnostic] = []
         var earlier: [String: [Place]] = [:]
         for place in places {
             let port = place.port
             if !port.hostIP.isEmpty, port.hostPort == 0 {
                 warnings.append(
-                    "\(place.path): hostIP set without hostPort: {Name:\(port.name) "
-                        + "HostPort:0 ContainerPort:\(port.containerPort) Protocol:\(port.protocol) "
-                        + "HostIP:\(port.hostIP)}")
+                    Diagnostic(
+                        .suspicious, at: place.path,
+                        "hostIP set without hostPort: {Name:\(port.name) "
+                            + "HostPort:0 ContainerPort:\(port.containerPort) Protocol:\(port.protocol) "
+                            + "HostIP:\(port.hostIP)}"))
             }
             if warnings.count >= ObjectWarnings.countMax { break }
             let key = "\(port.containerPort)/\(port.protocol)"
             let others = earlier[key, default: []]
             for other in others {
                 guard let relation = relation(port, other.port) else { continue }
-                warnings.append("\(place.path): \(relation) port definition with \(other.path)")
+                warnings.append(
+                    Diagnostic(.suspicious, at: place.path, "\(relation) port definition with \(other.path)"))
             }
             if others.count < ObjectWarnings.countMax { earlier[key] = others + [place] }
         }
@@ -59,7 +62,7 @@ enum PortWarnings {
         return port.hostPort == other.hostPort && isOneOfAnyAddress ? "dangerously ambiguous" : nil
     }
 
-    private static func repeatedNames(_ places: [Place]) -> [String] {
+    private static func repeatedNames(_ places: [Place]) -> [Diagnostic] {
         var first: [String: Place] = [:]
         return places.compactMap { place in
             let name = place.port.name
@@ -68,8 +71,10 @@ enum PortWarnings {
                 first[name] = place
                 return nil
             }
-            return "\(place.path): duplicate port name \(name.goQuoted) with \(other), services and "
-                + "probes that select ports by name will use \(other)"
+            return Diagnostic(
+                .suspicious, at: place.path,
+                "duplicate port name \(name.goQuoted) with \(other), services and "
+                    + "probes that select ports by name will use \(other)")
         }
     }
 }

@@ -10,17 +10,18 @@ enum VolumeWarnings {
         || .any(["configMap", "secret", "downwardAPI"].map { .some($0, .several(["items"])) })
         || .test("projected") { CoreV1.ProjectedVolumeSource($0) != PodAdmission.tokenSource.projected }
 
-    static func of(_ volumes: [CoreV1.Volume], at path: @autoclosure () -> String) -> [String] {
-        var (sources, files) = ([String](), [String]())
+    static func of(_ volumes: [CoreV1.Volume], at path: @autoclosure () -> String) -> [Diagnostic] {
+        var (sources, files) = ([Diagnostic](), [Diagnostic]())
         // Most pods have the volume of their token from admission, which needs no warning.
         for (index, volume) in volumes.enumerated() where volume.volumeSource != PodAdmission.tokenSource {
-            sources += of(volume.volumeSource, at: "\(path())[\(index)]")
-            files += overlaps(volume)
+            let place = "\(path())[\(index)]"
+            sources += of(volume.volumeSource, at: place)
+            files += overlaps(volume, at: place)
         }
         return sources + files
     }
 
-    private static func of(_ source: CoreV1.VolumeSource, at path: String) -> [String] {
+    private static func of(_ source: CoreV1.VolumeSource, at path: String) -> [Diagnostic] {
         let warnings = removed(in: source.tree, at: path)
         guard let claim = source.ephemeral?.volumeClaimTemplate else { return warnings }
         return warnings
@@ -28,9 +29,9 @@ enum VolumeWarnings {
     }
 
     /// Warnings about volume plugins that Kubernetes has removed.
-    static func removed(in source: Message, at path: String) -> [String] {
+    static func removed(in source: Message, at path: String) -> [Diagnostic] {
         removedSources.filter { source[$0.field] != nil }.map {
-            "\(path).\($0.field == "storageos" ? "storageOS" : $0.field): \($0.text)"
+            Diagnostic(.deprecated, at: "\(path).\($0.field == "storageos" ? "storageOS" : $0.field)", $0.text)
         }
     }
 
@@ -90,17 +91,19 @@ enum VolumeWarnings {
         return pairs.sorted { $0 < $1 }.map { (files[$0.later], files[$0.earlier]) }
     }
 
-    private static func overlaps(_ volume: CoreV1.Volume) -> [String] {
+    private static func overlaps(_ volume: CoreV1.Volume, at path: String) -> [Diagnostic] {
         let source = volume.volumeSource
-        var warnings: [String] = []
+        var warnings: [Diagnostic] = []
         func warn(_ description: String, _ files: [File]) {
             for (file, other) in overlappingPairs(in: files)
             where Budget.spend(
                 steps: 20 + (file.path + other.path + file.source + other.source + description).utf8.count / 4)
             {
                 warnings.append(
-                    "volume \(volume.name.goQuoted) (\(description)): overlapping "
-                        + "paths: \(file) with \(other)")
+                    Diagnostic(
+                        .suspicious, field: path,
+                        text: "volume \(volume.name.goQuoted) (\(description)): overlapping "
+                            + "paths: \(file) with \(other)"))
             }
         }
         if let map = source.configMap {
@@ -115,7 +118,10 @@ enum VolumeWarnings {
         if let projected = source.projected {
             let sources = projected.sources
             for source in sources where source.tree.isEmpty {
-                warnings.append("volume \(volume.name.goQuoted) (Projected) has no sources provided")
+                warnings.append(
+                    Diagnostic(
+                        .suspicious, field: path,
+                        text: "volume \(volume.name.goQuoted) (Projected) has no sources provided"))
             }
             warn("Projected", sources.flatMap(files))
         }

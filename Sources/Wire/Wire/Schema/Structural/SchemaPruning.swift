@@ -146,9 +146,8 @@ private struct SchemaPruner {
             let result = try value.json.withRawSpan { (span) throws(JSONError) in
                 try JSONReader.read(span, as: Self.metadataType)
             }
-            for issue in result.issues where reportsUnknown {
-                let parts = issue.split(separator: "\"", maxSplits: 2, omittingEmptySubsequences: false)
-                if parts.count > 1 { unknownMetadata.append(path("metadata") + "." + parts[1]) }
+            for case .unknownField(let field) in result.issues where reportsUnknown {
+                unknownMetadata.append(path("metadata") + "." + field)
             }
             if !keepsMetadata { value = try Value(json: Value.message(result.message).json) }
         } catch { fail(key, value, "\(error)") }

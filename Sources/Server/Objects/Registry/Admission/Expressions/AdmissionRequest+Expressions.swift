@@ -41,7 +41,7 @@ extension AdmissionRequest {
         case .doesNotMatch: return false
         case .failed(let why):
             if webhook.ignoresFailures { return false }
-            throw .forbidden(operation.qualified, operation.name ?? object.metadata.name, because: why)
+            throw .forbidden(operation.qualified, operation.name ?? object.metadata.name, because: why.message)
         }
     }
 }

@@ -6,7 +6,7 @@ struct MatchConditions: Sendable {
     enum Verdict: Equatable {
         case matches, doesNotMatch
         /// At least one condition failed to evaluate, and none is false.
-        case failed(String)
+        case failed(AdmissionExpression.Failure)
     }
 
     private let expressions: [AdmissionExpression]
@@ -19,16 +19,17 @@ struct MatchConditions: Sendable {
 
     func verdict(_ input: ExpressionInput) -> Verdict {
         var budget = AdmissionExpression.conditionsBudget
-        var failures: [String] = []
+        var failures: [AdmissionExpression.Failure] = []
         for expression in expressions {
             do throws(AdmissionExpression.Failure) {
                 if case .bool(false) = try expression.value(input, budget: &budget) { return .doesNotMatch }
             } catch {
-                if error.isOverBudget { return .failed(error.message) }
-                if !failures.contains(error.message) { failures.append(error.message) }
+                if error.isOverBudget { return .failed(error) }
+                if !failures.contains(error) { failures.append(error) }
             }
         }
         if failures.isEmpty { return .matches }
-        return .failed(failures.count == 1 ? failures[0] : "[\(failures.joined(separator: ", "))]")
+        if failures.count == 1 { return .failed(failures[0]) }
+        return .failed(.init(message: "[\(failures.map(\.message).joined(separator: ", "))]", cause: .evaluation))
     }
 }

@@ -1,3 +1,4 @@
+import CEL
 public import Monitoring
 
 /// Metrics of admission, with kube-apiserver's names.
@@ -38,15 +39,12 @@ final class AdmissionMetrics: Sendable {
             case budget = "out_of_budget"
             case other = "invalid_error"
 
-            /// - Parameter message: Of an expression that failed.
-            init(_ message: String) {
+            init(_ cause: AdmissionExpression.Failure.Cause) {
                 self =
-                    if message.hasPrefix("compilation") {
-                        .compilation
-                    } else if message.hasPrefix("validation failed due to running out of cost budget") {
-                        .budget
-                    } else {
-                        .other
+                    switch cause {
+                    case .compilation: .compilation
+                    case .budget: .budget
+                    case .evaluation: .other
                     }
             }
         }

@@ -59,7 +59,7 @@ struct PodSecurityPlugin: AdmissionPlugin {
             request.annotate("error", "Failed to parse policy: \(FieldError.aggregate(problems.map(\.error)))")
         }
         let pod = CheckedPod(metadata, spec)
-        let audited = policy.audit.violations(by: pod)
+        let audited = policy.audit.violations(by: pod, latest: configuration.latestMinor)
         if !audited.isEmpty {
             request.record(policy.audit, isAllowed: false, mode: "audit")
             request.annotate(
@@ -68,18 +68,31 @@ struct PodSecurityPlugin: AdmissionPlugin {
         }
         if isPod {
             request.annotate("enforce-policy", "\(policy.enforce)")
-            let violations = policy.enforce.violations(by: pod)
+            let violations = policy.enforce.violations(by: pod, latest: configuration.latestMinor)
             request.record(policy.enforce, isAllowed: violations.isEmpty, mode: "enforce")
             guard violations.isEmpty else {
-                throw request.refusal(
-                    "violates PodSecurity \(policy.enforce.description.quoted): \(violations.details)")
+                let heading = "violates PodSecurity \(policy.enforce.description.quoted): "
+                var error = request.refusal(heading + violations.details)
+                error.diagnostics = diagnostics(heading, violations, of: pod, request)
+                throw error
             }
         }
-        let violations = policy.warn.violations(by: pod)
+        let violations = policy.warn.violations(by: pod, latest: configuration.latestMinor)
         if violations.isEmpty { return }
         request.record(policy.warn, isAllowed: false, mode: "warn")
+        let heading = "would violate PodSecurity \(policy.warn.description.quoted): "
         request.operation.warnings.add(
-            "would violate PodSecurity \(policy.warn.description.quoted): \(violations.details)")
+            heading + violations.details, for: diagnostics(heading, violations, of: pod, request))
+    }
+
+    private func diagnostics(
+        _ heading: String, _ violations: [Violation], of pod: CheckedPod, _ request: AdmissionRequest
+    ) -> [Diagnostic] {
+        violations.map { violation in
+            Diagnostic(
+                .podSecurity(check: violation.reason),
+                field: request.object.podTemplatePrefix + pod.field(of: violation), text: heading + [violation].details)
+        }
     }
 
     // MARK: Namespaces
@@ -91,7 +104,7 @@ struct PodSecurityPlugin: AdmissionPlugin {
         let (policy, problems) = NamespacePolicy.of(labels, defaults: configuration.defaults)
         let before = request.old.map { NamespacePolicy.of($0.metadata.labels, defaults: configuration.defaults) }
         guard problems.isEmpty || problems == before?.problems else {
-            throw .invalid(GroupKind(kind: "Namespace"), name, causes: problems.map(\.cause))
+            throw .invalid(GroupKind(kind: "Namespace"), name, errors: problems.map(\.error))
         }
         if let old = before?.policy.enforce {
             let isStricter = policy.enforce.version != old.version || policy.enforce.level > old.level
@@ -147,9 +160,6 @@ extension NamespacePolicy.Problem {
         FieldError(.invalid, field: "metadata.labels[\(label)]", value: value, detail: message)
     }
 
-    fileprivate var cause: APIError.Cause {
-        APIError.Cause(reason: error.causeReason, message: error.message, field: error.field)
-    }
 }
 
 extension CoreV1.PodSpec {

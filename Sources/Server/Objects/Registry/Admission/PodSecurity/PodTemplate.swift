@@ -13,6 +13,16 @@ extension Message {
         return template.map { ($0.metadata, $0.spec) }
     }
 
+    /// The path of the ``podTemplate`` with a trailing dot; empty for a pod.
+    var podTemplatePrefix: String {
+        switch type {
+        case CoreV1.Pod.messageType: ""
+        case CoreV1.PodTemplate.messageType: "template."
+        case BatchV1.CronJob.messageType: "spec.jobTemplate.spec.template."
+        default: "spec.template."
+        }
+    }
+
     /// Whether objects of this type can have a ``podTemplate``.
     var hasPodTemplate: Bool { type === CoreV1.ReplicationController.messageType || podTemplate != nil }
 }

@@ -28,6 +28,7 @@ struct MutatingAdmissionPolicyPlugin: MutatingPlugin {
         var error = request.refusal("")
         (error.message, error.reason) = (first.text, first.reason)
         error.details?.causes = failures.map { APIError.Cause(reason: "", message: $0.text) }
+        error.diagnostics = failures.map { Diagnostic(.policy(name: $0.policy), field: "", text: $0.text) }
         throw error
     }
 
@@ -46,7 +47,7 @@ struct MutatingAdmissionPolicyPlugin: MutatingPlugin {
             ExpressionInput(values.ofConditions, variables: expressions.variables))
         {
         case .doesNotMatch: return nil
-        case .failed(let why): return PolicyProblem(why)
+        case .failed(let why): return PolicyProblem(why.message, cause: why.cause)
         case .matches: break
         }
         guard request.policyReinvocation.isDue(invocation.id) else { return nil }
@@ -68,7 +69,7 @@ struct MutatingAdmissionPolicyPlugin: MutatingPlugin {
                 start.duration(to: .now),
                 .init(
                     policy: invocation.policy.name, binding: invocation.binding.name,
-                    problem: failure.map { Problem($0.message) } ?? Problem.none))
+                    problem: failure.map { Problem($0.cause) } ?? Problem.none))
         }
         request.policyReinvocation.record(
             invocation.id, isReinvoked: expressions.isReinvoked, hasChangedObject: request.object != before)

@@ -41,7 +41,7 @@ extension MutatingPolicy.Mutation {
         var budget = AdmissionExpression.budget
         let value: CELValue
         do throws(AdmissionExpression.Failure) { value = try expression.value(input, budget: &budget) } catch {
-            throw PolicyProblem(expression.compilationError ?? error.message)
+            throw PolicyProblem(expression.compilationError ?? error.message, cause: error.cause)
         }
         return try isJSONPatch ? Self.patch(object, value) : Self.apply(value, to: object)
     }

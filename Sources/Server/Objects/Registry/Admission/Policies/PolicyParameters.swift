@@ -1,3 +1,4 @@
+import CEL
 import APIErrors
 import Authentication
 import Kubernetes
@@ -7,8 +8,12 @@ import Wire
 /// Why a policy cannot be applied to a request, with Kubernetes' message.
 struct PolicyProblem: Error {
     let message: String
+    let cause: AdmissionExpression.Failure.Cause
 
-    init(_ message: String) { self.message = message }
+    init(_ message: String, cause: AdmissionExpression.Failure.Cause = .evaluation) {
+        self.message = message
+        self.cause = cause
+    }
 }
 
 /// The kind of a policy's parameters. It can be defined later than the policy.

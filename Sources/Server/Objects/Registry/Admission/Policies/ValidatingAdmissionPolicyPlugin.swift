@@ -11,7 +11,7 @@ struct ValidatingAdmissionPolicyPlugin: AdmissionPlugin {
         let (invocations, failures) = try await request.invocations(of: request.registry.admission.validatingPolicies)
         if invocations.isEmpty, failures.isEmpty { return }
         var refusals = failures.map { failure in
-            (text(failure.policy, failure.binding, failure.message), reason: StatusReason.invalid)
+            (refusal(failure.policy, failure.binding, failure.message), reason: StatusReason.invalid)
         }
         var values = PolicyValues.Source(request)
         var annotations = PolicyAnnotations()
@@ -26,28 +26,38 @@ struct ValidatingAdmissionPolicyPlugin: AdmissionPlugin {
                 for action in binding.actions {
                     request.record(denial, action.lowercased(), invocation)
                     switch action {
-                    case "Deny": refusals.append((text(policy.name, binding.name, denial.message), denial.reason))
+                    case "Deny":
+                        let field = refusals.count < InputLimits.issuesMax ? policy.expressions.field(of: denial) : ""
+                        refusals.append(
+                            (refusal(policy.name, binding.name, denial.message, field: field), denial.reason))
                     case "Audit":
                         request.operation.audit?.annotate(
                             "validation.policy.admission.k8s.io/validation_failure",
                             denial.auditText(policy: policy.name, binding: binding.name, binding.actions))
                     default:
-                        request.operation.warnings.add(
+                        let text =
                             "Validation failed for ValidatingAdmissionPolicy '\(policy.name)' with binding "
-                                + "'\(binding.name)': \(denial.message)")
+                            + "'\(binding.name)': \(denial.message)"
+                        request.operation.warnings.add(
+                            text,
+                            for: [
+                                Diagnostic(
+                                    .policy(name: policy.name), field: policy.expressions.field(of: denial), text: text)
+                            ])
                     }
                 }
             }
             for failure in found.ignored { request.record(failure, "allow", invocation) }
             for failure in found.refusals {
                 request.record(failure, "deny", invocation)
-                refusals.append((text(policy.name, binding.name, failure.message), failure.reason))
+                refusals.append((refusal(policy.name, binding.name, failure.message), failure.reason))
             }
         }
-        guard let (message, reason) = refusals.first else { return }
-        var error = request.refusal(message)
+        guard let (first, reason) = refusals.first else { return }
+        var error = request.refusal(first.text)
         (error.code, error.reason) = (Self.codes[reason] ?? 422, reason)
-        error.details?.causes = [APIError.Cause(reason: "", message: message)]
+        error.details?.causes = [APIError.Cause(reason: "", message: first.text)]
+        error.diagnostics = refusals.map(\.0)
         throw error
     }
 
@@ -55,9 +65,11 @@ struct ValidatingAdmissionPolicyPlugin: AdmissionPlugin {
         .forbidden: 403, .unauthorized: 401, .requestEntityTooLarge: 413, .invalid: 422,
     ]
 
-    private func text(_ policy: String, _ binding: String?, _ message: String) -> String {
+    private func refusal(_ policy: String, _ binding: String?, _ message: String, field: String = "") -> Diagnostic {
         let binding = binding.map { " with binding '\($0)'" } ?? ""
-        return "ValidatingAdmissionPolicy '\(policy)'\(binding) denied request: \(message)"
+        return Diagnostic(
+            .policy(name: policy), field: field,
+            text: "ValidatingAdmissionPolicy '\(policy)'\(binding) denied request: \(message)")
     }
 }
 

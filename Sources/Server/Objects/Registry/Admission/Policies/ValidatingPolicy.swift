@@ -20,6 +20,8 @@ struct ValidatingPolicy: PolicyExpressions {
         var reason = StatusReason.invalid
         /// The position of the validation.
         var index = 0
+        /// False for a failure of a match condition or an audit annotation.
+        var isOfValidation = true
         /// Why an expression has no result.
         var problem = AdmissionMetrics.PolicyCheck.Problem.none
         var duration = Duration.zero
@@ -29,9 +31,10 @@ struct ValidatingPolicy: PolicyExpressions {
         }
 
         /// The denial for an expression that fails.
-        init(failure message: String, index: Int = 0, _ duration: Duration = .zero) {
-            (self.message, self.index, self.duration) = (message, index, duration)
-            problem = AdmissionMetrics.PolicyCheck.Problem(message)
+        init(failure: AdmissionExpression.Failure, index: Int? = nil, _ duration: Duration = .zero) {
+            self.init(failure.message, index: index ?? 0, duration)
+            problem = AdmissionMetrics.PolicyCheck.Problem(failure.cause)
+            isOfValidation = index != nil
         }
     }
 
@@ -78,6 +81,15 @@ struct ValidatingPolicy: PolicyExpressions {
         annotations = spec.auditAnnotations.map { ($0.key, compiler.compile($0.valueExpression, .annotation)) }
     }
 
+    /// Returns the deepest field of the object that the expression behind a denial reads; empty if it reads none.
+    func field(of denial: Denial) -> String {
+        guard denial.isOfValidation else { return "" }
+        let expression = validations[denial.index].expression
+        let variable = expression.longestSelection(from: "variables").first.flatMap { variables[$0] }
+        let own = expression.longestSelection(from: "object")
+        return (own.isEmpty ? variable?.longestSelection(from: "object") ?? [] : own).joined(separator: ".")
+    }
+
     /// Evaluates the validations of one request.
     ///
     /// - Parameters:
@@ -98,7 +110,7 @@ struct ValidatingPolicy: PolicyExpressions {
                 if case .bool(true) = try validation.expression.value(input, budget: &budget) { continue }
                 violated.append((index, start.duration(to: .now)))
             } catch {
-                let failure = Denial(failure: error.message, index: index, start.duration(to: .now))
+                let failure = Denial(failure: error, index: index, start.duration(to: .now))
                 if error.isOverBudget { return Findings(failure, isIgnored: ignoresFailures) }
                 found.add(failure, isIgnored: ignoresFailures)
             }
@@ -116,7 +128,7 @@ struct ValidatingPolicy: PolicyExpressions {
                 if !text.trimmed.isEmpty { found.annotations.append((key, text.trimmed)) }
             } catch {
                 if ignoresFailures { continue }
-                let failure = Denial(failure: error.message)
+                let failure = Denial(failure: error)
                 if error.isOverBudget { return Findings(failure, isIgnored: false) }
                 found.refusals.append(failure)
             }

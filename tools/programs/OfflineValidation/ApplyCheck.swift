@@ -1,0 +1,76 @@
+import Manifests
+import Registry
+import Wire
+
+/// Finds what a dry run of a create accepts, but one way of applying or etcd rejects.
+struct ApplyCheck {
+    private let manifest: Manifest
+    private let content: ValueMap
+    private let resource: ResourceDefinition
+
+    private static let lastApplied: String = "kubectl.kubernetes.io/last-applied-configuration"
+    private static let annotationBytesMax: Int = 256 << 10
+    /// The default of etcd's `--max-request-bytes`.
+    private static let storedBytesMax: Int = 1536 << 10
+
+    init(_ manifest: Manifest, content: ValueMap, _ resource: ResourceDefinition) {
+        self.manifest = manifest
+        self.content = content
+        self.resource = resource
+    }
+
+    func findings(accepted response: ScratchCluster.Response) -> [Finding] {
+        let others: [Finding?] = [managedFields, generatedName, lastAppliedSize, response.object.flatMap(storedSize)]
+        // Unknown fields have their own findings.
+        return (response.hasUnknownFields ? [] : mergeFindings(.warning)) + others.compactMap { $0 }
+    }
+
+    /// Returns why server-side apply cannot merge the object, such as two list items with the same key.
+    func mergeFindings(_ severity: Finding.Severity) -> [Finding] {
+        AppliedFieldError.all(in: content, as: resource.type).map { error in
+            manifest.finding(
+                .serverSideApply, severity, at: error.field,
+                "server-side apply fails: \(AppliedFieldError.message([error]))")
+        }
+    }
+
+    private var managedFields: Finding? {
+        guard case .list? = content[at: "metadata", "managedFields"] else { return nil }
+        return manifest.finding(
+            .serverSideApply, .warning, at: "metadata.managedFields",
+            "server-side apply fails: metadata.managedFields must be nil", suggestion: "remove the field")
+    }
+
+    private var generatedName: Finding? {
+        // Argo CD creates its hooks.
+        guard manifest.identity.name.isEmpty, content[at: "metadata", "annotations", "argocd.argoproj.io/hook"] == nil
+        else { return nil }
+        return manifest.finding(
+            .clientSideApply, .warning, at: "metadata.generateName",
+            "an object without a name can be created, but not applied", suggestion: "use kubectl create")
+    }
+
+    private var lastAppliedSize: Finding? {
+        // The annotations count twice, and an escaped character takes six bytes.
+        guard manifest.bytes.count * 7 > Self.annotationBytesMax else { return nil }
+        var applied = content
+        applied[at: "metadata", "annotations", Self.lastApplied] = nil
+        let others = applied.map("metadata", "annotations").entries.reduce(0) { sum, entry in
+            if case .string(let text) = entry.value { sum + entry.key.utf8.count + text.utf8.count } else { sum }
+        }
+        let size = others + Self.lastApplied.utf8.count + Value.map(applied).json.count
+        guard size > Self.annotationBytesMax else { return nil }
+        return manifest.finding(
+            .clientSideApply, .warning,
+            "client-side apply fails: its copy of the object makes the annotations \(size) bytes long, "
+                + "and the limit is \(Self.annotationBytesMax)", suggestion: "use server-side apply")
+    }
+
+    private func storedSize(_ object: EncodedObject) -> Finding? {
+        guard object.bytes.count > Self.storedBytesMax else { return nil }
+        return manifest.finding(
+            .objectSize, .warning,
+            "the object takes \(object.bytes.count) bytes, and etcd accepts \(Self.storedBytesMax) by default",
+            suggestion: "move large values to other objects or to a volume")
+    }
+}
