@@ -96,7 +96,7 @@ private struct GarbageScript {
                 }
                 return tell(tasks + graph.endList(of: type))
             case "define": return tell(graph.setKind(Definition.widgets.servedTypes, "widgets.example.com"))
-            case "absent": graph.markAbsent(address(line.name, line))
+            case "absent": graph.markAbsent(address(line.name, line), asked: graph.clock)
             case "judge":
                 let existing = line.list("existing").map { address($0, line) }
                 let verdict = graph.evaluate(line.name, existing: Set(existing))

@@ -121,8 +121,11 @@ public struct GarbageCollector: Controller {
         var existing: Set<OwnerAddress> = []
         // An object can have more owners than the graph remembers as absent.
         var missing: Set<OwnerAddress> = []
+        let began = state.clock
         while true {
             guard let (node, verdict) = state.evaluate(uid, existing, missing) else { return }
+            // It may have been undeleted together with its owners.
+            guard missing.isEmpty || node.recordedAt <= began else { return tasks.add(state.queued(.examine(uid))) }
             switch verdict {
             case .leave: return
             case .lookUp(let owners):
@@ -131,7 +134,7 @@ public struct GarbageCollector: Controller {
                         existing.insert(owner)
                     } else {
                         missing.insert(owner)
-                        state.markAbsent(owner)
+                        state.markAbsent(owner, asked: began)
                     }
                 }
             case .delete(let propagation): return try await delete(uid, node, propagation)
@@ -297,7 +300,9 @@ private final class GraphState: Sendable {
         QueuedTask(task: task, queueNamespace: graph.withLock { $0.node(task.subject.name)?.key.namespace ?? "" })
     }
 
-    func markAbsent(_ owner: OwnerAddress) { graph.withLock { $0.markAbsent(owner) } }
+    var clock: Int { graph.withLock { $0.clock } }
+
+    func markAbsent(_ owner: OwnerAddress, asked: Int) { graph.withLock { $0.markAbsent(owner, asked: asked) } }
 }
 
 /// A task with the namespace of its object.

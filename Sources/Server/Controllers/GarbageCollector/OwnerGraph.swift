@@ -21,6 +21,8 @@ struct OwnerGraph: Sendable {
         var propagation: DeleteOptions.Propagation
         /// ``MetadataMark/fingerprint`` of the version that was read; nil if it is not known.
         var fingerprint: UInt64?
+        /// The graph's ``OwnerGraph/clock`` when this version was recorded.
+        var recordedAt: Int = 0
     }
 
     /// Work for the garbage collector.
@@ -43,8 +45,11 @@ struct OwnerGraph: Sendable {
     private var uidsByType: [MessageType: Set<String>] = [:]
     /// Known objects that the current list of their type has not returned yet.
     private var unlisted: [MessageType: Set<String>] = [:]
-    /// Owners that the server did not find.
-    private var absent = RecentSet<OwnerAddress>(countMax: 4096)
+    /// Counts the recorded versions.
+    private(set) var clock: Int = 0
+    /// Owners that the server did not find, with the ``clock`` from before the request.
+    private var absent: [OwnerAddress: Int] = [:]
+    private static let absentMax: Int = 4096
     /// References to owners in other namespaces that have been reported.
     private var reported = RecentSet<Reference>(countMax: 4096)
 
@@ -76,10 +81,19 @@ struct OwnerGraph: Sendable {
 
     func node(_ uid: String) -> Node? { nodes[uid] }
     func dependents(of uid: String) -> Set<String> { dependents[uid] ?? [] }
-    func isAbsent(_ owner: OwnerAddress) -> Bool { absent.contains(owner) }
 
-    /// Records that the server has no such owner. Uids are never reused, so this stays true.
-    mutating func markAbsent(_ owner: OwnerAddress) { absent.insert(owner) }
+    /// An undelete reuses UIDs, so an owner's absence says nothing about dependents that have appeared since.
+    func isAbsent(_ owner: OwnerAddress, for dependent: Node) -> Bool {
+        absent[owner].map { dependent.recordedAt <= $0 } ?? false
+    }
+
+    /// Records that the server had no such owner.
+    ///
+    /// - Parameter asked: The ``clock`` from before the request.
+    mutating func markAbsent(_ owner: OwnerAddress, asked: Int) {
+        if absent.count >= Self.absentMax { absent = [:] }
+        absent[owner] = asked
+    }
 
     /// The owners of an object that are in namespaces which it cannot refer to. Each is returned once.
     mutating func misplacedOwners(of uid: String) -> [MetaV1.OwnerReference] {
@@ -137,6 +151,8 @@ struct OwnerGraph: Sendable {
             remove(uid, of: before.type)
             unlisted[before.type]?.remove(uid)
         }
+        clock += 1
+        node.recordedAt = clock
         nodes[uid] = node
         uidsByType[node.type, default: []].insert(uid)
         if before?.owners ?? [] != node.owners {

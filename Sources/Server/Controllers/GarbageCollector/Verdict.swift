@@ -32,7 +32,7 @@ extension OwnerGraph {
             // An owner that cannot be looked up may still exist.
             guard let address = OwnerAddress(owner, from: node.key.namespace, customTypes)
             else { return .leave }
-            switch fate(of: address, existing) {
+            switch fate(of: address, for: node, existing) {
             case .unknown where !missing.contains(address): unknown.append(address)
             case .gone, .unknown: lost.append(owner.uid)
             case .waiting: waiting.append(owner.uid)
@@ -49,10 +49,10 @@ extension OwnerGraph {
 
     private enum Fate { case unknown, gone, waiting, solid }
 
-    private func fate(of owner: OwnerAddress, _ existing: Set<OwnerAddress>) -> Fate {
+    private func fate(of owner: OwnerAddress, for dependent: Node, _ existing: Set<OwnerAddress>) -> Fate {
         let node = node(owner.uid)
         guard node?.isAt(owner) == true || existing.contains(owner) else {
-            return isAbsent(owner) ? .gone : .unknown
+            return isAbsent(owner, for: dependent) ? .gone : .unknown
         }
         return node?.isDeletedInForeground == true ? .waiting : .solid
     }
