@@ -35,10 +35,10 @@ extension Registry {
         }
         if startsWithState, let after, after > now {
             session.fail(.futureResourceVersion(after.number, current: now.number))
-        } else if let after, after > now, hub.store.isCopy {
-            // etcd has just confirmed its revision. The client has seen another history, such as the one before a
+        } else if let after, after > now {
+            // The revision has just been confirmed. The client has seen another history, such as the one before a
             // restore, and would miss every change up to its own revision.
-            session.fail(.expired("resource version \(after) is newer than that of etcd (\(now)): list again"))
+            session.fail(.expired("resource version \(after) is newer than that of the store (\(now)): list again"))
         }
         // The definition may have changed before the session was added, so the hub did not end the session.
         if let definition = operation.definition, definition.custom != nil,
