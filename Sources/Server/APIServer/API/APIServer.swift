@@ -130,6 +130,7 @@ extension APIServer {
         switch Endpoint(context.target, context.catalog) {
         case .resource: break
         case .operators:
+            if let response = try await undeleteResponse(to: context) { return response }
             let response = try await operatorPaths?.respond(
                 verb: context.target.verb, path: context.target.path, query: context.query)
             return response ?? NonResourceEndpoints.notFound

@@ -14,6 +14,9 @@ public struct ServiceAccountTokens: Sendable {
         public var token: [UInt8]
         /// The labels of a secret.
         public var labels: [String: String]
+        /// A secret's generation, which no update changes. An undelete keeps the secret's UID, and sets this to the
+        /// time in seconds since 1970: tokens that were bound to the secret until then stay revoked.
+        public var revokedThrough: Int64 = 0
 
         public init(
             uid: String, deletedAt: Timestamp? = nil, token: [UInt8] = [], labels: [String: String] = [:]
@@ -142,6 +145,8 @@ public struct ServiceAccountTokens: Sendable {
                 throw refusal("service account token does not match server's copy")
             }
             try checkUse(of: bound.name, found.labels, in: claims, now: now)
+        } else if what == .secret, found.uid == bound.uid, found.revokedThrough >= max(1, claims.issuedAt) {
+            throw refusal("service account token has been invalidated")
         } else if found.uid != bound.uid {
             throw refusal(
                 "\(what) UID (\(found.uid)) does not match service account "

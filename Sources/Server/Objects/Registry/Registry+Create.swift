@@ -6,7 +6,7 @@ import Wire
 
 extension Registry {
     func create(_ operation: Operation) async throws(APIError) -> EncodedObject {
-        if let created = try await createInOnePass(operation) { return created }
+        if !operation.write.isUndelete, let created = try await createInOnePass(operation) { return created }
         var tree = try decode(operation)
         if operation.definition?.custom?.isTerminating.isSet == true {
             throw .forbidden(
@@ -15,6 +15,7 @@ extension Registry {
                     "create not allowed while custom resource definition is terminating")
         }
         try setNamespace(of: &tree, operation)
+        if operation.write.isUndelete { return try await undelete(tree, operation) }
         guard operation.write.requestID.isEmpty else { return try await createOnce(tree, operation) }
         return try await write(tree, over: nil, operation)
     }

@@ -97,5 +97,6 @@ extension ServiceAccountTokens.Found {
         _ metadata: MetaV1.ObjectMeta, token: [UInt8] = [], labels: [String: String] = [:]
     ) {
         self.init(uid: metadata.uid, deletedAt: metadata.deletionTimestamp, token: token, labels: labels)
+        revokedThrough = Int64(metadata.generation)
     }
 }

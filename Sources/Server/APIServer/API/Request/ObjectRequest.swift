@@ -20,6 +20,8 @@ public struct ObjectRequest: Sendable {
     public var body: [UInt8] = []
     /// Identifies a create that the client may repeat; empty if it will not.
     public var requestID = ""
+    /// The object of a create that undeletes it, in place of `body`.
+    var undeleted: Message?
     /// Shared by the requests of a stream.
     public var prepared: PreparedOperation?
     /// Its place among the requests in flight, or why it has none; nil until ``APIServer/admitted(_:)`` decides.
@@ -167,6 +169,10 @@ extension APIServer {
             warnings = operation.warnings
             operation.write.requestID = request.requestID
             operation.write.requiresKind = false
+            if let object = request.undeleted {
+                operation.body = .tree(object)
+                operation.write.isUndelete = true
+            }
             try operation.decodePlainProtobuf()
             operation.adjustReading(request.parameters)
             let handler = routed.handler

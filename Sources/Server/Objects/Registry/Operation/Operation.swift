@@ -102,6 +102,8 @@ public struct WriteParameters: Sendable {
     package var requestID = ""
     /// The uid of the object to create; nil for a random one.
     var uid: String?
+    /// Whether the object to create is from a snapshot, and keeps its identity.
+    package var isUndelete: Bool = false
     /// Whether webhooks have already admitted the request that includes this write.
     var isAdmitted = false
     /// Whether the write sets an object's replicas. Webhooks then receive a Scale.

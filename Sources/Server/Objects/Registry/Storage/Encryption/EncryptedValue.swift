@@ -31,6 +31,9 @@ public struct EncryptedValue: Sendable, Hashable, CustomStringConvertible {
         keyName = parts.count == 4 ? parts[2] : ""
     }
 
+    /// `PROVIDER/NAME`.
+    package var qualifiedKeyName: String { "\(provider)/\(keyName)" }
+
     public var description: String {
         provider == Self.plainProvider ? "not encrypted" : "encrypted with key \(keyName.quoted) of \(provider)"
     }

@@ -113,6 +113,13 @@ public final class EncryptionAtRest: ValueEncryption {
     /// The keys of the current configuration.
     package var fingerprints: EncryptionFingerprints { EncryptionFingerprints(state.withLock { $0.current }) }
 
+    /// The ``EncryptedValue/qualifiedKeyName`` of each key in the current configuration.
+    package var qualifiedKeyNames: [String] {
+        state.withLock { $0.current }.ciphers.values.joined().compactMap { cipher in
+            cipher?.prefix.withRawSpan { EncryptedValue($0) }?.qualifiedKeyName
+        }
+    }
+
     public var keyServiceState: KeyServiceState {
         let services = state.withLock { $0.current }.keyServices
         guard !services.isEmpty else { return .notNeeded }
