@@ -314,11 +314,15 @@ targets += group(
         module(
             "Controllers",
             uses: "APIClient APIErrors Authentication CEL Encodings Kubernetes Logging Monitoring PKI Wire"),
+        module(
+            "Backups",
+            uses: "CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire",
+            onCallersExecutor),
         module("SimulatedNodes", uses: "APIClient APIErrors Controllers Kubernetes Logging Wire"),
         module(
             "ControlPlane",
             uses: """
-                API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks
+                API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks Backups
                 BuildInfo BuiltInObjects CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding HTTPAdapter InProcess
                 Joining KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers PKI Posix Registry
                 Scheduler SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation Webhooks Wire
@@ -364,7 +368,7 @@ targets += directory(
     program(
         "martlet",
         uses: """
-            API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
+            API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization Backups
             AuthorizationWebhooks BuildInfo Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
             KubeClient Kubernetes Logging Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix
             Registry Scheduler SchedulerEngine SimulatedNodes
@@ -449,6 +453,7 @@ targets += group(
             "Bulk",
             uses: "API APIErrors Authentication Authorization Bulk CaseFiles GRPC Kubernetes Registry Wire",
             data: ["Cases"]),
+        tests("Backups", uses: "Backups CaseFiles Registry Store StoreCore", data: ["Cases"]),
         tests("CaseFiles", uses: "CaseFiles"),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),

@@ -1,5 +1,6 @@
 import ArgumentParser
 import BuildInfo
+import Backups
 import ControlPlane
 import Glibc
 import KubeClient
@@ -70,7 +71,7 @@ struct Martlet: AsyncParsableCommand {
         } catch let error as KubeconfigError {
             LogOutput.writeLine("\(error)")
             ProcessEnd.now(status: 64)
-        } catch let error as StoreCommandError {
+        } catch let error where error is StoreCommandError || error is BackupError {
             LogOutput.writeLine("\(error)")
             ProcessEnd.now(status: 1)
         } catch let error as TokenError {

@@ -294,7 +294,7 @@ def test_one_of_three_goes_on_when_two_are_gone_for_good(tmp_path):
         shutil.rmtree(plane.data)
     # The one that is left still gives a snapshot, and says what it is worth.
     file = tmp_path / "alone.snap"
-    done = martlet("snapshot", file, "--kubeconfig", survivor.kubeconfig)
+    done = martlet("snapshot", file, "--allow-stale", "--kubeconfig", survivor.kubeconfig)
     assert done.returncode == 0, done.stderr
     assert "No majority of the members answers" in done.stderr
     assert verified(file)["keys"] > 0

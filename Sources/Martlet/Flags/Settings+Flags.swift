@@ -149,6 +149,7 @@ extension Settings {
         etcd = try Self.etcd(serve)
         encryption = try EncryptionFile(serve)
         disk = serve.unsafeNoFsync ? UnsyncedDisk() : PosixDisk()
+        snapshots = try serve.snapshots.schedule(dataDirectory: dataDirectory)
         eventTTL = try Self.interval(serve.eventTtl, flag: "--event-ttl")
     }
 

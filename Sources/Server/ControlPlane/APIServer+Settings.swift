@@ -5,6 +5,7 @@ import AuditBackends
 import Authentication
 import Authorization
 import AuthorizationWebhooks
+import Backups
 import Logging
 import Monitoring
 import OpenIDConnect
@@ -26,7 +27,7 @@ extension APIServer {
     convenience init(
         _ settings: Settings, _ ownKeys: TokenKeys, _ registry: Registry, _ backend: any StorageBackend,
         _ time: SystemTime, _ startup: Startup, forwarding: ForwardingSettings, advisor: PlacementAdvisor,
-        measurements: Measurements, members: MemberDirectory
+        measurements: Measurements, members: MemberDirectory, snapshots: Snapshots
     ) throws {
         let store = backend.store
         let (issuers, audiences) = (settings.serviceAccountIssuers, settings.audiences)
@@ -65,12 +66,14 @@ extension APIServer {
                 families: { [authorization = settings.authorization, encryption = settings.encryption] in
                     var families = measurements.families + members.families + (encryption?.families ?? [])
                     families += registry.families + registry.authorizer.families + authorization.families
+                    families += snapshots.families
                     return families + limits.families + (audit?.families ?? [])
                 }),
             limits: limits,
             longRequests: WorkerThreads(count: Self.longRequestsMax),
             operatorPaths: StoreOperations(
                 store: store, members: members, plan: settings.cluster, joinServer: backend.joinServer,
+                backups: snapshots,
                 now: { time.now.seconds }),
             forwarding: forwarding,
             audit: audit, advisor: advisor, flags: settings.flags, hasBuiltInObjects: { startup.hasBuiltInObjects })

@@ -2,6 +2,7 @@ import API
 import APIClient
 import APIErrors
 import Authentication
+import Backups
 import BuiltInObjects
 import InProcess
 import Kubernetes
@@ -53,6 +54,8 @@ package struct ControlPlane {
         let outgoing = try OutgoingIdentities(
             identity, directory: pki, kubelets: settings.kubelets, frontProxy: settings.frontProxy,
             nowSeconds: time.now.seconds)
+        try await FirstRevision.settle(in: backend.store)
+        let snapshots = try Snapshots(settings, identity, tokenKeys, backend.store, time)
         let members = MemberDirectory(settings, keys, identity, backend, time)
         let registry = try Registry(settings, tokenKeys, backend.store, members, time)
         let advisor = PlacementAdvisor(
@@ -62,7 +65,7 @@ package struct ControlPlane {
         let startup = Startup()
         let server = try APIServer(
             settings, tokenKeys, registry, backend, time, startup, forwarding: outgoing.forwarding(settings),
-            advisor: advisor, measurements: measurements, members: members)
+            advisor: advisor, measurements: measurements, members: members, snapshots: snapshots)
         let crashGuard = CrashGuard(
             path: settings.dataDirectory + "/crashes", client: InProcessClient(server: server, as: .system), time: time)
         measurements.crashGuard.withLock { $0 = crashGuard }
@@ -92,6 +95,7 @@ package struct ControlPlane {
             Service(on: .everyMember) { await settings.authorization.follow(time) },
             Service(on: .everyMember) { await settings.encryption?.follow(time) },
             Service(on: .everyMember) { await members.run() },
+            Service(on: .everyMember) { await snapshots.run() },
             Service(on: .agreeingMember) { await lease?.keepAlive() },
             Service(on: .everyMember) { await bootstrap.builtIn.record(registry.tokenUses) },
             Service(on: .leader) { await bootstrap.builtIn.maintain(publication) }.guarded(as: "built-in-objects"),

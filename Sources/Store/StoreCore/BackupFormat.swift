@@ -124,6 +124,12 @@ package struct BackupHeader: Equatable, Sendable {
         return bytes
     }
 
+    /// Returns the length of the file that begins with `head`, unchecked; nil if no backup of any version begins so.
+    package static func announcedBytes(in head: [UInt8]) -> Int? {
+        guard head.count >= 24, head.raw.integer(at: 0, as: UInt64.self) << 8 == magic << 8 else { return nil }
+        return Int(clamping: head.raw.integer(at: 16, as: UInt64.self))
+    }
+
     /// Reads the header of a file, and checks the file's length against it.
     ///
     /// - Throws: ``BackupDamage``.

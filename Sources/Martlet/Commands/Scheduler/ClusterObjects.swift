@@ -1,4 +1,5 @@
 import APIClient
+import Backups
 import APIErrors
 import ControlPlane
 import Glibc
@@ -35,7 +36,7 @@ struct ClusterObjects {
         var dump = ClusterDump(kinds: keepsAll ? nil : StoredCluster.kinds)
         var files = ObjectFiles(for: .dump)
         for path in paths {
-            if Self.isDataDirectory(path) || Self.isSnapshot(path) {
+            if Self.isDataDirectory(path) || SnapshotFile.isSnapshot(path) {
                 if keepsAll { try addWholeStore(path) } else { try addStore(path) }
             } else {
                 try Self.read(path, with: &files, into: &dump)
@@ -106,14 +107,8 @@ struct ClusterObjects {
         [path, "\(path)/log"].contains(where: OfflineLog.isLogDirectory)
     }
 
-    private static func isSnapshot(_ path: String) -> Bool {
-        guard Files.isFile(path), let file = unsafe fopen(path, "re") else { return false }
-        defer { unsafe fclose(file) }
-        return "MARTBAK".utf8.allSatisfy { unsafe fgetc(file) == Int32($0) }
-    }
-
     private mutating func addWholeStore(_ path: String) throws {
-        let contents = try OfflineLog.open(path).contents()
+        let contents = try SnapshotFile.open(path).contents()
         let stored = try StoredObjects(contents, at: nil)
         var unreadable: [String] = []
         try contents.forEachEntry(in: .prefix(Array("/registry/".utf8)), at: nil) { key, value, _ in
@@ -130,7 +125,7 @@ struct ClusterObjects {
     }
 
     private mutating func addStore(_ path: String) throws {
-        let contents = try OfflineLog.open(path).contents()
+        let contents = try SnapshotFile.open(path).contents()
         for type in StoredCluster.kinds {
             guard let resource = type.resource else { continue }
             let group = type.group.isEmpty ? "core" : type.group

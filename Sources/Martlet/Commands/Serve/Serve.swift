@@ -42,6 +42,7 @@ struct Serve: AsyncParsableCommand, ServingCommand {
     var join: String?
     @Option(help: ArgumentHelp("Join token. Default: $MARTLET_JOIN_TOKEN.", valueName: "token"))
     var joinToken: String?
+    @OptionGroup var snapshots: SnapshotFlags
     @OptionGroup var flags: ServerFlags
 
     mutating func run() async throws { try await run(trusting: .ownAuthority) }

@@ -16,6 +16,7 @@ struct StoreCommand: AsyncParsableCommand {
                 martlet store status
                 martlet store member add n4     # prints the command that starts n4
                 martlet store snapshot backup.snap
+                martlet store undelete --from backup.snap --namespace shop
 
             These commands read and write files, and need no server:
 
@@ -28,7 +29,7 @@ struct StoreCommand: AsyncParsableCommand {
             """,
         subcommands: [
             Status.self, Member.self, Transfer.self, Compact.self, Snapshot.self, Verify.self,
-            Restore.self, Import.self, Export.self, Recover.self, SalvageLog.self, Dump.self,
+            Restore.self, UndeleteObjects.self, Import.self, Export.self, Recover.self, SalvageLog.self, Dump.self,
         ])
 
     struct Member: AsyncParsableCommand {

@@ -1,5 +1,6 @@
 import API
 import ArgumentParser
+import Backups
 import ControlPlane
 import Encodings
 import PKI
@@ -22,8 +23,8 @@ extension StoreCommand {
 
                 --values prints Kubernetes objects as JSON, and other values as base64. The
                 output includes Secrets. For values that the server has encrypted, the name of
-                the encryption key is printed instead. --log prints the records of the log, for
-                debugging.
+                the encryption key is printed instead, unless --encryption-provider-config has
+                that key. --log prints the records of the log, for debugging.
                 """)
         @Argument(help: "Snapshot file, or data directory of a stopped member.")
         var path: String
@@ -31,6 +32,8 @@ extension StoreCommand {
         @Option(help: "Print the contents at this revision. Default: the newest one.") var revision: Int64?
         @Flag(help: "Print only keys, one per line.") var keys = false
         @Flag(help: "Print values too.") var values = false
+        @Option(help: "EncryptionConfiguration file with which --values decrypts objects.")
+        var encryptionProviderConfig: String?
         @Flag(help: "Print the records of the log instead of keys.") var log = false
         @Flag(help: "Print one JSON object per line.") var json = false
 
@@ -39,16 +42,20 @@ extension StoreCommand {
             guard flags.count < 2 else {
                 throw ValidationError("\(flags[0].0) and \(flags[1].0) exclude each other")
             }
+            guard values || encryptionProviderConfig == nil else {
+                throw ValidationError("--encryption-provider-config needs --values")
+            }
             guard !log || (prefix.isEmpty && revision == nil) else {
                 throw ValidationError("--prefix and --revision are for keys, not for --log")
             }
         }
 
         func run() async throws {
-            let contents = try OfflineLog.open(path).contents()
+            let encryption = try await EncryptionFile(path: encryptionProviderConfig)?.startedEncryption()
+            let contents = try SnapshotFile.open(path).contents()
             var output = LineOutput()
             do {
-                if log { try printLog(contents, &output) } else { try printKeys(contents, &output) }
+                if log { try printLog(contents, &output) } else { try printKeys(contents, encryption, &output) }
                 try output.flush()
             } catch let error as FileError {
                 throw StoreCommandError(description: "\(error)")
@@ -58,7 +65,7 @@ extension StoreCommand {
         // MARK: Keys
 
         private func printKeys(
-            _ contents: borrowing LogContents, _ output: inout LineOutput
+            _ contents: borrowing LogContents, _ encryption: EncryptionAtRest?, _ output: inout LineOutput
         ) throws {
             let range = prefix.isEmpty ? KeyRange.all : .prefix(Array(prefix.utf8))
             let at = revision.map { Revision($0) }
@@ -74,7 +81,7 @@ extension StoreCommand {
                 }
                 try output.line(TextTable.line(KeyRow.titles, widths: widths))
             }
-            let objects = try StoredObjects(contents, at: at)
+            let objects = try StoredObjects(contents, at: at, encryption: encryption)
             var failure: FileError?
             try contents.forEachEntry(in: range, at: at) { key, value, version in
                 guard failure == nil else { return }

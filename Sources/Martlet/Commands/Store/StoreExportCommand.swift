@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import ControlPlane
 import Etcd
 import Posix
@@ -49,7 +50,7 @@ extension StoreCommand {
                 throw SettingError(
                     "--etcd", "names an etcd that has objects below \(flags.etcdPrefix): set another --etcd-prefix")
             }
-            let contents = try OfflineLog.open(path).contents()
+            let contents = try SnapshotFile.open(path).contents()
             let revision = contents.revision.number
             let entries = try Self.entries(of: contents, objects, encryption)
             let missing = revision - there.revision

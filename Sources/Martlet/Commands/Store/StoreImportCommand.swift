@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import ControlPlane
 import Etcd
 import Posix
@@ -33,13 +34,11 @@ extension StoreCommand {
         var encryptionProviderConfig: String?
         @Option(help: "Data directory of the new store, which is in its subdirectory log/.")
         var dataDir = "martlet-data"
-        @Option(help: "Number of revisions to skip after etcd's last revision.")
-        var bumpRevision = Restoration.revisionsSkippedDefault
+        @OptionGroup var bump: RevisionBump
 
         func run() async throws {
-            guard bumpRevision >= 0 else {
-                throw SettingError("--bump-revision", "takes 0 or more, not \(bumpRevision)")
-            }
+            _ = try bump.count()
+            defer { DataOwner.adopt(dataDir) }
             let encryption = try await EncryptionFile(path: encryptionProviderConfig)?.startedEncryption()
             let objects = EtcdObjects(prefix: flags.etcdPrefix, encryption: encryption)
             let made: Restoration.Made
@@ -91,6 +90,7 @@ extension StoreCommand {
             do throws(FileError) { try Files.makeDirectory(dataDir) } catch {
                 throw SettingError("--data-dir", "\(error)")
             }
+            let bumpRevision = try bump.count() ?? Restoration.revisionsSkipped(after: Revision(revision))
             guard revision >= 0, bumpRevision <= Int64.max / 2 - revision else {
                 throw SettingError("--bump-revision", "is too large for etcd's revision \(revision)")
             }

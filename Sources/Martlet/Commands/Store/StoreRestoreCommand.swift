@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import ControlPlane
 import Glibc
 import Joining
@@ -30,7 +31,7 @@ extension StoreCommand {
                 directory before the first start. Otherwise a new CA is created, and the
                 certificates and tokens of the old cluster are no longer valid.
                 """)
-        @Argument(help: "Snapshot file, created by martlet store snapshot.") var file: String
+        @Argument(help: "Snapshot file, compressed or not; - for standard input.") var file: String
         @Option(help: "Data directory of the new member. The store is in its subdirectory log/.")
         var dataDir = "martlet-data"
         @Option(help: "Name of this member in --initial-cluster. Default: the host name.")
@@ -39,34 +40,38 @@ extension StoreCommand {
         var initialCluster: String?
         @Option(help: "Cluster token, the same for all members. A different token creates a different cluster.")
         var initialClusterToken = ""
-        @Option(help: "Number of revisions to skip after the last one of the snapshot.")
-        var bumpRevision = Restoration.revisionsSkippedDefault
+        @OptionGroup var bump: RevisionBump
 
         private static let progressInterval = Duration.seconds(2)
 
         func run() async throws {
-            guard bumpRevision >= 0 else {
-                throw SettingError("--bump-revision", "takes 0 or more, not \(bumpRevision)")
-            }
+            let bumpRevision = try bump.count()
+            defer { DataOwner.adopt(dataDir) }
             let founders = try founders()
             let progress = Progress(interval: Self.progressInterval)
             do throws(FileError) { try Files.makeDirectory(dataDir) } catch {
                 throw SettingError("--data-dir", "\(error)")
             }
+            guard !Files.isDirectory(file) else { throw BackupError("\(file) is a directory: name a snapshot file") }
+            let snapshot = try SnapshotFile.open(file, scratch: dataDir)
+            let summary = try SnapshotSummary(snapshot)
             let made = try Restoration(
                 initialMembers: founders.map {
                     .init(name: $0.name, peerAddress: $0.address.description)
                 },
                 name: name ?? Settings.hostName, token: initialClusterToken,
                 revisionsSkipped: bumpRevision
-            ).run(from: OfflineLog.openBackup(file), to: dataDir + "/log") { done, total in
+            ).run(from: snapshot, to: dataDir + "/log") { done, total in
                 if done < total { progress.report("\(done) of about \(total) keys") }
             }
             print(
                 "\(dataDir)/log: \(made.keys) keys, revision \(made.revision), "
                     + "cluster \(made.cluster)")
             try ServedRecord.acceptNewStore(in: dataDir)
-            print(next(founders))
+            let keys = summary.encryptionKeys.keys.sorted().joined(separator: ", ")
+            print(next(founders) + (keys.isEmpty ? "" : " --encryption-provider-config FILE"))
+            if !keys.isEmpty { print("FILE must have these encryption keys: \(keys.printable)") }
+            for line in summary.clusterKeys?.differences(from: dataDir + "/pki") ?? [] { LogOutput.writeLine(line) }
             guard !Files.exists(dataDir + "/pki/ca.key") else { return }
             LogOutput.writeLine(
                 "\(dataDir)/pki has no CA: the next start makes one, unless the old cluster's is "
@@ -124,14 +129,12 @@ extension StoreCommand {
                 """)
         @Option(help: "Data directory of the member, which must be stopped.")
         var dataDir = "martlet-data"
-        @Option(help: "Number of revisions to skip after the last one of the log.")
-        var bumpRevision = Restoration.revisionsSkippedDefault
+        @OptionGroup var bump: RevisionBump
         @Flag(help: "Do not ask for confirmation.") var yes = false
 
         func run() async throws {
-            guard bumpRevision >= 0 else {
-                throw SettingError("--bump-revision", "takes 0 or more, not \(bumpRevision)")
-            }
+            let bumpRevision = try bump.count()
+            defer { DataOwner.adopt(dataDir) }
             let recovery = try ForceNewCluster(directory: dataDir + "/log")
             let finding = recovery.finding
             guard !finding.isAlone else {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import ControlPlane
 import Glibc
 import Posix
@@ -36,8 +37,7 @@ extension StoreCommand {
                 """)
         @Option(help: "Data directory of the member, which must be stopped.")
         var dataDir = "martlet-data"
-        @Option(help: "Number of revisions to skip after the last one of the log.")
-        var bumpRevision = Restoration.revisionsSkippedDefault
+        @OptionGroup var bump: RevisionBump
         @Flag(help: "Do not ask for confirmation.") var yes = false
         @Flag(help: "Print the report as JSON. Without --yes, nothing is changed.") var json = false
 
@@ -46,9 +46,8 @@ extension StoreCommand {
         private static let quietReadsMax = 16
 
         func run() async throws {
-            guard bumpRevision >= 0 else {
-                throw SettingError("--bump-revision", "takes 0 or more, not \(bumpRevision)")
-            }
+            let bumpRevision = try bump.count()
+            defer { DataOwner.adopt(dataDir) }
             let path = Files.exists(dataDir + "/log") ? dataDir + "/log" : dataDir
             let progress = Progress(interval: Self.progressInterval)
             let salvage = try Salvage(directory: path) { done, total in

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Backups
 import ControlPlane
 import Posix
 import Store
@@ -14,13 +15,17 @@ extension StoreCommand {
                 member can provide it, and continues to serve requests. The file is created, or
                 replaced, when the snapshot is complete and has been verified.
 
-                    martlet store snapshot /backups/monday.snap
+                    martlet store snapshot /backups/monday.snap.gz
+                    martlet store snapshot - | ssh vault "cat > monday.snap"
 
                 The snapshot contains all objects, including Secrets: protect it accordingly.
                 It does not contain the cluster's keys and certificates: also back up pki/ of a
-                data directory.
+                data directory. For regular backups, see --snapshot-interval of martlet serve.
                 """)
-        @Argument(help: "Snapshot file to create.") var file: String
+        @Argument(help: "Snapshot file, compressed if it ends with .gz; a named pipe; or - for standard output.")
+        var file: String
+        @Flag(help: "Accept the data of a member without quorum, which may be stale. Such data replaces no file.")
+        var allowStale = false
         @OptionGroup var server: ServerOption
         @Flag(help: "Print the result as JSON.") var json = false
 
@@ -29,41 +34,49 @@ extension StoreCommand {
         private static let quietBytesMax = 16 << 20
 
         func run() async throws {
-            let (report, isConfirmed) = try await server.exchange(.get, "snapshot") { response in
-                try await receive(response)
+            // First, since a named pipe waits for its reader.
+            let writer = try SnapshotWriter(to: file)
+            let isConfirmed = try await server.exchange(.get, "snapshot") { response in
+                let isConfirmed = response.headers[SnapshotHeader.confirmed] != "false"
+                if !isConfirmed { try acceptStale() }
+                try await receive(response, into: writer)
+                return isConfirmed
             }
-            if !isConfirmed {
-                LogOutput.writeLine(
-                    "No majority of the members answers, so this is what this member knows: others "
-                        + "may have acknowledged more.")
+            let summary = try writer.verify()
+            try writer.publish()
+            let report = summary.report
+            var lines = ["\(file): revision \(report.revision), \(report.keys) keys, \(report.bytes) bytes"]
+            lines += summary.encryptionKeys.keys.sorted().map { "It needs the encryption key \($0.printable)" }
+            for line in json ? [summary.fields(isConfirmed: isConfirmed).object] : lines {
+                if SnapshotWriter.isStandardOutput(file) { LogOutput.writeLine(line) } else { print(line) }
             }
-            guard !json else { return print(report.fields(isConfirmed: isConfirmed).object) }
-            print(
-                "\(file): revision \(report.revision), \(report.keys) keys, \(report.bytes) bytes")
         }
 
-        private func receive(_ response: HTTPClientResponse) async throws -> (LogReport, Bool) {
+        private func acceptStale() throws {
+            let problem = "No majority of the members answers, so this member's data may be stale"
+            guard allowStale, !Files.isFile(file) || SnapshotWriter.isStandardOutput(file) else {
+                throw StoreCommandError(
+                    description: "\(problem): use another member, or --allow-stale with the name of a new file")
+            }
+            LogOutput.writeLine(problem)
+        }
+
+        private func receive(_ response: HTTPClientResponse, into writer: SnapshotWriter) async throws {
             let announced = response.headers[SnapshotHeader.bytes].flatMap { Int($0) }
             let progress = Progress(interval: Self.progressInterval)
-            let arriving = try IncomingBackup(file)
             do {
                 while let chunk = try await response.body.next() {
-                    try arriving.append(chunk)
+                    try writer.append(chunk)
                     guard let announced, announced > Self.quietBytesMax else { continue }
-                    progress.report("\(arriving.bytes >> 20) of \(announced >> 20) MiB")
+                    progress.report("\(writer.bytes >> 20) of \(announced >> 20) MiB")
                 }
             } catch let error as RequestBodyError {
-                arriving.discard()
                 throw StoreCommandError(
-                    description: "the server broke the snapshot off after \(arriving.bytes) bytes "
+                    description: "the server broke the snapshot off after \(writer.bytes) bytes "
                         + "(\(error)): take it again, or from another member")
             } catch {
-                arriving.discard()
-                throw error
+                throw StoreCommandError(description: "\(error)")
             }
-            return (
-                try arriving.keep(), response.headers[SnapshotHeader.confirmed] != "false"
-            )
         }
     }
 
@@ -72,27 +85,57 @@ extension StoreCommand {
         static let configuration = CommandConfiguration(
             abstract: "Check a snapshot or the store of a stopped member for damage.",
             discussion: """
-                Prints a summary of the contents. If there is damage, prints file, offset and
-                reason, and exits with status 1. Changes nothing.
+                Prints a summary of the contents, and the keys that they need. If there is
+                damage, prints file, offset and reason, and exits with status 1.
 
                     martlet store verify /backups/monday.snap
                     martlet store verify martlet-data
                 """)
         @Argument(help: "Snapshot file, or data directory of a stopped member.")
         var path: String
+        @Option(help: "EncryptionConfiguration file. The check fails unless it decrypts every object.")
+        var encryptionProviderConfig: String?
         @Flag(help: "Print the summary or the damage as JSON.") var json = false
 
         func run() async throws {
+            let encryption = try await EncryptionFile(path: encryptionProviderConfig)?.startedEncryption()
             do throws(LogProblem) {
-                let report = try OfflineLog.open(path).verify()
-                if json { return print(report.fields(isConfirmed: nil).object) }
+                let summary = try SnapshotSummary(SnapshotFile.open(path), decryptingWith: encryption)
+                guard summary.missingKeys.isEmpty else {
+                    throw LogProblem(
+                        .unusable, path,
+                        "objects with these keys cannot be decrypted: \(summary.missingKeys.joined(separator: ", "))",
+                        remedy: "Add the keys from the time of the snapshot to --encryption-provider-config")
+                }
+                if json { return print(summary.fields(isConfirmed: nil).object) }
                 print("\(path): whole")
-                for line in TextTable.lines(report.rows) { print("  \(line)") }
+                for line in TextTable.lines(summary.rows) { print("  \(line.printable)") }
             } catch {
                 if json { print(error.fields.object) }
                 throw error
             }
         }
+    }
+}
+
+extension SnapshotSummary {
+    fileprivate var rows: [[String]] {
+        var rows = report.rows
+        for (name, count) in encryptionKeys.sorted(by: <) {
+            rows.append(["needs encryption key", "\(name), for \(count) \(count == 1 ? "object" : "objects")"])
+        }
+        guard let clusterKeys else { return rows }
+        return rows + [["needs pki/ca.key", clusterKeys.authority], ["needs pki/sa.key", clusterKeys.serviceAccount]]
+    }
+
+    fileprivate func fields(isConfirmed: Bool?) -> JSONFields {
+        var fields = report.fields(isConfirmed: isConfirmed)
+        fields.add("encryptionKeys", json: JSONFields.list(encryptionKeys.keys.sorted().map(JSONFields.quoted)))
+        if let clusterKeys {
+            fields.add("caKey", clusterKeys.authority)
+            fields.add("serviceAccountKey", clusterKeys.serviceAccount)
+        }
+        return fields
     }
 }
 

@@ -9,9 +9,11 @@ import Wire
 /// Decodes stored values. The key determines the type: /registry/CLUSTER/GROUP/RESOURCE/...
 struct StoredObjects {
     private var types: [String: MessageType] = [:]
+    private let encryption: EncryptionAtRest?
 
     /// - Parameter contents: Contains the definitions of custom resources at `revision`.
-    init(_ contents: borrowing LogContents, at revision: Revision?) throws {
+    init(_ contents: borrowing LogContents, at revision: Revision?, encryption: EncryptionAtRest? = nil) throws {
+        self.encryption = encryption
         var types: [String: MessageType] = [:]
         for type in Schema.resourceTypes {
             guard let resource = type.resource else { continue }
@@ -22,8 +24,9 @@ struct StoredObjects {
         }
         let definitions = KeyRange.prefix(
             Array("/registry/default/apiextensions.k8s.io/customresourcedefinitions/".utf8))
-        try contents.forEachEntry(in: definitions, at: revision) { _, value, _ in
-            for type in Self.types(of: value) {
+        try contents.forEachEntry(in: definitions, at: revision) { key, value, _ in
+            let plain = EncryptedValue(value) == nil ? nil : encryption?.decrypted(value, of: key)
+            for type in Self.types(of: plain ?? [UInt8](value)) {
                 types["\(type.group)/\(type.resource?.name ?? "")/\(type.version)"] = type
             }
         }
@@ -31,10 +34,10 @@ struct StoredObjects {
     }
 
     /// Returns the types of a definition's versions; none if it cannot be decoded.
-    private static func types(of definition: RawSpan) -> [MessageType] {
+    private static func types(of definition: [UInt8]) -> [MessageType] {
         guard
             let tree = try? ObjectCodec.message(
-                [UInt8](definition), as: ApiextensionsV1.CustomResourceDefinition.messageType,
+                definition, as: ApiextensionsV1.CustomResourceDefinition.messageType,
                 omitting: ApiextensionsV1.CustomResourceValidation.messageType)
         else { return [] }
         let spec = ApiextensionsV1.CustomResourceDefinition(unchecked: tree).spec
@@ -53,6 +56,11 @@ struct StoredObjects {
     }
 
     func object(_ value: RawSpan, of key: RawSpan) -> Message? {
+        guard EncryptedValue(value) != nil else { return decoded(value, of: key) }
+        return encryption?.decrypted(value, of: key)?.withRawSpan { decoded($0, of: key) }
+    }
+
+    private func decoded(_ value: RawSpan, of key: RawSpan) -> Message? {
         let parts = key.text.split(separator: "/", maxSplits: 4)
         guard parts.count == 5, parts[0] == "registry" else { return nil }
         do throws(ProtobufError) {
@@ -67,7 +75,6 @@ struct StoredObjects {
     }
 
     func shown(_ value: RawSpan, of key: RawSpan) -> String {
-        if let encrypted = EncryptedValue(value) { return "\(encrypted)" }
-        return json(value, of: key) ?? Base64.encode([UInt8](value))
+        json(value, of: key) ?? EncryptedValue(value)?.description ?? Base64.encode([UInt8](value))
     }
 }

@@ -1,6 +1,7 @@
 import API
 import APIErrors
 import Authorization
+import Backups
 import Joining
 import Peers
 import Registry
@@ -18,14 +19,16 @@ struct StoreOperations: OperatorPaths {
     let joinServer: JoinServer?
     /// Seconds since 1970.
     let now: @Sendable () -> Int64
+    private let backups: Snapshots
     private let snapshots = SnapshotLimiter()
 
     init(
-        store: Store, members: MemberDirectory, plan: ClusterPlan, joinServer: JoinServer?,
+        store: Store, members: MemberDirectory, plan: ClusterPlan, joinServer: JoinServer?, backups: Snapshots,
         now: @escaping @Sendable () -> Int64
     ) {
         (self.store, self.plan, self.joinServer, self.now) = (store, plan, joinServer, now)
         self.members = members
+        self.backups = backups
     }
 
     func respond(
@@ -59,7 +62,7 @@ struct StoreOperations: OperatorPaths {
                 retryAfterSeconds: 10)
         }
         var isConfirmed = true
-        do throws(StoreError) { try await store.confirmNewest() } catch {
+        do throws(StoreError) { try await backups.prepare() } catch {
             guard error == .noLeader else {
                 throw .serviceUnavailable(error.text, retryAfterSeconds: 1)
             }
@@ -72,10 +75,11 @@ struct StoreOperations: OperatorPaths {
                 (SnapshotHeader.bytes, "\(backup.byteCount)"),
                 (SnapshotHeader.confirmed, "\(isConfirmed)"),
             ],
-            body: .stream { writer in
+            body: .stream { [isConfirmed] writer in
                 defer { extendLifetime(slot) }
                 var rest = backup
                 while let chunk = try rest.next() { try await writer.write(chunk) }
+                backups.recordDownload(of: backup.revision, isConfirmed: isConfirmed)
             })
         response.isCompressible = false
         return response

@@ -1,7 +1,8 @@
 import AuditBackends
 import Authentication
-import AuthorizationWebhooks
 import Authorization
+import AuthorizationWebhooks
+import Backups
 import Controllers
 import Glibc
 import Joining
@@ -131,6 +132,8 @@ package struct Settings: Sendable {
     package var optionalAPIs = OptionalAPIs()
     /// Nil if events do not expire.
     package var eventTTL: Duration?
+    /// Nil if no snapshots are scheduled.
+    package var snapshots: SnapshotSchedule?
     package var log = Log()
     /// Settings that have no effect or exclude each other, with the label of the logger that reports them.
     package var warnings: [(label: String, text: String)] = []

@@ -73,7 +73,7 @@ package struct ForceNewCluster {
     /// - Returns: The new cluster's number.
     /// - Throws: ``LogProblem``.
     package func run(
-        skipping revisionsSkipped: Int64 = Restoration.revisionsSkippedDefault
+        skipping revisionsSkipped: Int64? = nil
     ) throws(LogProblem) -> UInt64 {
         defer { directory.unlock() }
         let found = try OfflineLog(locked: directory).replayed(takesAll: true)

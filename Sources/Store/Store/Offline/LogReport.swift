@@ -39,14 +39,16 @@ package struct LogReport: Sendable {
 extension OfflineLog {
     /// Reads everything, from beginning to end, and compares it with its checksums.
     ///
+    /// - Parameter visit: Gets each key with its value.
     /// - Throws: ``LogProblem`` about the first thing that is not what was written.
     /// - Complexity: O(*n*) in the bytes of the log; memory in the number of keys.
-    package func verify() throws(LogProblem) -> LogReport {
+    package func verify(visiting visit: (RawSpan, RawSpan) -> Void = { _, _ in }) throws(LogProblem) -> LogReport {
         let contents = try contents()
         try checkChecksum()
         var report = LogReport(contents.found, of: self)
         try contents.forEachRecord { _, _ in report.records += 1 }
         try contents.forEachEntry { key, value, _ in
+            visit(key, value)
             report.keys += 1
             report.liveBytes += key.byteCount + value.byteCount
         }

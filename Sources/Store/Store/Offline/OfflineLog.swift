@@ -44,9 +44,11 @@ package final class OfflineLog: Sendable {
         return try openDirectory(OfflineFiles.isDirectory(path + "/log") ? path + "/log" : path)
     }
 
+    /// - Parameter name: The path in errors, if `location` is a temporary copy.
     /// - Throws: ``LogProblem``.
-    package static func openBackup(_ path: String) throws(LogProblem) -> OfflineLog {
-        let (file, bytes) = try map(path)
+    package static func openBackup(_ location: String, named name: String? = nil) throws(LogProblem) -> OfflineLog {
+        let path = name ?? location
+        let (file, bytes) = try map(location, named: path)
         let header: BackupHeader
         do throws(BackupDamage) {
             header = try file.withBytes { (all) throws(BackupDamage) in
@@ -61,8 +63,8 @@ package final class OfflineLog: Sendable {
         return OfflineLog(path, .backup(header), pieces, nil)
     }
 
-    private static func map(_ path: String) throws(LogProblem) -> (MappedFile, bytes: Int) {
-        do throws(StoreError) { return try mapWhole(path) } catch {
+    private static func map(_ location: String, named path: String) throws(LogProblem) -> (MappedFile, bytes: Int) {
+        do throws(StoreError) { return try mapWhole(location) } catch {
             guard case .damaged(_, let damage) = error, damage.reason == .header else {
                 throw LogProblem(error, in: path)
             }

@@ -2,6 +2,12 @@ internal import Raft
 internal import Replica
 package import StoreCore
 
+#if canImport(Glibc)
+    internal import Glibc
+#else
+    internal import Musl
+#endif
+
 /// Creates the store of a new cluster from a backup.
 ///
 /// The new log has what was alive at the backup's revision, copied change by change, and nothing
@@ -10,7 +16,28 @@ package import StoreCore
 /// watches or lists from an old revision is told to begin anew.
 package struct Restoration: Sendable {
     /// What no client has seen: 10,000 writes a second for a day after the backup are fewer.
-    package static let revisionsSkippedDefault: Int64 = 1_000_000_000
+    private static let revisionsSkippedFixed: Int64 = 1_000_000_000
+
+    /// Since 1970.
+    package static var microsecondsNow: Int64 {
+        var now = timespec()
+        unsafe clock_gettime(CLOCK_REALTIME, &now)
+        return Int64(now.tv_sec) * 1_000_000 + Int64(now.tv_nsec) / 1_000
+    }
+
+    /// Returns how many revisions a new history skips by default.
+    ///
+    /// It begins at the number of microseconds since 2025. No cluster averages a million writes per second, so that is
+    /// above all revisions of the old cluster and of earlier restores. It has at most 15 digits until 2056, and so fits
+    /// into a double and a small string.
+    package static func revisionsSkipped(after revision: Revision, now: Int64 = microsecondsNow) -> Int64 {
+        let first = now - 1_735_689_600_000_000
+        guard first > max(revision.number, revisionsSkippedFixed * 1_000) else {
+            // This clock or an earlier one is wrong. Attempts still differ.
+            return revisionsSkippedFixed + now % (revisionsSkippedFixed * 1_000)
+        }
+        return first - max(0, revision.number)
+    }
 
     /// Members of the new cluster; empty for one member that expects no others.
     package var initialMembers: [ClusterOptions.InitialMember]
@@ -18,14 +45,14 @@ package struct Restoration: Sendable {
     package var name: String
     /// Distinguishes clusters that are made from the same backup with the same members.
     package var token: String
-    /// Revisions that are left out after the backup's.
-    package var revisionsSkipped: Int64
+    /// Revisions that are left out after the backup's; nil to derive them from the time.
+    package var revisionsSkipped: Int64?
 
     package init(
         initialMembers: [ClusterOptions.InitialMember] = [], name: String = "", token: String = "",
-        revisionsSkipped: Int64 = revisionsSkippedDefault
+        revisionsSkipped: Int64? = nil
     ) {
-        precondition(revisionsSkipped >= 0, "revisions go up")
+        precondition(revisionsSkipped ?? 0 >= 0, "revisions go up")
         (self.initialMembers, self.name) = (initialMembers, name)
         (self.token, self.revisionsSkipped) = (token, revisionsSkipped)
     }
@@ -50,7 +77,9 @@ package struct Restoration: Sendable {
         try Self.checkIsFree(directory)
         let found = try backup.replayed()
         try backup.checkChecksum()
-        let revision = try found.core.revision.skipping(revisionsSkipped, in: backup.path)
+        let isMarked = revisionsSkipped == nil && initialMembers.count > 1
+        let revision = try found.core.revision.skipping(
+            isMarked ? Self.revisionsSkippedFixed : revisionsSkipped, in: backup.path)
         let identity = identity(of: backup.fingerprint, revision: revision)
         let working = directory + Self.workingSuffix
         let restoring: RestoredDirectory
@@ -58,7 +87,7 @@ package struct Restoration: Sendable {
             try Self.remove(working, disk)
             restoring = RestoredDirectory(
                 directory: try Directory(working), disk: disk, identity: identity,
-                revision: revision)
+                revision: revision, isMarked: isMarked)
         } catch {
             throw LogProblem(error, in: working)
         }
@@ -125,8 +154,9 @@ package struct Restoration: Sendable {
 }
 
 extension Revision {
-    /// The revision so many after this one.
-    func skipping(_ count: Int64, in path: String) throws(LogProblem) -> Revision {
+    /// The revision so many after this one; nil for ``Restoration/revisionsSkipped(after:now:)``.
+    func skipping(_ count: Int64?, in path: String) throws(LogProblem) -> Revision {
+        let count = count ?? Restoration.revisionsSkipped(after: self)
         let (sum, isTooFar) = number.addingReportingOverflow(count)
         guard !isTooFar else {
             throw LogProblem(.unusable, path, "revision \(self) cannot go up by \(count)", remedy: "Skip fewer")
@@ -141,6 +171,8 @@ struct RestoredDirectory {
     let disk: any Disk
     let identity: IdentityFile
     let revision: Revision
+    /// Whether it gets ``Store/restoredMark``.
+    var isMarked: Bool = false
 
     private static let keysBetweenReports = 8192
 
@@ -159,7 +191,18 @@ struct RestoredDirectory {
             }
             if log.keys % Self.keysBetweenReports == 0 { progress(log.keys, core.keyCount) }
         }
-        let made = try reporting { () throws(StoreError) in try log.finish() }
+        let keys = log.keys
+        var needsMark = isMarked
+        try backup.forEachChange(in: .key(Store.restoredMark), at: core.revision, of: core) { _, _ in needsMark = false
+        }
+        if needsMark {
+            let mark = ReceivedChange(
+                key: Store.restoredMark, value: [], createRevision: revision, modRevision: revision, version: 1
+            ).logForm
+            try reporting { () throws(StoreError) in try log.append(change: mark.raw) }
+        }
+        var made = try reporting { () throws(StoreError) in try log.finish() }
+        made.keys = keys
         progress(made.keys, made.keys)
         return made
     }

@@ -173,7 +173,7 @@ package struct Salvage: ~Copyable {
     ///   - progress: Told now and then how many keys are done, of how many.
     /// - Throws: ``LogProblem``.
     package consuming func run(
-        skipping revisionsSkipped: Int64 = Restoration.revisionsSkippedDefault,
+        skipping revisionsSkipped: Int64? = nil,
         progress: (_ done: Int, _ of: Int) -> Void = { _, _ in }
     ) throws(LogProblem) -> Made {
         defer { directory.unlock() }

@@ -1,0 +1,82 @@
+import Registry
+
+extension UndeletePlan {
+    private enum Stage: Comparable {
+        case definitions, namespaces
+        /// What pods use, and what limits them.
+        case configuration
+        case workloads
+        /// Their webhooks may be among the workloads.
+        case customResources
+        /// What would reject the other objects. A new quota does so until its usage is known.
+        case gates
+
+        init(_ key: EntryKey) {
+            let group = key.collection.prefix { $0 != "/" }
+            switch key.collection {
+            case EntryKey.definitions: self = .definitions
+            case EntryKey.namespaces: self = .namespaces
+            case "core/resourcequotas", "apiregistration.k8s.io/apiservices": self = .gates
+            case "core/replicationcontrollers": self = .workloads
+            case _ where group == "admissionregistration.k8s.io": self = .gates
+            case _ where group == "apps" || group == "batch": self = .workloads
+            default: self = key.builtInType == nil ? .customResources : .configuration
+            }
+        }
+    }
+
+    /// Returns the families to create next, which are independent of each other; none if nothing more can be created.
+    ///
+    /// A family is an owner with its dependents, owners first. It is created atomically: the garbage collector would
+    /// delete a dependent without its owner, and an owner's controller would replace a missing dependent.
+    func nextFamilies() -> [[EntryKey]] {
+        var parents: [EntryKey: [EntryKey]] = [:]
+        var children: [EntryKey: [EntryKey]] = [:]
+        for key in pending.sorted() {
+            let own = self.parents(of: key).filter(pending.contains)
+            parents[key] = own
+            for parent in own { children[parent, default: []].append(key) }
+        }
+        let waiting = pending.filter { key in
+            key.containers.contains { pending.contains($0) && parents[key]?.contains($0) == false }
+        }
+        var seen: Set<EntryKey> = []
+        _ = Self.walk(from: Array(waiting), &seen) { children[$0] ?? [] }
+        var stages: [Stage: [[EntryKey]]] = [:]
+        for key in pending.sorted() where !seen.contains(key) {
+            let members = Self.walk(from: [key], &seen) { parents[$0, default: []] + children[$0, default: []] }
+            var placed: Set<EntryKey> = []
+            let family = Self.walk(from: members.sorted(), &placed) { parents[$0] ?? [] }
+            let own = family.map(Stage.init)
+            // Other objects wait for a family with a definition or a namespace.
+            let stage = own.filter { $0 < .configuration }.min() ?? own.max() ?? .gates
+            stages[stage, default: []].append(family)
+        }
+        return stages.min { $0.key < $1.key }?.value ?? []
+    }
+
+    /// The objects that precede this one in its family.
+    private func parents(of key: EntryKey) -> [EntryKey] {
+        // A controller creates this account in each new namespace, and it would lack its image pull secrets.
+        let isDefaultAccount = key.collection == EntryKey.accounts && key.name == "default"
+        let others = [volume(of: key), account(of: key), isDefaultAccount ? key.namespaceKey : nil]
+        return owners(of: key) + others.compactMap { $0 }
+    }
+
+    /// Returns the unseen keys that are reachable from `starts`, each after those that it leads to.
+    private static func walk(
+        from starts: [EntryKey], _ seen: inout Set<EntryKey>, next: (EntryKey) -> [EntryKey]
+    ) -> [EntryKey] {
+        var order: [EntryKey] = []
+        var stack = starts.reversed().map { (key: $0, isExpanded: false) }
+        while let (key, isExpanded) = stack.popLast() {
+            if isExpanded {
+                order.append(key)
+            } else if seen.insert(key).inserted {
+                stack.append((key, true))
+                stack += next(key).map { (key: $0, isExpanded: false) }
+            }
+        }
+        return order
+    }
+}
