@@ -6,3 +6,8 @@ listen: 127.0.0.1:6443
 
 # Nodes to simulate. They run no containers.
 simulated-nodes: 0
+
+# A verified snapshot every hour, for two days. Copy them to another machine with snapshot-hook, and back up pki/ too.
+snapshot-interval: 1h
+snapshot-dir: /var/backups/martlet
+snapshot-retention: 48

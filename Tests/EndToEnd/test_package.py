@@ -177,6 +177,8 @@ def test_the_service_from_installation_to_removal(machine, tmp_path):
     eventually(lambda: json.loads(machine.kubectl(
         "get", "schedulingpolicy", "default", "-o", "json"))["status"]["active"]["id"] == "bin-packing", seconds=300)
 
+    snapshots = eventually(lambda: list(machine.root.glob("var/backups/martlet/*.snap.gz")))
+
     # A crash loses nothing, nor does an upgrade, which keeps the settings too.
     machine.stop_service(service, "KILL")
     service = machine.start_service()
@@ -198,6 +200,7 @@ def test_the_service_from_installation_to_removal(machine, tmp_path):
     machine("dpkg", "--purge", "martlet")
     assert not (machine.root / "var/lib/martlet").exists() and not (machine.root / "etc/martlet").exists()
     assert machine.run("getent", "passwd", "martlet").returncode == 2
+    assert snapshots[0].exists()
 
 
 def test_the_archive_runs_where_it_is_unpacked(machine):

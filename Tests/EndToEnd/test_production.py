@@ -103,6 +103,7 @@ def test_the_readme_works_for_an_ordinary_user(tmp_path):
         kubectl = Kubectl(KUBECTLS["new"], types.SimpleNamespace(kubeconfig=folder / "martlet-data/admin.kubeconfig"))
         check_admission(kubectl, folder)
         check_secrets(kubectl, folder, folder / "martlet-data/log")
+        eventually(lambda: list(folder.glob("snapshots/*.snap.gz")))
     finally:
         server.kill()
         server.wait()
@@ -113,7 +114,8 @@ def test_the_files_mean_the_same_to_kubernetes(tmp_path):
     shutil.copytree(EXAMPLE, tmp_path, dirs_exist_ok=True)
     write_encryption(tmp_path)
     settings = yaml.safe_load(re.sub("/(etc|var/log)/martlet", str(tmp_path), (EXAMPLE / "config.yaml").read_text()))
-    del settings["listen"]
+    for own in ("listen", "snapshot-interval", "snapshot-dir", "snapshot-retention"):
+        del settings[own]
     cluster = MixedCluster(tmp_path)
     try:
         cluster.use(SERVER, "kubernetes", *(f"--{name}={value}" for name, value in settings.items()))

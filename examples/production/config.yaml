@@ -12,3 +12,8 @@ encryption-provider-config: /etc/martlet/encryption.yaml
 encryption-provider-config-automatic-reload: true
 
 admission-control-config-file: /etc/martlet/admission.yaml
+
+# A verified snapshot every hour, for two days. Copy them to another machine with snapshot-hook, and back up pki/ too.
+snapshot-interval: 1h
+snapshot-dir: /var/backups/martlet
+snapshot-retention: 48
