@@ -234,7 +234,7 @@ def test_without_etcd_old_data_is_served_and_all_recovers(tmp_path, etcd):
     assert status == 500 and "etcdserver" in answer, answer
     status, answer = plane.curl(CONFIGMAPS, "-H", "Content-Type: application/json", "-d", json.dumps(configmap("b")))
     assert status == 500 and "etcdserver" in answer, answer
-    assert re.search(r"\[-\]etcd", plane.curl("/readyz?verbose")[1])
+    eventually(lambda: re.search(r"\[-\]etcd", plane.curl("/readyz?verbose")[1]))
     etcd.start()
     eventually(lambda: plane.curl("/readyz")[0] == 200)
     post(plane, CONFIGMAPS, configmap("c"))

@@ -113,7 +113,7 @@ def test_the_copy_continues_after_a_full_disk(tmp_path, etcd):
             if status != 200:
                 break
         assert status == 500 and "disk" in answer["message"], "never 404"
-        assert plane.curl("/readyz")[0] == 500
+        eventually(lambda: plane.curl("/readyz")[0] == 500)
         ballast.unlink()
         eventually(lambda: request(plane, "GET", f"{CONFIGMAPS}/c{number}")[0] == 200)
         eventually(lambda: plane.curl("/readyz")[0] == 200)

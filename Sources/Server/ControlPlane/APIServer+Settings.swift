@@ -115,7 +115,10 @@ extension Registry {
             Metrics.Gauge(
                 "martlet_unreadable_objects",
                 "Stored objects that cannot be decoded, and are left out of lists and watches.",
-                Int64(unreadableCount))
+                Int64(unreadableCount)),
+            Metrics.Gauge(
+                "martlet_store_cut_off", "Whether this server has confirmed no linearizable read lately.",
+                cutOffProblem == nil ? 0 : 1),
         ]
     }
 }

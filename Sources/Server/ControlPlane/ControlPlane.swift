@@ -91,6 +91,7 @@ package struct ControlPlane {
             listener.renewing(rereads: rereads),
             Service(on: .everyMember) { await server.followRemoteAPIs() },
             Service(on: .everyMember) { await server.divideSeats() },
+            Service.probingReads(of: registry),
             Service(on: .everyMember) { await settings.authentication?.follow(time) },
             Service(on: .everyMember) { await settings.authorization.follow(time) },
             Service(on: .everyMember) { await settings.encryption?.follow(time) },

@@ -88,6 +88,7 @@ extension APIServer {
         }
         if request.wantsIndentation(context.query) { response.indent() }
         if let place = context.place.take() { response.charge(to: responseMemory, place) }
+        response.asksToReconnect = response.status == 429 && registry.cutOffProblem != nil
         response.isForUnauthenticated = ["", UserInfo.Name.anonymous].contains(context.caller.name)
         response.hold(metrics.observe(requestClass(of: context), code: response.status, since: arrival))
         // The audit log may wait for its webhook.

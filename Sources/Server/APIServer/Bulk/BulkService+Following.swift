@@ -18,6 +18,9 @@ extension BulkService {
         defer { for watch in watches { watch.session.end() } }
         for (resource, revision) in zip(resources, position.revisions) {
             let response = await server.respond(to: resource.watching(after: revision, by: caller))
+            if case .failure(let error) = response.result, error == .cutOff {
+                throw GRPCStatus(.unavailable, error.message)
+            }
             guard case .watch(let session) = try response.outcome() else { throw .unexpected }
             // A watch keeps its seats until it is read, and the next one waits for seats.
             response.pause()

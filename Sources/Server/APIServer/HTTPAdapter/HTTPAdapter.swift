@@ -176,7 +176,7 @@ extension HTTPResponse {
             status: answer.status, headers: headers, body: body,
             isCompressible: answer.isCompressible)
         isLongRunning = answer.isLongRunning
-        isLastOverHTTP2 = answer.isForUnauthenticated
+        isLastOverHTTP2 = answer.isForUnauthenticated || answer.asksToReconnect
         observer = answer.delivery
     }
 }

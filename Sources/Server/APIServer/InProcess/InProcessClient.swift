@@ -45,6 +45,7 @@ public struct InProcessClient: APIClient {
         if let remote = remote(address) { return try await remote.watch(address, options) }
         var operation = try operation(.watch, address)
         operation.list = ListParameters(options)
+        operation.list.isInProcess = true
         guard case .watch(let session) = try await server.execute(operation) else {
             throw .unexpected(operation)
         }

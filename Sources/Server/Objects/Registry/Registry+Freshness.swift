@@ -13,6 +13,7 @@ extension Registry {
     /// an object compares revisions, so an outdated read causes a conflict. A result that depends only on reads is
     /// discarded, and the operation is repeated on the newest state.
     func executeOnNewest(_ action: Action, _ operation: Operation) async throws(APIError) -> Outcome {
+        if operation.verb == .watch, !operation.list.isInProcess, cutOffProblem != nil { throw .cutOff }
         guard storage.mayBeBehind else { return try await executeWithinBudget(action, operation) }
         guard isContent(operation) else {
             try await confirmNewest()

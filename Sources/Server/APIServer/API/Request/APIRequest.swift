@@ -87,6 +87,8 @@ public struct APIResponse: Sendable {
     /// Whether the client is not authenticated. Its HTTP/2 connection then ends with the response, since requests over it
     /// cost the server more than the client.
     public var isForUnauthenticated = false
+    /// Whether the client should connect again, so that a load balancer can choose another member.
+    public var asksToReconnect: Bool = false
     /// Whether another server wrote the body, which is passed on unchanged.
     public var isForwarded = false
     /// To release when the client has received the body. Nil for a small one.

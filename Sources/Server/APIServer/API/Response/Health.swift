@@ -9,7 +9,7 @@ struct HealthCheck {
     /// What a check looks at.
     enum Subject {
         case process, log
-        /// Whether the cluster has a leader, so that objects can be written.
+        /// Whether the leader has confirmed a read of this member lately.
         case leader
         /// Whether the store is open. A restart opens it again, and does not bring a leader.
         case store
@@ -184,7 +184,7 @@ extension APIServer {
         switch subject {
         case .process: nil
         case .log: nonResourceEndpoints.isLogBlocked() ? "logging blocked" : nil
-        case .leader: registry.storage.leaderProblem.map { "etcd failed: \($0)" }
+        case .leader: registry.cutOffProblem.map { "etcd failed: \($0)" }
         case .store: registry.storage.problem.map { "etcd failed: \($0)" }
         case .storageSpace: registry.storage.spaceProblem
         case .keyServices: registry.storage.keyServiceProblem

@@ -83,6 +83,8 @@ public struct ListParameters: Sendable {
     public var timeoutSeconds: Int?
     public var allowsBookmarks = false
     public var sendsInitialEvents: Bool?
+    /// Whether a component of this process watches. It cannot move to another member if this one is cut off.
+    package var isInProcess: Bool = false
     /// The part of each object in the rows of a table.
     public var tableObjects = IncludedObject.metadata
 

@@ -2,17 +2,6 @@ import PKI
 import Store
 
 extension ObjectStorage {
-    /// Why nothing can be written and what is read may be old; nil if there is a leader.
-    package var leaderProblem: String? {
-        switch self {
-        case .store(let store):
-            // A store of one member needs none.
-            store.upstreamProblem
-                ?? (store.memberStatus.map { $0.leader != nil } ?? true ? nil : "no leader is known")
-        case .batch(let batch): batch.base.leaderProblem
-        }
-    }
-
     /// Why nothing can be read or written; nil if it can.
     package var problem: String? {
         switch self {

@@ -12,6 +12,8 @@ package final class WatchHub: Sendable {
     private let resources: ServedResources
     /// The source of all changes.
     let store: Store
+    /// Whether the store has all changes of the cluster.
+    let confirmation: Mutex<ReadConfirmation> = Mutex(ReadConfirmation())
     private let state: Mutex<State>
     private let unreadable: Mutex<UnreadableObjects>
     /// What this process has encoded and is writing, by the fingerprint of its key.
@@ -131,6 +133,13 @@ package final class WatchHub: Sendable {
     /// Ends every watch when the server stops.
     package func endAll() {
         for session in state.withLock({ $0.sessions.values.flatMap(\.all) }) { session.end() }
+    }
+
+    /// Ends the watches of other processes, which can continue on another member.
+    func endRemote() {
+        for session in state.withLock({ $0.sessions.values.flatMap(\.all) }) where !session.isInProcess {
+            session.end()
+        }
     }
 
     /// Distributes changes to observers and sessions. Called on the store's thread.

@@ -22,6 +22,7 @@ public final class WatchSession: Sendable {
     /// The source of its changes: ``WatchHub/Subject/id``.
     let subject: ObjectIdentifier
     let interest: SessionIndex.Interest
+    let isInProcess: Bool
     private let kind: CustomKind?
     /// Converts items with a webhook; nil if none is needed.
     private let convert: Conversions?
@@ -98,6 +99,7 @@ public final class WatchSession: Sendable {
         conversion = operation.conversion
         (audit, slot) = (operation.audit, operation.slot)
         self.hub = hub
+        isInProcess = options.isInProcess
         isTimed = options.timeoutSeconds != nil || options.allowsBookmarks
         let pace = WatchTimer(
             timeoutSeconds: options.timeoutSeconds, sendsBookmarks: options.allowsBookmarks)
