@@ -46,6 +46,7 @@ struct StoreRefusalTests {
         var options = StoreOptions()
         options.quotaBytes = { _ in 100_000 }
         let world = try await World(options: options)
+        try await world.grant("devs", rule: #"{"apiGroups":[""],"resources":["configmaps"],"verbs":["*"]}"#)
         let large = String(repeating: "x", count: 30_000)
         try await world.must(
             .post(
@@ -54,7 +55,7 @@ struct StoreRefusalTests {
         let refused = try await world.ask(.post(maps, #"{"metadata":{"name":"n"}}"#))
         #expect(refused.status == 500)
         #expect(refused["message"] == "etcdserver: mvcc: database space exceeded")
-        #expect(try await world.ask(.merge("\(maps)/m1", #"{"data":{"w":"1"}}"#)).status == 500)
+        #expect(try await world.ask(.merge("\(maps)/m1", #"{"data":{"w":"1"}}"#).by("alice")).status == 500)
 
         try await world.must(.get("\(maps)/m1"))
         try await world.must(.merge("\(maps)/m1", #"{"data":{"v":"y\#(large.dropFirst())"}}"#))

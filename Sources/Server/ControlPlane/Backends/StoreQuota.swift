@@ -34,9 +34,9 @@ extension Writability {
         switch self {
         case .writable: "the store takes everything again"
         case .diskFull:
-            "the disk is full: only reads, deletes and leases go on; delete objects, or make space for the data directory"
+            "the disk is full: only reads and deletes go on; delete objects, or make space for the data directory"
         case .quotaExceeded:
-            "the store is full: only reads, deletes, leases and what does not add to it go on; delete objects, or raise --quota-backend-bytes"
+            "the store is full: only reads, deletes, leases, administrators' updates and what does not add to it go on; delete objects (martlet doctor shows the largest resources), or raise --quota-backend-bytes"
         case .closed: "the store is closed"
         }
     }

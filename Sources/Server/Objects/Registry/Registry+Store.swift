@@ -113,7 +113,8 @@ extension Registry {
         // Text that JSON escapes can be longer in the store than in the body. Reads have the same limit.
         guard object.bytes.count <= InputLimits.objectBytesMax else { throw .tooLarge }
         switch try await put(
-            object, at: key, with: companions(of: new, replacing: current?.tree, reservation, operation))
+            object, at: key, with: companions(of: new, replacing: current?.tree, reservation, operation), for: operation
+        )
         {
         case .written(let revision): object.revision = revision
         case .isTaken: return .isTaken
@@ -123,10 +124,17 @@ extension Registry {
     }
 
     /// Writes an object over the version with its revision.
+    ///
+    /// - Parameter operation: Nil for a write that may not use the ``QuotaReserve``.
     func put(
-        _ object: EncodedObject, at key: [UInt8], with companions: ObjectStorage.Companions = .init()
+        _ object: EncodedObject, at key: [UInt8], with companions: ObjectStorage.Companions = .init(),
+        for operation: Operation? = nil
     ) async throws(StoreError) -> ObjectStorage.WriteResult {
-        try checkQuota(key, object.bytes)
+        if storage.isOverQuota {
+            try await checkFitsFullStore(key, object.bytes, operation)
+        } else {
+            quotaReserve.refill()
+        }
         return try await hub.writing(object, at: key) { () async throws(StoreError) in
             try await storage.put(key, object.bytes, expecting: object.revision, with: companions)
         }

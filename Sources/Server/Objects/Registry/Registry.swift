@@ -33,6 +33,7 @@ public final class Registry: Sendable {
     package let admission: AdmissionChain
     let nodes: NodePodIndex
     private let decodedObjects: DecodedObjects
+    let quotaReserve: QuotaReserve
     let recipes: RecipeBook
     let onePassCount: OnePassCount
     /// Nil if writes are real.
@@ -88,6 +89,7 @@ public final class Registry: Sendable {
         resources = ServedResources(optionalAPIs, showsMetrics: showsMetrics)
         (remoteChange, converter, tokenUses) = (Bell(), CurrentConverter(), TokenUses())
         (policy, decodedObjects) = (RBACPolicyCache(), DecodedObjects())
+        quotaReserve = QuotaReserve()
         recipes = RecipeBook()
         onePassCount = OnePassCount()
         rehearsal = nil
@@ -127,6 +129,7 @@ public final class Registry: Sendable {
         priorityClasses = other.priorityClasses.over(batch)
         limitRanges = other.limitRanges.over(batch)
         quotas = other.quotas.over(batch)
+        quotaReserve = other.quotaReserve
         recipes = other.recipes
         onePassCount = other.onePassCount
         self.rehearsal = rehearsal

@@ -38,7 +38,8 @@ struct HealthCheck {
         HealthCheck(name: "etcd", subject: .leader, endpoints: ["healthz", "readyz"]),
         HealthCheck(name: "etcd", subject: .store, endpoints: ["livez"]),
         HealthCheck(name: "etcd-readiness", subject: .leader, endpoints: ["readyz"]),
-        HealthCheck(name: "storage-space", subject: .storageSpace, endpoints: ["readyz"]),
+        // Only on request: all members are full at once, and must stay reachable for reads and deletions.
+        HealthCheck(name: "storage-space", subject: .storageSpace, endpoints: []),
         HealthCheck(name: "kms-providers", subject: .keyServices, endpoints: ["healthz", "readyz"]),
         HealthCheck(name: "member-keys", subject: .memberKeys, endpoints: ["readyz"]),
         HealthCheck(name: "informer-sync", subject: .caches, endpoints: ["readyz"]),

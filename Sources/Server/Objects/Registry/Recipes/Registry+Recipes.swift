@@ -35,7 +35,7 @@ extension Registry {
             } else if operation.write.isDryRun {
                 if write.current == nil, try storage.get(key) != nil { return nil }
             } else {
-                guard case .written(let written) = try await put(object, at: key) else { return nil }
+                guard case .written(let written) = try await put(object, at: key, for: operation) else { return nil }
                 object.revision = written
                 if let json = recipe.json {
                     variables.append("\(written.number)", .version)
