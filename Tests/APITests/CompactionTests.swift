@@ -55,6 +55,20 @@ struct CompactionTests {
         try await compaction.intervalPassed()
     }
 
+    @Test("events expire on time although the leader changes at every tick")
+    func changingLeaders() async throws {
+        let world = try await World()
+        let events = "/api/v1/namespaces/a/events"
+        try await world.must(.post(events, #"{"metadata":{"name":"e"},"involvedObject":{"namespace":"a"}}"#))
+        var members = (0..<3).map { _ in EventExpirySchedule(of: world.store) }
+        let lifetime = EventExpirySchedule.ticksPerLifetime
+        for tick in 1...(lifetime * 3 / 2) {
+            for index in members.indices { try await members[index].tick(isLeader: tick % 3 == index) }
+            if tick == lifetime { try await world.must(.get("\(events)/e")) }
+        }
+        #expect(try await world.ask(.get("\(events)/e")).status == 404)
+    }
+
     @Test("a watch of a version that is gone is told so in Kubernetes' words")
     func watch() async throws {
         let world = try await World()

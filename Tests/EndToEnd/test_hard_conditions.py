@@ -121,7 +121,7 @@ def test_a_full_disk_refuses_writes_while_reads_and_deletes_go_on(tmp_path):
 
 def test_deletes_alone_give_a_full_store_its_space_back(tmp_path):
     with small_disk(tmp_path / "data", 24):
-        plane = ControlPlane(tmp_path, *STORE_ONLY).start()
+        plane = ControlPlane(tmp_path, *STORE_ONLY, "--quota-backend-bytes=-1").start()
         count, status, answer = create_until_refused(plane, "filled", "x" * 100_000)
         assert status == 500, answer
         # The list of what was deleted may end early, since a full store gives up its history.

@@ -170,6 +170,7 @@ struct SettingsTests {
         #expect(try settings("--quota-backend-bytes=-1").get().storeQuota.bytes(dataBytes: 9_000) == nil)
         let usual = try settings().get().storeQuota
         #expect(usual.bytes(dataBytes: 1 << 50) == 1 << 51)
+        #expect(usual.bytes(dataBytes: 0, diskBytes: 9_000) == 3_000)
         #expect(usual.bytes(dataBytes: 0).map { $0 > 1 << 20 } == true)
     }
 

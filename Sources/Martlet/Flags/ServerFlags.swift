@@ -137,7 +137,8 @@ struct ServerFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Size limit of the store in bytes. Above it, writes that grow the store are rejected. 0: half of"
-                + " the machine's memory, or twice the size at startup if that is more. Negative: no limit."))
+                + " the machine's memory, at most a third of the disk, but at least twice the size at startup."
+                + " Negative: no limit."))
     var quotaBackendBytes = 0
     @Option(
         help: ArgumentHelp(

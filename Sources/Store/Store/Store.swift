@@ -301,6 +301,8 @@ public struct StoreOptions: Sendable {
     public var onDamage: @Sendable (StoreDamage) -> Void = { _ in }
     /// Called when the store stops accepting what makes it larger, and when it accepts it again.
     public var onWritability: @Sendable (Writability) -> Void = { _ in }
+    /// Called after a compaction for lack of disk space, with the number of them so far.
+    public var onEarlyCompaction: @Sendable (Int) -> Void = { _ in }
     /// How many bytes of keys and values the store may hold, given what it holds when it is opened;
     /// nil for any number. See ``Writability/quotaExceeded``.
     public var quotaBytes: @Sendable (_ dataBytes: Int) -> Int? = { _ in nil }

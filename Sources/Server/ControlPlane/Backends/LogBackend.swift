@@ -43,10 +43,11 @@ struct LogBackend: StorageBackend {
         var services: [Service] = []
         if isShared { services.append(Service(on: .leader) { await LearnerPromotion(store: store, time: time).run() }) }
         if let interval = settings.compactionInterval {
-            services.append(Service(on: .leader) { await compactHistory(every: interval, time) })
+            // A leader may not last for an interval.
+            services.append(Service(on: .everyMember) { await compactHistory(every: interval, time) })
         }
         if let eventTTL = settings.eventTTL {
-            services.append(Service(on: .leader) { await removeEvents(after: eventTTL, time) })
+            services.append(Service(on: .everyMember) { await removeEvents(after: eventTTL, time) })
         }
         return services
     }
@@ -85,10 +86,10 @@ struct LogBackend: StorageBackend {
 
     private func removeEvents(after eventTTL: Duration, _ time: SystemTime) async {
         let logger = Logger(label: "store")
-        let expiry = EventExpiry(of: store)
+        var schedule = EventExpirySchedule(of: store)
         while true {
-            do { try await time.sleep(for: eventTTL / EventExpiry.steps) } catch { return }
-            do throws(StoreError) { try await expiry.stepPassed() } catch {
+            do { try await time.sleep(for: eventTTL / EventExpirySchedule.ticksPerLifetime) } catch { return }
+            do throws(StoreError) { try await schedule.tick(isLeader: store.isDeciding) } catch {
                 logger.warning("old events cannot be removed: \(error.text)")
             }
         }

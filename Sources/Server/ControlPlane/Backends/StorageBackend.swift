@@ -71,7 +71,16 @@ extension Settings {
             ProcessEnd.now(status: end.status)
         }
         options.onDamage = { Logger(label: "store").error("\($0.text)") }
-        options.quotaBytes = settings.storeQuota.bytes
+        options.quotaBytes = { [quota = settings.storeQuota, path = settings.dataDirectory + "/log"] in
+            quota.bytes(dataBytes: $0, diskBytes: disk.space(at: path)?.totalBytes)
+        }
+        options.onEarlyCompaction = { count in
+            // There can be several per second.
+            guard count.nonzeroBitCount == 1 else { return }
+            let remedy = "free disk space, or stop the client that writes most"
+            Logger(label: "store").warning(
+                "history was compacted early to save disk space (\(count) so far): \(remedy)")
+        }
         options.merge = Registry.merged
         options.encryption = settings.encryption?.encryption
         options.onWritability = { Logger(label: "store").warning("\($0.text)") }

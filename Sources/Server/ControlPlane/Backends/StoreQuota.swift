@@ -11,11 +11,12 @@ package struct StoreQuota: Sendable {
 
     /// Returns the limit for a store that holds `dataBytes` when it is opened; nil for no limit.
     ///
-    /// The default is half of the memory, because controllers cache many objects too. A store that is already
-    /// larger works on this machine, and may double in size.
-    func bytes(dataBytes: Int) -> Int? {
+    /// The default is half of the memory, because controllers cache many objects too. It is at most a third of the disk,
+    /// because the log takes twice the size of the objects, and a full disk has no reserve for administrators. A store
+    /// that is already larger works on this machine, and may double in size.
+    func bytes(dataBytes: Int, diskBytes: Int? = nil) -> Int? {
         guard flag == 0 else { return flag > 0 ? flag : nil }
-        return max(Self.memoryBytes / 2, 2 * dataBytes)
+        return max(min(Self.memoryBytes / 2, (diskBytes ?? .max) / 3), 2 * dataBytes)
     }
 
     /// The machine's memory, or the limit of this process's control group if it is lower.

@@ -24,6 +24,8 @@ public protocol Disk: Sendable {
     /// Removes a file that has no readers, without delaying the log's syncs.
     func erase(_ path: String) throws(StoreError)
     func syncDirectory(_ path: String) throws(StoreError)
+    /// Returns the size of the file system that has `path`; nil if it reports none.
+    func space(at path: String) -> DiskSpace?
 }
 
 extension Disk {

@@ -11,6 +11,7 @@ final class BackgroundMaintenance: Sendable {
     private let options: StoreOptions
     private let directory: Directory
     let work: Monitor<MaintenanceState>
+    let earlyCompactions: Atomic<Int> = Atomic(0)
     private let worker = Mutex<Worker?>(nil)
 
     init(
@@ -31,6 +32,8 @@ final class BackgroundMaintenance: Sendable {
 
     /// Whether only proposals that free space are accepted.
     var isDiskFull: Bool { shared.writability.current == .diskFull }
+
+    var diskSpace: DiskSpace? { options.disk.space(at: directory.path) }
 
     func start(_ propose: @escaping Propose) {
         worker.withLock { worker in
@@ -105,7 +108,9 @@ final class BackgroundMaintenance: Sendable {
         var historyGivenUp = ContinuousClock.now - Self.historyPause
         while true {
             switch work.wait(until: { $0.nextStep() }) {
-            case .make(let sequence, let bytesMin): make(sequence, bytesMin, &making)
+            case .make(let sequence, let bytesMin):
+                make(sequence, bytesMin, &making)
+                limitHistory(propose)
             case .addFiles(let files):
                 making.add(files)
                 // They may be the space that a full disk waits for.
@@ -159,6 +164,18 @@ final class BackgroundMaintenance: Sendable {
             return (isFilled, wake: false)
         }
         if hasSpace { shared.writability.update(isDiskFull: false) }
+    }
+
+    /// Compacts before history fills the disk. A follower does so too, because its disk may be the smallest.
+    private func limitHistory(_ propose: @escaping Propose) {
+        guard !isDiskFull, let freeBytes = diskSpace?.freeBytes,
+            let revision = shared.state.withLock({ $0.core.earlyCompaction(freeBytes: freeBytes) })
+        else { return }
+        // One that fails is proposed again with the next segment.
+        propose(.compact(revision)) { [self] result in
+            guard case .success = result else { return }
+            options.onEarlyCompaction(earlyCompactions.add(1, ordering: .relaxed).newValue)
+        }
     }
 
     /// When the disk is full, deletes free their space at once and not when their history is old. Clients that read

@@ -21,6 +21,9 @@ public struct EventExpiry: Sendable {
         marksKey = Array("/event-marks/\(cluster)".utf8)
     }
 
+    /// Returns the revision of the last step of any member; nil if it has left no events.
+    func lastStep() throws(StoreError) -> Revision? { try store.modRevision(of: marksKey) }
+
     /// Removes the events without a write in the last ``steps`` steps, and records a new step.
     ///
     /// - Throws: ``StoreError``. The next step removes the remaining events.

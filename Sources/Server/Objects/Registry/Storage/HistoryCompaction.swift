@@ -10,9 +10,12 @@ public import StoreCore
 public struct HistoryCompaction: Sendable {
     private let store: Store
     /// The newest revision at the end of the last interval.
-    private var mark = Revision.none
+    private var mark: Revision
 
-    public init(of store: Store) { self.store = store }
+    public init(of store: Store) {
+        self.store = store
+        mark = store.revision
+    }
 
     /// Compacts at the revision of the previous call, unless that is already compacted.
     ///
