@@ -151,7 +151,18 @@ extension Store {
                 "martlet_store_differences_found_total",
                 "How often this member found that members hold different things at one revision.",
                 Int64(differencesFound)),
+            Metrics.Gauge("martlet_store_history_bytes", "Bytes of earlier versions of objects.", Int64(historyBytes)),
+            Metrics.Gauge(
+                "martlet_store_early_compactions_total", "Compactions for lack of disk space.", Int64(earlyCompactions)),
         ]
+        if let disk = diskSpace {
+            gauges += [
+                Metrics.Gauge(
+                    "martlet_store_disk_size_bytes", "Size of the log's file system.", Int64(disk.totalBytes)),
+                Metrics.Gauge(
+                    "martlet_store_disk_free_bytes", "Free space on that file system.", Int64(disk.freeBytes)),
+            ]
+        }
         if let quotaBytes {
             gauges.append(
                 Metrics.Gauge(

@@ -30,13 +30,12 @@ extension APIServer {
 
     /// Tells what lists cost.
     func countObjects(for flow: FlowController) {
-        let counts = registry.countObjects().map { found in
+        let counts = registry.countObjects().filter { $0.count > 0 }.map { found in
             (
                 ResourceName(group: found.group, resource: found.resource),
                 WorkEstimate.StoredObjects(count: found.count, bytesAverage: found.bytesAverage)
             )
         }
-        // Some resources have several versions.
         flow.use(Dictionary(counts) { first, _ in first })
     }
 }

@@ -61,12 +61,14 @@ final class AdmissionMetrics: Sendable {
     let validatingPolicies = HistogramTable<PolicyCheck>(AdmissionMetrics.policyBuckets)
     let mutatingPolicies = HistogramTable<PolicyCheck>(AdmissionMetrics.policyBuckets)
 
+    let failingWebhooks: FailingWebhooks = FailingWebhooks()
     let podSecurity = PodSecurityMetrics()
 
     private static let policyBuckets = Buckets(seconds: "5e-07 0.001 0.01 0.1 1")
 
     var families: [MetricFamily] {
         webhookFamilies + podSecurity.families + [
+            failingWebhooks.family(now: .now),
             MetricFamily(
                 "apiserver_admission_step_admission_duration_seconds", .histogram,
                 "Time of the mutating (admit) and the validating phase of writes.", phases.durations { $0.labels }),
@@ -121,7 +123,7 @@ extension Registry {
         let passed: MetricFamily = MetricFamily(
             "martlet_one_pass_creates_total", .counter, "Creates that the one pass has accepted.",
             [.init([], .integer(Int64(onePassCount.value)))])
-        return admission.metrics.families + resources.current.remote.families + [followed, passed]
+        return admission.metrics.families + resources.current.remote.families + storageFamilies + [followed, passed]
     }
 }
 

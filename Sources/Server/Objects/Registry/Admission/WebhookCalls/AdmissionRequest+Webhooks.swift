@@ -66,6 +66,12 @@ extension AdmissionRequest {
         _ outcome: AdmissionMetrics.WebhookCall.Outcome, code: Int, _ webhook: Webhook, isMutating: Bool,
         since start: ContinuousClock.Instant
     ) {
+        if outcome != .notAsked {
+            registry.admission.metrics.failingWebhooks.record(
+                isMutating ? .mutating : .validating, webhook.name,
+                hasFailed: outcome == .failed || outcome == .ignored,
+                at: start)
+        }
         registry.admission.metrics.webhookCalls.observe(
             start.duration(to: .now),
             .init(
