@@ -318,6 +318,7 @@ targets += group(
             "Backups",
             uses: "CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire",
             onCallersExecutor),
+        module("Doctor", uses: "KubeClient PKI Transport Wire"),
         module("SimulatedNodes", uses: "APIClient APIErrors Controllers Kubernetes Logging Wire"),
         module(
             "ControlPlane",
@@ -372,7 +373,7 @@ targets += directory(
             AuthorizationWebhooks BuildInfo Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
             KubeClient Kubernetes Logging Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix
             Registry Scheduler SchedulerEngine SimulatedNodes
-            CStrategyTemplates Store StoreCore StrategyHost Transport Validation Webhooks Wire WireProgram
+            CStrategyTemplates Doctor Store StoreCore StrategyHost Transport Validation Webhooks Wire WireProgram
             """, onCallersExecutor, linker: standalone))
 
 // MARK: Test support and benchmarks
@@ -472,6 +473,7 @@ targets += group(
                 """),
         tests("Crashes", uses: "Crashes Posix"),
         tests("Discovery", uses: "Discovery Examples Kubernetes Wire"),
+        tests("Doctor", uses: "CaseFiles Doctor Wire", data: ["Cases"]),
         tests("Encodings", uses: "Encodings"),
         tests("EtcdStorage", uses: "Etcd EtcdStorage Kubernetes Store TemporaryFiles Transport Waiting Wire"),
         tests("Etcd", uses: "Etcd GRPC Kubernetes SeededRandomness Wire", data: ["Cases"]),
@@ -481,7 +483,7 @@ targets += group(
         module(
             "Fuzzing",
             uses: """
-                CEL Checksum Etcd GRPC LogTape Manifests RegularExpressions Replica SeededRandomness SPDY
+                CEL Checksum Doctor Etcd GRPC LogTape Manifests RegularExpressions Replica SeededRandomness SPDY
                 StoreCore Transport WebSockets Wire
                 """, exclude: ["Seeds"]),
         tests("Fuzzing", uses: "Fuzzing SeededRandomness"),

@@ -10,6 +10,7 @@ import Wire
 package enum Target: String, CaseIterable, Sendable {
     case json, yaml, protobuf, stored, patch, apply, selector, log, frame, schema, path, expression, request, message
     case websocket, spdy, snapshot, skeleton, manifest, dump
+    case metrics
 
     static let chosen: Target = {
         let name = unsafe getenv("MARTLET_FUZZ_TARGET").map { unsafe String(cString: $0) }
@@ -30,6 +31,7 @@ package enum Target: String, CaseIterable, Sendable {
         case .patch: feedPatch(input)
         case .apply: feedApply(input)
         case .selector: feedTexts(input)
+        case .metrics: feedMetrics(input)
         case .log: feedLog(input)
         case .frame: feedFrame(input)
         case .schema: feedSchema(input)

@@ -151,6 +151,7 @@ extension Store {
                 "martlet_store_differences_found_total",
                 "How often this member found that members hold different things at one revision.",
                 Int64(differencesFound)),
+            Metrics.Gauge("martlet_store_on_etcd", "Whether the store is a copy of an etcd.", isCopy ? 1 : 0),
             Metrics.Gauge("martlet_store_history_bytes", "Bytes of earlier versions of objects.", Int64(historyBytes)),
             Metrics.Gauge(
                 "martlet_store_early_compactions_total", "Compactions for lack of disk space.", Int64(earlyCompactions)),
