@@ -475,7 +475,7 @@ targets += group(
         tests("Discovery", uses: "Discovery Examples Kubernetes Wire"),
         tests("Doctor", uses: "CaseFiles Doctor Wire", data: ["Cases"]),
         tests("Encodings", uses: "Encodings"),
-        tests("EtcdStorage", uses: "Etcd EtcdStorage Kubernetes Store TemporaryFiles Transport Waiting Wire"),
+        tests("EtcdStorage", uses: "Etcd EtcdStorage Kubernetes SeededRandomness StoreCore StoreHistory Wire"),
         tests("Etcd", uses: "Etcd GRPC Kubernetes SeededRandomness Wire", data: ["Cases"]),
         tests("FlowControl", uses: "CaseFiles FlowControl Monitoring SeededRandomness Waiting", data: ["Cases"]),
         tests("Forwarding", uses: "API ClosedPorts Forwarding PKI Transport"),

@@ -218,3 +218,22 @@ def test_no_write_fails_because_of_goaway(tmp_path, etcd):
             number += 1
             post(plane, CONFIGMAPS, configmap(f"c{number}"))
         assert len(texts(plane)) == number
+
+
+def test_a_restore_is_noticed_although_it_has_the_same_last_deletion(tmp_path, etcd):
+    etcd = etcd()
+    plane = serve(tmp_path / "a", etcd, *API_ONLY)
+    for name in "ab":
+        post(plane, CONFIGMAPS, configmap(name))
+    plane.process.send_signal(signal.SIGSTOP)
+    etcd.ctl("snapshot", "save", tmp_path / "backup.db")
+    etcd.put("/other", b"x")
+    etcd.ctl("del", "/registry/configmaps/default/a")
+    plane.process.send_signal(signal.SIGCONT)
+    eventually(lambda: texts(plane) == {"b": "x"})
+    plane.process.send_signal(signal.SIGSTOP)
+    etcd.restore(tmp_path / "backup.db")
+    for name in "ba":
+        etcd.ctl("del", f"/registry/configmaps/default/{name}")
+    plane.process.send_signal(signal.SIGCONT)
+    assert eventually(lambda: [texts(plane)]) == [{}]

@@ -25,15 +25,15 @@ extension EtcdFollower {
             return copy
         }
         try removeCopies(in: directory)
-        let first = try await firstPage()
+        let first = try await page(at: nil)
         var made = try ImportedStore(
-            in: path, revision: Revision(first.revision), liveBytes: Self.segmentsAimedAt, disk: options.disk)
-        let sample = try await forEachEntry(from: first, at: first.revision) { entry, translation in
+            in: path, revision: Revision(first.page.revision), liveBytes: Self.segmentsAimedAt, disk: options.disk)
+        let listing = try await forEachEntry(from: first, at: first.page.revision) { entry, translation in
             try made.add(change(entry, translation))
         }
         _ = try made.finish()
         let copy = try Store.open(directory: path, options: options)
-        use(copy, sample)
+        use(copy, listing)
         return copy
     }
 
@@ -44,10 +44,10 @@ extension EtcdFollower {
             let copy = try Store.open(directory: path, options: options)
             var isUsed = false
             defer { if !isUsed { copy.close() } }
-            let comparison = try await compare(copy, at: copy.revision.number)
-            if comparison.conflict == nil, comparison.changes.isEmpty {
+            let (comparison, listing) = try await compare(copy, at: copy.revision.number)
+            if comparison.isEqual {
                 isUsed = true
-                use(copy, comparison.sample)
+                use(copy, listing)
                 return copy
             }
         } catch let error as StoreError {
@@ -67,7 +67,7 @@ extension EtcdFollower {
         do { try FileManager.default.removeItem(atPath: path) } catch {
             settings.report("the damaged copy of etcd cannot be removed: \(error)")
         }
-        abandonCopy(because: "its files are damaged")
+        send(.unusable("its files are damaged"))
     }
 
     /// Leaves an empty directory. Another etcd's copy is of no use either.
@@ -89,16 +89,22 @@ extension EtcdFollower {
     /// How much there will be is not known. Files for as much are neither many nor large.
     private static let segmentsAimedAt = 64 * 1024 * 1024
 
-    /// - Parameter revision: 0 for the newest.
-    private func firstPage(at revision: Int64 = 0) async throws(EtcdError) -> EtcdPage {
-        try await client.page(of: .prefix(objects.keys.prefix), at: revision, limit: Self.pageEntries)
+    /// A page, and the connection on which it was requested.
+    private typealias Page = (page: EtcdPage, connection: Int)
+
+    /// - Parameter revision: Nil for the newest.
+    private func page(after key: [UInt8]? = nil, at revision: Int64?) async throws(EtcdError) -> Page {
+        let all = EtcdRange.prefix(objects.keys.prefix)
+        let connection = try await client.connect()
+        let page = try await client.page(of: key.map(all.after) ?? all, at: revision ?? 0, limit: Self.pageEntries)
+        return (page, connection)
     }
 
     /// Passes the entries of a page and of all that follow it.
     private func forEachEntry(
-        from first: EtcdPage, at revision: Int64, _ body: (EtcdEntry, EtcdObjects.Translation) throws -> Void
-    ) async throws -> HistorySample {
-        var page = first
+        from first: Page, at revision: Int64, _ body: (EtcdEntry, EtcdObjects.Translation) throws -> Void
+    ) async throws -> EtcdListing {
+        var (page, connection) = first
         var newest: EtcdEntry?
         while true {
             await learnKeys(of: page.entries)
@@ -107,78 +113,26 @@ extension EtcdFollower {
                 if let translation = translation(of: entry) { try body(entry, translation) }
             }
             guard page.hasMore, let last = page.entries.last else {
-                return HistorySample(newest: newest, orAbsent: objects.keys.markKey, at: revision)
+                return EtcdListing(sample: HistorySample(newest: newest, at: revision), connection: connection)
             }
-            let rest = EtcdRange.prefix(objects.keys.prefix).after(last.key)
-            page = try await client.page(of: rest, at: revision, limit: Self.pageEntries)
-            state.withLock { $0.lastProgress = .now }
+            (page, connection) = try await self.page(after: last.key, at: revision)
         }
     }
 
-    /// How a copy differs from etcd.
-    private struct Comparison {
-        /// What etcd has changed after the copy's revision, in order. Each key has its newest version only.
-        var changes: [ReceivedChange]
-        /// A key whose version in etcd is older than the copy's revision, and is not the copy's.
-        var conflict: [UInt8]?
-        var sample: HistorySample
-    }
-
-    /// - Parameter asked: 0 for etcd's newest revision.
-    private func compare(_ copy: Store, at asked: Int64) async throws -> Comparison {
-        var changes: [ReceivedChange] = []
-        var conflict: [UInt8]?
-        var there: Set<[UInt8]> = []
-        let first = try await firstPage(at: asked)
-        let revision = asked == 0 ? first.revision : asked
-        let sample = try await forEachEntry(from: first, at: revision) { entry, translation in
-            let key = translation.entry.key
-            there.insert(key)
-            let known = try copy.get(key)
-            guard entry.modRevision > copy.revision.number else {
-                if known?.modRevision.number != entry.modRevision || known?.value != CopiedValues.shown(translation) {
-                    conflict = entry.key
-                }
-                return
+    /// - Parameter asked: Nil for etcd's newest revision.
+    func compare(_ copy: Store, at asked: Int64?) async throws -> (CopyComparison, EtcdListing) {
+        var comparison = CopyComparison(copyRevision: copy.revision)
+        let first = try await page(at: asked)
+        let revision = asked ?? first.page.revision
+        let listing = try await forEachEntry(from: first, at: revision) { entry, translation in
+            let known = try copy.get(translation.entry.key).map {
+                CopyComparison.Known(
+                    createRevision: $0.createRevision, modRevision: $0.modRevision,
+                    hasSameValue: $0.value == CopiedValues.shown(translation))
             }
-            // An object that was created again is deleted before.
-            if let known, known.createRevision.number != entry.createRevision {
-                if entry.createRevision <= copy.revision.next.number { conflict = entry.key }
-                changes.append(ReceivedChange(deletionOf: key, at: Revision(max(entry.createRevision, 1) - 1)))
-            }
-            changes.append(change(entry, translation))
+            comparison.add(entry, key: translation.entry.key, known: known) { change(entry, translation) }
         }
-        try copy.withRange(.all) { key, _, _ in
-            let key = [UInt8](key)
-            if !there.contains(key) { changes.append(ReceivedChange(deletionOf: key, at: Revision(revision))) }
-        }
-        changes.sort { $0.modRevision < $1.modRevision }
-        return Comparison(changes: changes, conflict: conflict, sample: sample)
-    }
-
-    /// Brings the copy up to date by comparing it with everything that etcd has. Returns whether it is.
-    func catchUp() async throws(EtcdError) -> Bool {
-        let comparison: Comparison
-        do { comparison = try await compare(copy, at: 0) } catch let error as EtcdError { throw error } catch {
-            abandonCopy(because: "it cannot be read (\(error))")
-            return false
-        }
-        let revision = Revision(comparison.sample.revision)
-        guard comparison.conflict == nil, revision > copy.revision || comparison.changes.isEmpty,
-            revision >= copy.revision
-        else {
-            abandonCopy(because: Self.otherHistory)
-            return false
-        }
-        // In one part, since the copy has etcd's state only with the last change.
-        guard await add(comparison.changes, after: copy.revision, through: revision, waits: true) else { return false }
-        state.withLock { $0.sample = comparison.sample }
-        // The revisions in between are incomplete.
-        do throws(StoreError) { try await copy.compact(at: revision) } catch .compacted {} catch {
-            abandonCopy(because: "its incomplete history cannot be compacted (\(error))")
-            return false
-        }
-        settings.report("etcd had compacted history: the copy was compared with it at revision \(revision)")
-        return true
+        try copy.withRange(.all) { key, _, _ in comparison.add(keyOfCopy: [UInt8](key), at: revision) }
+        return (comparison, listing)
     }
 }

@@ -8,45 +8,49 @@ extension EtcdFollower {
     private static let attemptsMax = 500
 
     public func execute(_ write: Transaction) async throws(StoreError) -> (revision: Revision, succeeded: Bool) {
-        // A write that was decided on another history must not reach etcd.
-        do throws(EtcdError) { _ = try await client.connect() } catch {
-            record(problem: error)
-            throw StoreError(error)
-        }
-        try await reach(0)
-        for _ in 0..<Self.attemptsMax {
-            var translated: EtcdWrite
-            do throws(StoreError) {
-                translated = try EtcdWrite(
-                    write, copy, objects, layout, merge: settings.merge, makeObject: settings.makeObject)
-            } catch {
-                if error == .unsupported { settings.report("a write has no form in etcd: \(write.keys)") }
-                throw error
-            }
-            if translated.isRefused { return (copy.revision, false) }
-            let result: EtcdTransactionResult
-            do throws(EtcdError) {
-                if translated.hasEvent { translated.use(lease: try await leases.current()) }
-                result = try await client.execute(translated.transaction)
-            } catch {
-                switch error {
-                case .unavailable, .refused, .tokenRejected: record(problem: error)
-                case .outcomeUnknown: throw .outcomeUnknown
-                // The lease may have been revoked.
-                case .other: leases.forget()
-                default: break
+        var conflicts = 0
+        var next = await reply { .write($0) }
+        while true {
+            switch next {
+            case .send(let attempt):
+                let translated = try translation(of: write)
+                if translated.isRefused { return (copy.revision, false) }
+                let result = await execute(translated, on: attempt.connection)
+                next = await reply { .written($0, attempt, result) }
+            case .finished(let outcome):
+                // If the object is as expected, somebody has changed a quota or a port at the same time.
+                guard !outcome.succeeded, try holds(write.compares) else {
+                    return (Revision(outcome.revision), outcome.succeeded)
                 }
-                throw StoreError(error)
+                conflicts += 1
+                guard conflicts < Self.attemptsMax else { throw .overloaded }
+                next = await reply { .write($0) }
+            case .failed(let error): throw error
+            case .proceed: preconditionFailure("only reads and watches proceed")
             }
-            do throws(StoreError) { try await reach(result.revision, mayBeOfOthers: !result.succeeded) } catch {
-                // It is written, and the caller must not take it for refused.
-                throw result.succeeded ? .outcomeUnknown : error
-            }
-            if result.succeeded { return (Revision(result.revision), true) }
-            // If the object is as expected, somebody has changed a quota or a port at the same time.
-            guard try holds(write.compares) else { return (Revision(result.revision), false) }
         }
-        throw .overloaded
+    }
+
+    private func translation(of write: Transaction) throws(StoreError) -> EtcdWrite {
+        do throws(StoreError) {
+            return try EtcdWrite(write, copy, objects, layout, merge: settings.merge, makeObject: settings.makeObject)
+        } catch {
+            if error == .unsupported { settings.report("a write has no form in etcd: \(write.keys)") }
+            throw error
+        }
+    }
+
+    private func execute(_ write: EtcdWrite, on connection: Int) async -> Result<FollowerCore.WriteOutcome, EtcdError> {
+        var write = write
+        do throws(EtcdError) {
+            if write.hasEvent { write.use(lease: try await leases.current()) }
+            let result = try await client.execute(write.transaction, onConnection: connection)
+            return .success(FollowerCore.WriteOutcome(revision: result.revision, succeeded: result.succeeded))
+        } catch {
+            // The lease may have been revoked.
+            if case .other = error { leases.forget() }
+            return .failure(error)
+        }
     }
 
     private func holds(_ compares: [Compare]) throws(StoreError) -> Bool {
@@ -69,20 +73,5 @@ extension Transaction {
             case .range: nil
             }
         }.joined(separator: ", ")
-    }
-}
-
-extension StoreError {
-    /// What a caller of the store is to do about an error of etcd that has not changed anything.
-    init(_ error: EtcdError) {
-        self =
-            switch error {
-            case .unavailable(let text), .outcomeUnknown(let text):
-                .upstream(reason: text.hasPrefix("etcdserver: ") ? text : "etcdserver: unavailable: \(text)")
-            case .refused(let text), .tokenRejected(let text), .other(let text): .upstream(reason: text)
-            case .compacted, .future, .overloaded: .overloaded
-            case .noSpace: .noSpace
-            case .tooLarge: .tooLarge
-            }
     }
 }

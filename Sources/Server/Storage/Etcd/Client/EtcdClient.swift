@@ -19,6 +19,20 @@ public final class EtcdClient: Sendable {
     /// No response so far has come over a connection with a higher number.
     public var newestConnection: Int { connections.newestNumber }
 
+    /// Ends the watch of a connection, and moves on to the next member. Does nothing if another connection is in use.
+    public func retire(connection number: Int) async {
+        if let connection = connections.inUse(number) { await connections.retire(connection, changesMember: true) }
+    }
+
+    /// How often a request may have to be sent until a member with a valid token executes it.
+    public var sendsMax: Int { 1 + configuration.endpoints.count + Self.loginsMax }
+
+    private func connection(_ number: Int?) async throws(EtcdError) -> EtcdConnection {
+        guard let number else { return try await connections.connection() }
+        guard let connection = connections.inUse(number) else { throw .unavailable("the connection was replaced") }
+        return connection
+    }
+
     // MARK: Reading
 
     /// Returns up to `limit` entries of a range.
@@ -43,9 +57,13 @@ public final class EtcdClient: Sendable {
 
     /// Executes a transaction at most once.
     ///
+    /// - Parameter number: The only connection to use. After ``EtcdError/unavailable(_:)`` and
+    ///   ``EtcdError/tokenRejected(_:)``, it is retired, and the caller may try a later one.
     /// - Throws: ``EtcdError/outcomeUnknown(_:)`` if it may have been executed.
-    public func execute(_ transaction: EtcdTransaction) async throws(EtcdError) -> EtcdTransactionResult {
-        let response = try await call("KV/Txn", transaction.message)
+    public func execute(
+        _ transaction: EtcdTransaction, onConnection number: Int? = nil
+    ) async throws(EtcdError) -> EtcdTransactionResult {
+        let response = try await call("KV/Txn", transaction.message, onConnection: number)
         do { return try EtcdTransactionResult(response) } catch { throw .outcomeUnknown("an invalid answer: \(error)") }
     }
 
@@ -74,17 +92,13 @@ public final class EtcdClient: Sendable {
 
     /// Calls `receive` with the changes of a range from a revision on, until it returns false or the watch ends.
     ///
-    /// - Parameters:
-    ///   - number: Of the connection, from ``connect()``. The watch fails if another one is in use.
-    ///   - started: Called when the watch is requested, with what closes its connection.
+    /// - Parameter number: Of the connection, from ``connect()``. The watch fails if another one is in use.
     /// - Throws: ``EtcdError/compacted`` if the revision is too old; why the watch has ended.
     public func watch(
         _ range: EtcdRange, from revision: Int64, onConnection number: Int,
-        started: (_ end: @escaping @Sendable () async -> Void) -> Void,
         receive: (EtcdChanges) async -> Bool
     ) async throws(EtcdError) {
-        let connection = try await connections.connection()
-        guard connection.number == number else { throw .unavailable("the connection was replaced") }
+        let connection = try await connection(number)
         var end: Result<Void, EtcdError>?
         do throws(GRPCStatus) {
             // A member that has lost its leader ends the watch, so that another one is asked.
@@ -92,7 +106,6 @@ public final class EtcdClient: Sendable {
             metadata.add("hasleader", "true")
             let call = try await connection.client.begin("/etcdserverpb.Watch/Watch", metadata: metadata)
             await connection.add(watch: call)
-            started { [connections] in await connections.drop(connection) }
             try await call.send(EtcdChanges.creation(range, from: revision))
             try await call.forEachMessage { message in
                 guard end == nil else { return }
@@ -113,6 +126,12 @@ public final class EtcdClient: Sendable {
         throw failure
     }
 
+    /// Asks the watch of a connection for a response with ``EtcdChanges/progress``. etcd may ignore the request.
+    public func requestProgress(onConnection number: Int) async {
+        guard let watch = connections.inUse(number)?.watch else { return }
+        do throws(GRPCStatus) { try await watch.send(EtcdChanges.progressRequest) } catch {}  // The watch fails too.
+    }
+
     // MARK: Calls
 
     /// Logins that one call may need. etcd's users can change again between a login and the call.
@@ -122,12 +141,12 @@ public final class EtcdClient: Sendable {
     ///
     /// - Parameter isRepeatable: Whether it is repeated even if etcd may have executed it.
     private func call(
-        _ method: String, _ request: [UInt8], isRepeatable: Bool = false
+        _ method: String, _ request: [UInt8], isRepeatable: Bool = false, onConnection number: Int? = nil
     ) async throws(EtcdError) -> [UInt8] {
         var membersLeft = configuration.endpoints.count
         var loginsLeft = configuration.login == nil ? 0 : Self.loginsMax
         while true {
-            let connection = try await connections.connection()
+            let connection = try await connection(number)
             let failure: EtcdError
             do throws(GRPCStatus) {
                 return try await connection.client.call(
@@ -135,7 +154,7 @@ public final class EtcdClient: Sendable {
                     timeout: configuration.requestTimeout)
             } catch { failure = EtcdError(error, wasSent: true) }
             switch failure {
-            case .tokenRejected where loginsLeft > 0:
+            case .tokenRejected where loginsLeft > 0 || number != nil:
                 // Each connection logs in.
                 await connections.retire(connection, changesMember: false)
                 loginsLeft -= 1
@@ -148,7 +167,7 @@ public final class EtcdClient: Sendable {
                 membersLeft -= 1
             default: throw failure
             }
-            guard membersLeft >= 0 else { throw failure }
+            guard number == nil, membersLeft >= 0 else { throw failure }
         }
     }
 

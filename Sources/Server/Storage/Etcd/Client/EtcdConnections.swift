@@ -16,6 +16,8 @@ final class EtcdConnection: Sendable {
         metadata = token.map { ["token": $0] } ?? [:]
     }
 
+    var watch: GRPCClientCall? { state.withLock { $0.watch } }
+
     /// Lets a watch end when the connection is retired.
     func add(watch: GRPCClientCall) async {
         let isRetired = state.withLock { state in
@@ -65,6 +67,9 @@ actor EtcdConnections {
         if let connection = current.withLock({ $0 }) { return connection }
         return try await connected().get()
     }
+
+    /// Returns the connection in use if it has this number.
+    nonisolated func inUse(_ number: Int) -> EtcdConnection? { current.withLock { $0?.number == number ? $0 : nil } }
 
     /// The number of the newest connection; 0 before the first one.
     nonisolated var newestNumber: Int { count.load(ordering: .acquiring) }

@@ -148,6 +148,8 @@ public struct EtcdPage: Equatable, Sendable {
 /// Changes that a watch reports, in the order of their revisions. A revision is never divided.
 public struct EtcdChanges: Equatable, Sendable {
     public var changes: [Change] = []
+    /// In the response to a progress request: all changes up to this revision were reported.
+    public var progress: Int64?
     /// Why the watch has ended; nil if it goes on.
     var end: String?
     /// The oldest revision that the store still has, if that is why the watch has ended.
@@ -157,6 +159,11 @@ public struct EtcdChanges: Equatable, Sendable {
         public var isDeletion = false
         /// Of a deletion without a value.
         public var entry = EtcdEntry()
+
+        public init(_ entry: EtcdEntry, isDeletion: Bool) {
+            self.entry = entry
+            self.isDeletion = isDeletion
+        }
 
         init(_ reader: FieldReader) throws(FieldReader.Failure) {
             var reader = reader
@@ -172,8 +179,12 @@ public struct EtcdChanges: Equatable, Sendable {
 
     init(_ bytes: [UInt8]) throws(FieldReader.Failure) {
         var reader = FieldReader(bytes)
+        var header = EtcdHeader()
+        var isForAllWatches = false
         while let field = try reader.next() {
             switch field.number {
+            case 1: header = try EtcdHeader(reader.message(field))
+            case 2: isForAllWatches = Int64(bitPattern: try reader.number(field)) == -1
             case 4: if try reader.flag(field) { end = end ?? "" }
             case 5: compactRevision = Int64(bitPattern: try reader.number(field))
             case 6: end = try reader.text(field)
@@ -181,7 +192,11 @@ public struct EtcdChanges: Equatable, Sendable {
             default: break
             }
         }
+        if isForAllWatches, end == nil, changes.isEmpty { progress = header.revision }
     }
+
+    /// An empty message in field 3.
+    static let progressRequest: [UInt8] = [3 << 3 | 2, 0]
 
     /// Begins a watch. It asks for no fragments: the time that etcd takes for them grows with the square of a revision.
     static func creation(_ range: EtcdRange, from revision: Int64) -> [UInt8] {

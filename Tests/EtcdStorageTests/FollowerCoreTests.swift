@@ -1,0 +1,60 @@
+import Etcd
+import StoreCore
+import Testing
+
+@testable import EtcdStorage
+
+/// What the simulated etcd never does.
+@Suite("The decisions about a copy of etcd")
+struct FollowerCoreTests {
+    private var core = FollowerCore(sendsMax: 2)
+
+    init() { _ = step(.opened(EtcdListing(sample: HistorySample(newest: nil, at: 10), connection: 1))) }
+
+    /// Returns the names of the actions, and of replies.
+    private mutating func step(_ input: FollowerCore.Input) -> [String] {
+        core.step(input, now: .zero).map { action in
+            let text = if case .reply(_, let reply) = action { "\(reply)" } else { "\(action)" }
+            return String(text.prefix { $0 != "(" })
+        }
+    }
+
+    private func part(_ revisions: [Int64], bytes: Int = 1) throws -> CopyPart {
+        var events = revisions.map { revision in
+            var entry = EtcdEntry()
+            entry.value = [UInt8](repeating: 0, count: bytes)
+            entry.modRevision = revision
+            return EtcdChanges.Change(entry, isDeletion: false)
+        }[...]
+        let part = CopyPart(from: &events, translate: ReceivedChange.init(event:))
+        return try #require(part)
+    }
+
+    @Test("A restore behind a proxy shows in a lower revision")
+    mutating func lowerRevision() {
+        #expect(step(.read(1)) == ["readRevision"])
+        #expect(Set(step(.revisionRead(.success(9), connection: 1))) == ["retire", "startTimer"])
+        #expect(step(.write(2)) == [])
+    }
+
+    @Test("Impossible revisions end the copy", arguments: [[10], [12, 11], [Int64.min], [Int64.max]])
+    mutating func impossible(revisions: [Int64]) throws {
+        #expect(step(.part(1, try part(revisions))) == ["failed", "abandon"])
+        #expect(step(.write(2)) == ["failed"])
+    }
+
+    @Test("The watch waits for a large part, and for many small ones")
+    mutating func backpressure() throws {
+        #expect(step(.part(1, try part([11], bytes: 100_000))) == ["store"])
+        #expect(step(.stored(through: 11, .success(()))) == ["proceed"])
+        for revision in Int64(12)..<76 { #expect(step(.part(2, try part([revision]))) == ["store", "proceed"]) }
+        #expect(step(.part(3, try part([76]))) == ["store"])
+    }
+
+    @Test("A stop fails the waiting requests")
+    mutating func stop() {
+        _ = step(.read(1))
+        _ = step(.written(2, .init(connection: 1, number: 1), .success(.init(revision: 11, succeeded: true))))
+        #expect(step(.stop) == ["failed", "failed"])
+    }
+}
