@@ -28,6 +28,8 @@ public struct BuiltInObjects: Sendable {
         public var podRange: String?
         /// The parts of the API that are switched on.
         public var optionalAPIs = OptionalAPIs()
+        /// Whether the objects are in an etcd, which Kubernetes' own components may use too.
+        public var isOnEtcd: Bool = false
 
         public init() {}
     }
@@ -55,9 +57,19 @@ public struct BuiltInObjects: Sendable {
     private var atStart: [BuiltInObject] {
         BuiltInObject.priorityClasses + [BuiltInObject.schedulingPolicy]
             + BuiltInObject.roles(settings.optionalAPIs, simulatedNodes: settings.simulatedNodesUser)
-            + BuiltInObject.joinRoles
             + BuiltInObject.apiServices(settings.optionalAPIs, now: { [time] in time.now })
             + (settings.volumeProvisioner.map { [BuiltInObject.storageClass(provisioner: $0)] } ?? [])
+    }
+
+    /// None for a cluster that another tool has set up: there, a missing binding was removed on purpose or never wanted.
+    private func joinRoles() async throws(APIError) -> [BuiltInObject] {
+        guard !settings.isOnEtcd else { return [] }
+        do throws(APIError) {
+            let configuration = try await client.get(
+                CoreV1.ConfigMap.self, namespace: KubeadmConfiguration.namespace, name: "kubeadm-config")
+            if configuration.metadata.managedFields.contains(where: { $0.manager == "kubeadm" }) { return [] }
+        } catch  where error.isNotFound {}
+        return BuiltInObject.joinRoles
     }
 
     /// Objects that are created again after a deletion, with their namespaces.
@@ -111,7 +123,7 @@ public struct BuiltInObjects: Sendable {
     /// Creates the initial objects of a cluster. Objects that a full store rejects are created later.
     public func create() async throws(APIError) {
         _ = try await ensure(BuiltInObject.namespaces)
-        _ = try await ensure(atStart + always)
+        _ = try await ensure(atStart + joinRoles() + always)
         for name in BuiltInObject.namesOfOtherAPIServices(settings.optionalAPIs) { try await removeAPIService(name) }
     }
 
@@ -194,7 +206,7 @@ public struct BuiltInObjects: Sendable {
             while !Task.isCancelled {
                 do throws(APIError) {
                     _ = try await ensure(BuiltInObject.namespaces)
-                    if !isComplete { isComplete = try await ensure(atStart) }
+                    if !isComplete { isComplete = try await ensure(atStart + joinRoles()) }
                     let network: [BuiltInObject] = [
                         .serviceCIDR(publication.range, now: { [time] in time.now }),
                         KubernetesService.service(publication.range, port: publication.port),
