@@ -458,7 +458,7 @@ targets += group(
         tests("CaseFiles", uses: "CaseFiles"),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),
-        tests("ControlPlane", uses: "ControlPlane Joining Logging PKI Posix Registry Store TemporaryFiles Wire"),
+        tests("ControlPlane", uses: "ControlPlane Forwarding Joining Logging PKI Posix Registry Store TemporaryFiles Wire"),
         tests(
             "Controllers",
             uses: """

@@ -55,7 +55,9 @@ struct Martlet: AsyncParsableCommand {
         let help = Help(words)
         do {
             var command = try parsed(help.words)
-            if let command = command as? any ServingCommand { flags.withLock { $0 = FlagValues.all(of: command) } }
+            if command is any ServingCommand || command is ControllerManagerProgram || command is SchedulerProgram {
+                flags.withLock { $0 = FlagValues.all(of: command) }
+            }
             if var command = command as? any AsyncParsableCommand {
                 try await command.run()
             } else {
@@ -109,7 +111,7 @@ struct Martlet: AsyncParsableCommand {
         return (isCommand ? [calledName] : []) + CommandLine.arguments.dropFirst()
     }
 
-    /// The flags of this process with their values, if it serves the API. Set before the command runs.
+    /// The flags of this process with their values, if it is a component. Set before the command runs.
     static let flags = Mutex<[String: String]>([:])
 
     /// Parses the command line, and adds the settings of the configuration file.

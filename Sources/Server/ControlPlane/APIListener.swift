@@ -20,10 +20,13 @@ struct APIListener: Sendable {
     private let tls: TLSConfiguration
 
     /// Listens, and writes the kubeconfig.
-    init(_ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity?, _ time: SystemTime) async throws {
+    init(
+        _ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity?, _ monitor: CertificateMonitor,
+        _ time: SystemTime
+    ) async throws {
         renewal = CertificateRenewal(
             identity: identity, files: settings.certificates, policy: settings.tlsPolicy, time: time,
-            logger: Logger(label: "certificates"))
+            logger: Logger(label: "certificates"), monitor: monitor)
         tls = try renewal.configuration()
         let port = settings.port == 0 ? Restart.earlierPort ?? 0 : settings.port
         http = try HTTPServer(
@@ -37,12 +40,16 @@ struct APIListener: Sendable {
                 "--listen", "\(settings.host):\(settings.port) cannot be had: \(error.reason)")
         }
         if settings.port == 0 { Restart.keep(port: address.port) }
+        defer { monitor.check(nowSeconds: time.now.seconds, listenerHasReloaded: true) }
         guard let identity else {
             kubeconfig = nil
             return
         }
         var kubeconfig = AdminKubeconfig(
-            path: settings.dataDirectory + "/admin.kubeconfig", server: Self.url(of: address))
+            path: settings.dataDirectory + "/admin.kubeconfig", server: Self.url(of: address),
+            names: [Self.localHost(of: address)] + ClusterIdentity.names
+                + settings.servingNames(settings.services ?? .standard))
+        try kubeconfig.adapt(to: tls)
         do { try kubeconfig.renew(identity, nowSeconds: time.now.seconds) } catch let error as FileError {
             // An existing kubeconfig remains valid while address and CA are unchanged.
             guard error.isDiskFull, Files.exists(kubeconfig.path) else { throw error }
@@ -105,7 +112,11 @@ struct APIListener: Sendable {
 
     /// The server's URL for clients on this machine. Replaces a wildcard address by loopback.
     private static func url(of address: HTTPServer.Address) -> String {
-        let host = ["0.0.0.0": "127.0.0.1", "::": "::1"][address.host] ?? address.host
+        let host = localHost(of: address)
         return "https://\(host.contains(":") ? "[\(host)]" : host):\(address.port)"
+    }
+
+    private static func localHost(of address: HTTPServer.Address) -> String {
+        ["0.0.0.0": "127.0.0.1", "::": "::1"][address.host] ?? address.host
     }
 }

@@ -47,7 +47,9 @@ package struct ControlPlane {
         let tokenKeys = try TokenKeys(settings, identity, directory: pki)
         let keys = try SharedKeys(settings, tokenKeys)
         try directory.check(keys)
-        let measurements = Measurements(disk: MeasuredDisk(settings.disk), features: settings.features.family)
+        let monitor = CertificateMonitor(CertificateSource.all(settings), nowSeconds: time.now.seconds)
+        let measurements = Measurements(
+            disk: MeasuredDisk(settings.disk), features: settings.features.family, certificates: monitor)
         let backend = try await settings.openBackend(identity, newMember, directory.rules, measurements.disk, time)
         try newMember.removeDetails()
 
@@ -76,7 +78,7 @@ package struct ControlPlane {
         try directory.record(cluster: await bootstrap.clusterUID(), keys, backend.store)
         // The certificate must contain the address of the service `kubernetes` in this cluster.
         let listener = try await APIListener(
-            server, settings, identity?.serving(extraNames: settings.servingNames(range)), time)
+            server, settings, identity?.serving(extraNames: settings.servingNames(range)), monitor, time)
         let publication = listener.publication(settings, range, backend) { members.keyConflict == nil }
         startup.recordListening(at: publication.address?.url ?? listener.url)
         try await bootstrap.createService(publication)

@@ -11,16 +11,18 @@ final class Measurements: Sendable {
     let volumeConflicts = VolumeConflictMetrics()
     let scheduler = SchedulerMetrics()
     let features: MetricFamily
+    let certificates: CertificateMonitor
     /// Set when there is an API server for its events.
     let crashGuard = Mutex<CrashGuard?>(nil)
 
-    init(disk: MeasuredDisk, features: MetricFamily) {
+    init(disk: MeasuredDisk, features: MetricFamily, certificates: CertificateMonitor) {
         self.disk = disk
         self.features = features
+        self.certificates = certificates
     }
 
     var families: [MetricFamily] {
         disk.families + workQueues.families + volumeConflicts.families + scheduler.families + [features]
-            + (crashGuard.withLock { $0 }?.families ?? [])
+            + certificates.families + (crashGuard.withLock { $0 }?.families ?? [])
     }
 }

@@ -63,7 +63,11 @@ final class Component: Sendable {
     ) async throws {
         let signals = Signals()
         let crashGuard: CrashGuard? = flags.crashHistoryFile.map { CrashGuard(path: $0, client: client, time: time) }
-        let server: HTTPServer? = try await serve { [self] in metrics() + leaderFamilies + (crashGuard?.families ?? [])
+        let certificates = CertificateMonitor(flags: Martlet.flags.withLock { $0 }, nowSeconds: time.now.seconds)
+        let monitoring = Task { await certificates.run(time) }
+        defer { monitoring.cancel() }
+        let server: HTTPServer? = try await serve { [self] in
+            metrics() + leaderFamilies + certificates.families + (crashGuard?.families ?? [])
         }
         let working = Task {
             guard let crashGuard else { return await lead(work) }

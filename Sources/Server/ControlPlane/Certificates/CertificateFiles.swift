@@ -53,6 +53,14 @@ package struct CertificateFiles: Equatable, Sendable {
         _ = try read()
     }
 
+    var sources: [CertificateSource] {
+        let paths: [(String, String?)] =
+            [("serving", serving?.certificate), ("client-ca", clientCAs), ("front-proxy-ca", proxyCAs)]
+            + named.map { ("serving", $0.certificate) }
+        return paths.compactMap { use, path in path.map { CertificateSource(use: use, path: $0, reload: .withListener) }
+        }
+    }
+
     var hasServing: Bool { serving != nil }
 
     mutating func serve(certificate: String, key: String) { serving = Serving(certificate: certificate, key: key) }

@@ -1,5 +1,6 @@
 import APIClient
 import Logging
+import PKI
 import Transport
 import Wire
 
@@ -11,6 +12,7 @@ struct CertificateRenewal: Sendable {
     let policy: TLSPolicy
     let time: SystemTime
     let logger: Logger
+    let monitor: CertificateMonitor
 
     private static let interval = Duration.seconds(60)
 
@@ -55,15 +57,17 @@ struct CertificateRenewal: Sendable {
                     logger.notice("certificates were read again: new connections get the new ones")
                 }
                 kubeconfigProblem.log(to: logger) {
+                    try kubeconfig?.adapt(to: shown)
                     if let identity { try kubeconfig?.renew(identity, nowSeconds: time.now.seconds) }
                 }
+                monitor.check(nowSeconds: time.now.seconds, listenerHasReloaded: servingProblem.text == nil)
             }
         }
     }
 
     /// Logs an error once while it persists.
     private struct Problem {
-        private var text: String?
+        private(set) var text: String?
 
         mutating func log(to logger: Logger, of work: () throws -> Void) {
             do {
@@ -85,19 +89,38 @@ struct AdminKubeconfig: Sendable {
     let server: String
     /// Expiry of its certificate, in seconds since 1970; nil if this process has not written the file yet.
     private(set) var endSeconds: Int64?
+    private var writtenSeconds: Int64 = 0
+    /// The host of the URL, and then the server's other names.
+    private let names: [String]
+    /// The name that clients verify in place of the URL's host.
+    private var serverName: String?
 
-    init(path: String, server: String) { (self.path, self.server) = (path, server) }
+    init(path: String, server: String, names: [String] = []) {
+        self.path = path
+        self.server = server
+        self.names = names
+    }
+
+    /// Chooses a name that the serving certificate has. kubeadm's certificate has no loopback address.
+    mutating func adapt(to tls: TLSConfiguration) throws(PKIError) {
+        let valid = try names.first(where: Certificate(pem: tls.certificateChainPEM).isValid(forServer:))
+        let chosen = valid == names.first ? nil : valid
+        if chosen != serverName { endSeconds = nil }
+        serverName = chosen
+    }
 
     /// Writes the file, unless this process has written it and its certificate is valid for long enough.
     ///
     /// - Throws: An error whose text is one sentence that names the file.
     mutating func renew(_ identity: ClusterIdentity, nowSeconds: Int64) throws {
-        if let endSeconds,
+        // If the clock was set back, the certificate may not be valid yet.
+        if let endSeconds, nowSeconds >= writtenSeconds,
             !identity.canSign || endSeconds > nowSeconds + ClusterIdentity.renewalSeconds
         {
             return
         }
         endSeconds = try identity.writeAdminKubeconfig(
-            to: path, server: server, nowSeconds: nowSeconds)
+            to: path, server: server, serverName: serverName, nowSeconds: nowSeconds)
+        writtenSeconds = nowSeconds
     }
 }

@@ -1,3 +1,4 @@
+import APIErrors
 import Encodings
 import Joining
 import KubeClient
@@ -123,6 +124,10 @@ struct ClusterIdentity: Sendable {
         guard try certificate.isSigned(by: authorityCertificate) else {
             return ("is not signed by the CA in ca.crt", false)
         }
+        // A new certificate begins with the CA.
+        if authorityCertificate.notBeforeSeconds <= nowSeconds, nowSeconds < certificate.notBeforeSeconds {
+            return ("is not valid yet", true)
+        }
         let end = certificate.notAfterSeconds
         guard end > nowSeconds + Self.renewalSeconds else {
             return ("ends at \(Timestamp(seconds: end).rfc3339)", end > nowSeconds)
@@ -137,24 +142,12 @@ struct ClusterIdentity: Sendable {
     // MARK: Members
 
     /// This member's certificate for connections with other members. Issued at each start and not stored.
-    func member(named name: String, nowSeconds: Int64) throws
-        -> (certificatePEM: [UInt8], keyPEM: [UInt8])
-    {
+    func member(named name: String) throws -> (certificatePEM: [UInt8], keyPEM: [UInt8]) {
         let key = try PrivateKey.makeP256()
-        let certificate = try signer(of: "a member's certificate").issueMember(
-            name: name, key: key.publicKey, nowSeconds: nowSeconds,
-            validSeconds: Self.authorityYears * Self.yearSeconds)
-        return (try certificate.pem(), try key.pem())
-    }
-
-    /// Issues a client certificate, which is not stored.
-    func client(
-        named name: String, organizations: [String], nowSeconds: Int64, validSeconds: Int64
-    ) throws -> (certificatePEM: [UInt8], keyPEM: [UInt8]) {
-        let key = try PrivateKey.makeP256()
-        let certificate = try signer(of: "the client certificate \(name)").issueClient(
-            commonName: name, organizations: organizations, key: key.publicKey, nowSeconds: nowSeconds,
-            validSeconds: validSeconds)
+        let authority = try signer(of: "a member's certificate")
+        let certificate = try authority.issueMember(
+            name: name, key: key.publicKey, nowSeconds: authority.ownValidity.start,
+            validSeconds: authority.ownValidity.seconds)
         return (try certificate.pem(), try key.pem())
     }
 
@@ -204,7 +197,9 @@ struct ClusterIdentity: Sendable {
     ///
     /// - Returns: Expiry of the certificate, in seconds since 1970.
     /// - Throws: ``KeyFileError``, ``FileError``.
-    func writeAdminKubeconfig(to path: String, server: String, nowSeconds: Int64) throws -> Int64 {
+    func writeAdminKubeconfig(
+        to path: String, server: String, serverName: String? = nil, nowSeconds: Int64
+    ) throws -> Int64 {
         let (certificate, keyPEM) = try administrator(in: path, nowSeconds: nowSeconds)
         let text = """
             apiVersion: v1
@@ -212,7 +207,7 @@ struct ClusterIdentity: Sendable {
             clusters:
             - name: martlet
               cluster:
-                server: \(server)
+                server: \(server)\(serverName.map { "\n    tls-server-name: \($0.quoted)" } ?? "")
                 certificate-authority-data: \(Base64.encode(authorityPEM))
             users:
             - name: admin

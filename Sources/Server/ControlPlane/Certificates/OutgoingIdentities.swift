@@ -33,17 +33,14 @@ package struct OutgoingIdentities {
             // Proxies in front of this server may be in front of extension API servers, too.
             frontProxyAuthorityPEM =
                 try authority.certificate.pem() + [UInt8(ascii: "\n")] + (frontProxy?.authorityPEM ?? [])
-            identities[.frontProxy] = try Self.client(Self.frontProxyName, [], of: authority, nowSeconds)
+            identities[.frontProxy] = try Self.client(Self.frontProxyName, [], of: authority)
         }
         if let client = kubelets.client {
             identities[.kubeletClient] = HTTPForwarder.Identity(
                 certificateChainPEM: client.certificatePEM, privateKeyPEM: client.keyPEM)
-        } else if let identity, identity.canSign {
-            let (certificatePEM, keyPEM) = try identity.client(
-                named: "kube-apiserver-kubelet-client", organizations: ["system:masters"], nowSeconds: nowSeconds,
-                validSeconds: 10 * Self.yearSeconds)
-            identities[.kubeletClient] = HTTPForwarder.Identity(
-                certificateChainPEM: certificatePEM, privateKeyPEM: keyPEM)
+        } else if let authority = identity?.authority {
+            identities[.kubeletClient] = try Self.client(
+                "kube-apiserver-kubelet-client", ["system:masters"], of: authority)
         } else if identity != nil {
             Logger(label: "certificates").warning(
                 "there is no client certificate for kubelets, which refuse logs and commands without")
@@ -64,12 +61,12 @@ package struct OutgoingIdentities {
     }
 
     private static func client(
-        _ name: String, _ groups: [String], of authority: CertificateAuthority, _ nowSeconds: Int64
+        _ name: String, _ groups: [String], of authority: CertificateAuthority
     ) throws -> HTTPForwarder.Identity {
         let key = try PrivateKey.makeP256()
         let certificate = try authority.issueClient(
-            commonName: name, organizations: groups, key: key.publicKey, nowSeconds: nowSeconds,
-            validSeconds: 10 * yearSeconds)
+            commonName: name, organizations: groups, key: key.publicKey, nowSeconds: authority.ownValidity.start,
+            validSeconds: authority.ownValidity.seconds)
         return HTTPForwarder.Identity(certificateChainPEM: try certificate.pem(), privateKeyPEM: try key.pem())
     }
 }

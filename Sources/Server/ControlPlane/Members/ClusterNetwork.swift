@@ -42,7 +42,7 @@ struct ClusterNetwork: Sendable {
             return try await JoinAuthorizer(plan: plan, store: opened).admit(request, by: token)
         }
         network = try PeerNetwork(
-            PeerNetworkConfiguration(settings, identity, time, store, joinServer: joinServer),
+            PeerNetworkConfiguration(settings, identity, store, joinServer: joinServer),
             receive: { store.opened?.receive(frame: $0, from: $1) },
             unreachable: { store.opened?.reportUnreachable($0) })
     }

@@ -24,11 +24,11 @@ extension JoinServer {
 extension PeerNetworkConfiguration {
     /// Creates the configuration from the settings. Logs the network's notices.
     init(
-        _ settings: Settings, _ identity: ClusterIdentity, _ time: SystemTime, _ store: OpenedStore,
+        _ settings: Settings, _ identity: ClusterIdentity, _ store: OpenedStore,
         joinServer: JoinServer
     ) throws {
         let logger = Logger(label: "peers")
-        let member = try identity.member(named: settings.name, nowSeconds: time.now.seconds)
+        let member = try identity.member(named: settings.name)
         self.init(
             host: settings.cluster.listenHost, port: settings.cluster.listenPort,
             certificatePEM: member.certificatePEM, keyPEM: member.keyPEM,
