@@ -349,7 +349,7 @@ targets += group(
     [
         // The code of both is in `martlet` too, which acts as the program by whose name it is called.
         module("NodesProgram", uses: "APIClient ArgumentParser KubeClient Logging Posix SimulatedNodes Transport Wire"),
-        program("martlet-nodes", uses: "ArgumentParser NodesProgram", linker: standalone),
+        program("martlet-nodes", uses: "ArgumentParser NodesProgram Posix", linker: standalone),
         module(
             "OfflineValidation",
             uses: """
@@ -362,7 +362,7 @@ targets += group(
                 APIClient ArgumentParser BuildInfo BuiltInObjects Controllers Encodings GRPC KubeClient Kubernetes Manifests
                 OfflineValidation Posix Transport Wire
                 """),
-        program("martlet-wire", uses: "ArgumentParser WireProgram", linker: standalone),
+        program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
     ])
 targets += directory(
     "Sources/Martlet",
@@ -458,7 +458,9 @@ targets += group(
         tests("CaseFiles", uses: "CaseFiles"),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),
-        tests("ControlPlane", uses: "ControlPlane Forwarding Joining Logging PKI Posix Registry Store TemporaryFiles Wire"),
+        tests(
+            "ControlPlane", uses: "ControlPlane Forwarding Joining Logging PKI Posix Registry Store TemporaryFiles Wire"
+        ),
         tests(
             "Controllers",
             uses: """

@@ -45,8 +45,8 @@ struct Martlet: AsyncParsableCommand {
         FatalSignals.endProcess()
         // The package has one file for all three.
         switch calledName {
-        case MartletWire.name: await MartletWire.main()
-        case MartletNodes.name: await MartletNodes.main()
+        case MartletWire.name: await MartletWire.main(ProcessArguments.words)
+        case MartletNodes.name: await MartletNodes.main(ProcessArguments.words)
         default: await run()
         }
     }
@@ -98,7 +98,7 @@ struct Martlet: AsyncParsableCommand {
 
     /// The file name that the program was called by.
     private static var calledName: String {
-        CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ""
+        ProcessArguments.all.first?.split(separator: "/").last.map(String.init) ?? ""
     }
 
     /// The words after the program's name. A program that is called by the name of one of Kubernetes' is the command of
@@ -108,7 +108,7 @@ struct Martlet: AsyncParsableCommand {
             EtcdProgram.name, APIServerProgram.name, ControllerManagerProgram.name, SchedulerProgram.name,
         ]
         let isCommand = commands.contains(calledName)
-        return (isCommand ? [calledName] : []) + CommandLine.arguments.dropFirst()
+        return (isCommand ? [calledName] : []) + ProcessArguments.words
     }
 
     /// The flags of this process with their values, if it is a component. Set before the command runs.

@@ -1,8 +1,9 @@
 import ArgumentParser
+import Posix
 import WireProgram
 
 /// The program `martlet-wire` on its own. An installed one is `martlet`, called by this name.
 @main
 struct Main {
-    static func main() async { await MartletWire.main() }
+    static func main() async { await MartletWire.main(ProcessArguments.words) }
 }

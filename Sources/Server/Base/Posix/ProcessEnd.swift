@@ -39,8 +39,7 @@ package enum Restart {
         }
         if let port = port.withLock({ $0 }) { unsafe setenv(portVariable, "\(port)", 1) }
         WorkFile.current?.remove()
-        // The kernel owns the arguments, which outlive every call.
-        unsafe execv("/proc/self/exe", CommandLine.unsafeArgv)
+        unsafe execv("/proc/self/exe", ProcessArguments.all.map { unsafe strdup($0) } + [nil])
         logger.critical("cannot start again: \(unsafe String(cString: strerror(errno)))")
         ProcessEnd.now(status: 75)
     }

@@ -4,6 +4,7 @@ import Authorization
 import Backups
 import Joining
 import Peers
+import Posix
 import Registry
 import Store
 import StoreCore
@@ -103,7 +104,7 @@ struct StoreOperations: OperatorPaths {
             var answer = JSONFields()
             answer.add("join", "https://\(plan.advertised)")
             answer.add("token", token)
-            answer.add("flags", SharedFlags.text(of: Array(CommandLine.arguments.dropFirst())))
+            answer.add("flags", SharedFlags.text(of: ProcessArguments.words))
             return answer.object
         } catch {
             throw .serviceUnavailable("no token can be made: \(error)", retryAfterSeconds: 1)
