@@ -359,8 +359,8 @@ targets += group(
         module(
             "WireProgram",
             uses: """
-                APIClient ArgumentParser BuildInfo BuiltInObjects Controllers Encodings GRPC KubeClient Kubernetes Manifests
-                OfflineValidation Posix Transport Wire
+                APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects Controllers Encodings GRPC KubeClient
+                Kubernetes Manifests OfflineValidation Posix Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
     ])

@@ -1,3 +1,4 @@
+import APIErrors
 import Manifests
 import Wire
 
@@ -30,6 +31,20 @@ extension Manifest {
 
     /// The duplicate keys, in the words of strict validation.
     var duplicateIssues: [String] { duplicates.map { "duplicate field \"\($0.path)\"" } }
+
+    /// Returns the line of the field that a server has rejected; nil if the rejection is about no field.
+    func faultLine(_ outcome: WriteOutcome) -> Int? {
+        guard let outline else { return nil }
+        if outcome.code == 422, let cause = outcome.causes.first(where: { !$0.field.isEmpty }) {
+            return FieldLocation(cause.field, in: outline).node.line
+        }
+        // A server names no field for a value of the wrong type. An apply gets 500 for it.
+        guard outcome.code == 400 || outcome.code == 500, let type = Schema.kind(identity.apiVersion, identity.kind)
+        else { return nil }
+        return MalformedField.all(in: bytes, as: type).fields.first.map {
+            FieldLocation($0.path, in: outline).node.line
+        }
+    }
 
     /// Adds the line and a suggestion to a message about an unknown or duplicate field.
     func located(_ issue: String) -> String {

@@ -28,10 +28,8 @@ extension ClusterConnection: RESTTransport {
         do throws(HTTPClientError) {
             let response: HTTPClientResponse = try await send(outgoing)
             status = response.status
-            return RESTResponse(
-                status: response.status, contentType: response.headers["content-type"] ?? "",
-                body: Body(body: response.body))
-        } catch { throw .noResponse("\(error)") }
+            return RESTResponse(status: response.status, headers: response.headers, body: Body(body: response.body))
+        } catch { throw .noResponse(error) }
     }
 
     private struct Body: RESTBody {
@@ -40,5 +38,22 @@ extension ClusterConnection: RESTTransport {
         func next() async throws(APIError) -> [UInt8]? {
             do throws(RequestBodyError) { return try await body.next() } catch { throw .noResponse("\(error)") }
         }
+    }
+}
+
+extension RESTResponse {
+    init(status: Int, headers: HTTPHeaders, body: any RESTBody) {
+        self.init(status: status, contentType: headers["content-type"] ?? "", body: body)
+        retryAfterSeconds = headers["retry-after"].flatMap { Int($0) }
+        warningHeaders = headers.values("warning")
+    }
+}
+
+extension APIError {
+    /// A lost connection asks for a retry.
+    static func noResponse(_ cause: HTTPClientError) -> APIError {
+        var error = APIError.noResponse("\(cause)")
+        if cause == .disconnected { error.details = Details(retryAfterSeconds: 1) }
+        return error
     }
 }

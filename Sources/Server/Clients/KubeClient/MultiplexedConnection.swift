@@ -47,13 +47,13 @@ public actor MultiplexedConnection: RESTTransport {
             body = Body(call)
         } catch {
             if current?.task == connecting { current = nil }
-            throw .noResponse("\(error)")
+            throw .noResponse(error)
         }
         await body.call.finish(with: request.body)
         let head: (status: Int, headers: HTTPHeaders) = try await body.read { call throws(HTTPClientError) in
             try await call.head()
         }
-        return RESTResponse(status: head.status, contentType: head.headers["content-type"] ?? "", body: body)
+        return RESTResponse(status: head.status, headers: head.headers, body: body)
     }
 
     /// A new certificate needs a new connection. The server closes the old one when it is idle.
@@ -86,7 +86,7 @@ public actor MultiplexedConnection: RESTTransport {
         ) async throws(APIError) -> Part {
             let result: Result<Part, APIError> = await withTaskCancellationHandler {
                 do throws(HTTPClientError) { return .success(try await part(call)) } catch {
-                    return .failure(.noResponse("\(error)"))
+                    return .failure(.noResponse(error))
                 }
             } onCancel: { [call] in
                 Task { await call.cancel() }

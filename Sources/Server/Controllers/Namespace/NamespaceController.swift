@@ -12,7 +12,6 @@ public struct NamespaceController: Controller {
     static let pause = Duration.seconds(1)
     /// How long a namespace waits for an extension API server that is down. Kubernetes waits without a limit.
     static let discoveryWaitMax = Duration.seconds(15 * 60)
-    private static let pageSize = 500
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -119,13 +118,8 @@ public struct NamespaceController: Controller {
     }
 
     private func objects(_ address: ResourceAddress) async throws(APIError) -> [Message] {
-        var options = ListOptions(limit: Self.pageSize)
         var objects: [Message] = []
-        repeat {
-            let page = try await context.client.list(address, options)
-            for item in page.items { objects.append(try item.tree()) }
-            options.continuation = page.continuation
-        } while options.continuation != nil
+        for item in try await Pager(address, of: context.client).all() { objects.append(try item.tree()) }
         return objects
     }
 

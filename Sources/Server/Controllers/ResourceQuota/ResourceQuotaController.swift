@@ -16,7 +16,6 @@ public struct ResourceQuotaController: Controller {
     /// A quota is counted again so long after its status was written: objects that were created meanwhile are not in
     /// the first count, and writes to them did not know the status.
     static let confirmationDelay = Duration.seconds(1)
-    private static let pageSize = 500
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -104,17 +103,15 @@ public struct ResourceQuotaController: Controller {
                 type === ResourceV1.ResourceClaim.messageType
                 ? try await deviceResources(quota.metadata.namespace) : nil
             let address = ResourceAddress(type, namespace: quota.metadata.namespace)
-            var options = ListOptions(limit: Self.pageSize)
-            repeat {
-                let page = try await context.client.list(address, options)
-                for item in page.items {
+            var pages = Pager(address, of: context.client)
+            while let page = try await pages.next() {
+                for item in page {
                     let object = try item.tree()
                     guard quota.includes(object) else { continue }
                     let amounts = QuotaUsage.of(object, now: context.time.now, resources: resources)
                     for (name, amount) in amounts where names.contains(name) { used[name, default: .zero] += amount }
                 }
-                options.continuation = page.continuation
-            } while options.continuation != nil
+            }
         }
         return used
     }

@@ -65,10 +65,9 @@ public struct StorageMigrationController: Controller {
     private func rewrite(_ type: MessageType, before revision: String) async throws(APIError) {
         let latest = ResourceVersion(revision) ?? ResourceVersion(0)
         let options = WriteOptions(fieldManager: Self.name, returnsMetadata: true)
-        var page = ListOptions(limit: 500)
-        repeat {
-            let list = try await context.client.list(ResourceAddress(type), page)
-            for object in list.items where object.resourceVersion <= latest {
+        var pages = Pager(ResourceAddress(type), of: context.client)
+        while let page = try await pages.next() {
+            for object in page where object.resourceVersion <= latest {
                 let metadata = try object.metadata()
                 // With both of these, an object that was deleted meanwhile is a conflict and not made again.
                 let json =
@@ -81,8 +80,7 @@ public struct StorageMigrationController: Controller {
                     guard error.isConflict else { throw error }
                 }
             }
-            page.continuation = list.continuation
-        } while page.continuation != nil
+        }
     }
 
     private func end(_ migration: StorageMigration) async throws(APIError) {

@@ -1,8 +1,12 @@
+import APIClient
+import APIErrors
 import GRPC
 import KubeClient
+import Kubernetes
 import Manifests
 import OfflineValidation
 import Transport
+import Wire
 
 /// The messages of `proto/martlet/bulk/v1/bulk.proto` that this tool sends and receives.
 enum BulkMessages {
@@ -37,6 +41,7 @@ enum BulkMessages {
                 case 2: outcome.code = Int(clamping: try inner.number(field))
                 case 3: outcome.reason = try inner.text(field)
                 case 4: outcome.message = try inner.text(field)
+                case 5: outcome.causes = try causes(inStatus: inner.array(field))
                 case 6: outcome.retryAfterSeconds = Int(clamping: try inner.number(field))
                 case 13: outcome.warnings.append(try inner.text(field))
                 default: break
@@ -45,6 +50,13 @@ enum BulkMessages {
             outcomes.append(outcome)
         }
         return outcomes
+    }
+
+    private static func causes(inStatus bytes: [UInt8]) throws(FieldReader.Failure) -> [APIError.Cause] {
+        do {
+            let status = try ObjectCodec.message(bytes, as: MetaV1.Status.messageType)
+            return APIError(MetaV1.Status(unchecked: status)).details?.causes ?? []
+        } catch { throw FieldReader.Failure("\(error)") }
     }
 
     /// A request for whole objects in JSON.

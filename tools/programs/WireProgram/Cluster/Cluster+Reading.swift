@@ -1,12 +1,12 @@
 import APIClient
-import Encodings
+import APIErrors
 import GRPC
-import Manifests
+import KubeClient
 import Posix
 import Wire
 
 extension Cluster {
-    private static let pageObjectsMax = 500
+    private static let bulkRetriesMax: Int = 10
 
     /// Returns the objects of resources. The bulk service reads them all at one revision, REST each resource at its own.
     ///
@@ -15,38 +15,32 @@ extension Cluster {
         guard !resources.isEmpty else { return [] }
         let progress = ProgressBar(total: resources.count, unit: "resources")
         defer { progress.clear() }
-        if hasBulkService { return try await readInBulk(resources, namespace, selector, progress) }
-        var objects: [ValueMap] = []
-        for resource in resources {
-            var continuation = ""
-            repeat {
-                continuation = try await readPage(
-                    of: resource, namespace, selector, after: continuation, into: &objects)
-                progress.advance(by: continuation.isEmpty ? 1 : 0, detail: ", \(objects.count) objects")
-            } while !continuation.isEmpty
+        guard hasBulkService else { return try await readInPages(resources, namespace, selector, progress) }
+        for _ in 0..<Self.bulkRetriesMax {
+            do { return try await readInBulk(resources, namespace, selector, progress) } catch let error as APIError {
+                guard error.code == 429 else { throw error }
+            }
+            try await Task.sleep(for: .seconds(1))
         }
-        return objects
+        return try await readInBulk(resources, namespace, selector, progress)
     }
 
-    /// Returns the token of the next page; empty after the last one.
-    private func readPage(
-        of resource: APIResource, _ namespace: String, _ selector: String, after continuation: String,
-        into objects: inout [ValueMap]
-    ) async throws -> String {
-        var target = "\(resource.path(namespace: namespace))?limit=\(Self.pageObjectsMax)"
-        if !selector.isEmpty { target += "&labelSelector=\(PercentEncoding.encode(selector))" }
-        if !continuation.isEmpty { target += "&continue=\(PercentEncoding.encode(continuation))" }
-        // A page can be larger than the limit for one JSON value.
-        guard let list = JSONParts.members(of: try await get(target)[...]), let items = list["items"] else {
-            throw unreadable(resource.name)
+    private func readInPages(
+        _ resources: [APIResource], _ namespace: String, _ selector: String, _ progress: ProgressBar
+    ) async throws -> [ValueMap] {
+        var objects: [ValueMap] = []
+        for resource in resources {
+            let pager = client.jsonPager(at: resource.path(namespace: namespace), Selection(labels: selector))
+            let items = try await pager.all { progress.advance(by: 0, detail: ", \(objects.count + $0) objects") }
+            for item in items {
+                guard var object = item.jsonObject else { throw unreadable(resource.name) }
+                object["apiVersion"] = .string(resource.apiVersion)
+                object["kind"] = .string(resource.kind)
+                objects.append(object)
+            }
+            progress.advance(by: 1, detail: ", \(objects.count) objects")
         }
-        for item in JSONParts.children(of: items) ?? [] {
-            guard var object = Array(item).jsonObject else { throw unreadable(resource.name) }
-            object["apiVersion"] = .string(resource.apiVersion)
-            object["kind"] = .string(resource.kind)
-            objects.append(object)
-        }
-        return list["metadata"].flatMap { Array($0).jsonObject }?.text("continue") ?? ""
+        return objects
     }
 
     private func readInBulk(
@@ -69,7 +63,8 @@ extension Cluster {
         } catch {
             await call.shutdown()
             guard let status = error as? GRPCStatus else { throw error is Failure ? error : unreadable("a bulk read") }
-            throw Rejection(code: status.code == .permissionDenied ? 403 : 500, description: status.message)
+            let code: Int = [.permissionDenied: 403, .resourceExhausted: 429][status.code] ?? 500
+            throw APIError(code: code, reason: .unknown, message: status.message)
         }
         await call.shutdown()
         return objects

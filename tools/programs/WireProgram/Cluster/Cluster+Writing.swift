@@ -1,8 +1,9 @@
+import APIClient
+import APIErrors
 import GRPC
 import KubeClient
 import Manifests
 import OfflineValidation
-import Transport
 import Wire
 
 struct WriteSettings: Sendable {
@@ -22,6 +23,8 @@ struct WriteOutcome: Sendable {
     var code = 0
     var reason = ""
     var message = ""
+    var causes: [APIError.Cause] = []
+    /// Only from the bulk service. The REST client repeats requests by itself.
     var retryAfterSeconds = 0
     var warnings: [String] = []
 
@@ -41,7 +44,7 @@ extension Cluster {
     /// - Parameter receive: Is called with outcomes as they arrive, also before an error.
     func write(_ writes: [Write], _ settings: WriteSettings, receive: ([WriteOutcome]) -> Void) async throws {
         if hasBulkService { return try await writeInBulk(writes, settings, receive) }
-        let resources: [ObjectIdentity: Result<APIResource, Rejection>] = try await resources(of: writes)
+        let resources: [ObjectIdentity: Result<APIResource, APIError>] = try await resources(of: writes)
         guard !settings.isAtomic else {
             throw Failure(.usage, "--atomic needs Martlet's bulk service, which \(kubeconfig.authority) does not have")
         }
@@ -73,34 +76,36 @@ extension Cluster {
     }
 
     /// Returns the resource of each kind, or why there is none.
-    private func resources(of writes: [Write]) async throws -> [ObjectIdentity: Result<APIResource, Rejection>] {
-        var resources: [ObjectIdentity: Result<APIResource, Rejection>] = [:]
+    private func resources(of writes: [Write]) async throws -> [ObjectIdentity: Result<APIResource, APIError>] {
+        var resources: [ObjectIdentity: Result<APIResource, APIError>] = [:]
         let kinds = Set(writes.map(\.manifest.identity.ofKind))
         for (apiVersion, kinds) in Dictionary(grouping: kinds, by: \.apiVersion) {
             var served: [APIResource] = []
-            var failure: Rejection?
-            do { served = try await self.resources(of: apiVersion) } catch let error as Rejection
-                where error.code != 401
-            {
-                if error.code != 404 { failure = Rejection(code: error.code, description: "\(apiVersion): \(error)") }
+            var failure: APIError?
+            do { served = try await self.resources(of: apiVersion) } catch {
+                guard error.code != 0, error.code != 401 else { throw error }
+                if !error.isNotFound {
+                    failure = APIError(
+                        code: error.code, reason: error.reason, message: "\(apiVersion): \(error.message)")
+                }
             }
             for kind in kinds {
                 let text = "no matches for kind \"\(kind.kind)\" in version \"\(apiVersion)\""
                 resources[kind] =
                     served.first { $0.kind == kind.kind }.map { .success($0) }
-                    ?? .failure(failure ?? Rejection(code: 404, description: text))
+                    ?? .failure(failure ?? APIError(code: 404, reason: .notFound, message: text))
             }
         }
         return resources
     }
 
     private func request(
-        _ write: Write, _ found: Result<APIResource, Rejection>, _ settings: WriteSettings
+        _ write: Write, _ found: Result<APIResource, APIError>, _ settings: WriteSettings
     ) async throws -> WriteOutcome {
         let (id, manifest) = write
         let resource: APIResource
-        do throws(Rejection) { resource = try found.get() } catch {
-            return WriteOutcome(id: id, code: error.code, message: error.description)
+        do throws(APIError) { resource = try found.get() } catch {
+            return WriteOutcome(id: id, code: error.code, message: error.message)
         }
         guard !settings.applies || !manifest.identity.name.isEmpty else {
             return WriteOutcome(id: id, code: 400, message: "metadata.name is required for --apply")
@@ -111,15 +116,23 @@ extension Cluster {
         if settings.applies { query += "&force=true" }
         if settings.isDryRun { query += "&dryRun=All" }
         let mediaType: MediaType = manifest.isProtobuf ? .protobuf : .json
-        let response = try await send(
-            settings.applies ? "PATCH" : "POST", "\(path)?\(query)", body: manifest.bytes,
-            contentType: settings.applies ? "application/apply-patch+yaml" : mediaType.rawValue)
-        var outcome = WriteOutcome(id: id, code: response.status)
-        outcome.warnings = response.headers.values("warning").flatMap(Self.warnings)
-        guard !response.isSuccess else { return outcome }
-        outcome.reason = response.body.jsonObject?.text("reason") ?? ""
-        outcome.message = response.message
-        outcome.retryAfterSeconds = response.retryAfterSeconds
+        var request = RESTRequest(method: settings.applies ? "PATCH" : "POST", target: "\(path)?\(query)")
+        request.contentType = settings.applies ? Patch.Kind.apply.rawValue : mediaType.rawValue
+        request.body = manifest.bytes
+        var outcome = WriteOutcome(id: id)
+        do throws(APIError) {
+            let response: RESTResponse = try await client.response(to: request)
+            outcome.code = response.status
+            outcome.warnings = response.warningHeaders.flatMap(Self.warnings)
+            try await response.check()
+            // The connection can be used again after the end of the body.
+            while try await response.body.next() != nil {}
+        } catch {
+            guard error.code != 0 else { throw Failure(.unavailable, "\(kubeconfig.authority): \(error.message)") }
+            outcome.reason = error.reason.rawValue
+            outcome.message = error.message
+            outcome.causes = error.details?.causes ?? []
+        }
         return outcome
     }
 

@@ -1,4 +1,7 @@
+import APIClient
+import APIErrors
 import Encodings
+import KubeClient
 import Manifests
 import Posix
 import Wire
@@ -24,28 +27,20 @@ struct APIResource: Hashable, Sendable {
     /// `deployments.apps`
     var qualifiedName: String { group.isEmpty ? name : "\(name).\(group)" }
 
-    static func path(of apiVersion: String) -> String {
-        let parts: [String] = apiVersion.split(separator: "/").map { PercentEncoding.encode(String($0)) }
-        return (parts.count == 1 ? "/api/" : "/apis/") + parts.joined(separator: "/")
-    }
-
     func path(namespace: String = "", name object: String? = nil) -> String {
         let scope: [String] = isNamespaced && !namespace.isEmpty ? ["namespaces", namespace] : []
         let segments: [String] = scope + [name] + (object.map { [$0] } ?? [])
-        return Self.path(of: apiVersion) + segments.map { "/" + PercentEncoding.encode($0) }.joined()
+        return ResourceAddress.path(of: apiVersion) + segments.map { "/" + PercentEncoding.encode($0) }.joined()
     }
 }
 
 extension Cluster {
-    func resources(of apiVersion: String) async throws -> [APIResource] {
-        try await object(at: APIResource.path(of: apiVersion)).maps("resources").compactMap { entry in
-            guard !entry.text("name").contains("/") else { return nil }
-            return APIResource(
-                apiVersion: apiVersion, name: entry.text("name"), kind: entry.text("kind"),
-                isNamespaced: entry["namespaced"] == .bool(true), verbs: Set(entry.texts("verbs")),
-                aliases: Set(
-                    entry.texts("shortNames") + [entry.text("singularName"), entry.text("kind").lowercased()]),
-                categories: Set(entry.texts("categories")))
+    func resources(of apiVersion: String) async throws(APIError) -> [APIResource] {
+        try await client.resources(of: apiVersion).map { kind, resource in
+            APIResource(
+                apiVersion: apiVersion, name: resource.name, kind: kind, isNamespaced: resource.isNamespaced,
+                verbs: Set(resource.verbs), aliases: Set(resource.shortNames + [resource.singular, kind.lowercased()]),
+                categories: Set(resource.categories))
         }
     }
 }
@@ -58,10 +53,10 @@ struct Discovery {
     private var unavailable: [(apiVersion: String, reason: String)] = []
 
     init(of cluster: Cluster) async throws {
-        let groups: [ValueMap] = try await cluster.object(at: "/apis").maps("groups")
-        for apiVersion in ["v1"] + groups.flatMap({ $0.maps("versions").map { $0.text("groupVersion") } }) {
-            do { all += try await cluster.resources(of: apiVersion) } catch let error as Rejection {
-                unavailable.append((apiVersion, error.description))
+        for apiVersion in try await cluster.client.apiVersions() {
+            do { all += try await cluster.resources(of: apiVersion) } catch {
+                guard error.code != 0, apiVersion != "v1" else { throw error }
+                unavailable.append((apiVersion, error.message))
             }
         }
     }

@@ -1,3 +1,4 @@
+import APIErrors
 import ArgumentParser
 import Glibc
 import KubeClient
@@ -59,9 +60,9 @@ struct Export: AsyncParsableCommand {
 
     private func readNamespace(from cluster: Cluster) async throws -> [ValueMap] {
         do { return [try await cluster.object(at: APIResource.namespaces.path(name: namespace))] } catch let error
-            as Rejection where error.code == 403
+            as APIError where error.code == 403
         {
-            LogOutput.writeLine("warning: the Namespace is left out: \(error)")
+            LogOutput.writeLine("warning: the Namespace is left out: \(error.message)")
             return []
         }
     }
@@ -76,8 +77,8 @@ struct Export: AsyncParsableCommand {
         guard !missing.isEmpty else { return [] }
         do {
             return try await cluster.read([.volumes]).filter { missing.contains($0.text("metadata", "name")) }
-        } catch let error as Rejection where error.code == 403 {
-            LogOutput.writeLine("warning: the volumes of the claims are left out: \(error)")
+        } catch let error as APIError where error.code == 403 {
+            LogOutput.writeLine("warning: the volumes of the claims are left out: \(error.message)")
             return []
         }
     }

@@ -19,6 +19,8 @@ struct Submission {
     private let settings: WriteSettings
     private var results: [Result]
     private var warnings: [Int: [String]] = [:]
+    /// The line of the first field that the server has rejected.
+    private var faultLines: [Int: Int] = [:]
     /// The namespaces and the qualified custom kinds that this submission has created.
     private var newNamespaces: Set<String> = []
     private var newKinds: Set<String> = []
@@ -80,12 +82,14 @@ struct Submission {
         var pauses = Self.pauses[...]
         while true {
             let pause: Duration? = pauses.popFirst()
+            var askedSeconds: Int = 0
             var later: [Int] = []
             let writes: [Cluster.Write] = waiting.map { ($0, manifests[$0]) }
             try await cluster.write(writes, settings) { outcomes in
                 for outcome in outcomes where manifests.indices.contains(outcome.id) {
                     if pause != nil, isTemporary(outcome) {
                         later.append(outcome.id)
+                        askedSeconds = max(askedSeconds, min(outcome.retryAfterSeconds, pauses.count))
                     } else {
                         record(outcome)
                         progress.advance(by: 1)
@@ -94,7 +98,8 @@ struct Submission {
             }
             guard let pause, !later.isEmpty else { return }
             if !settings.isAtomic { waiting = later.sorted() }
-            try await Task.sleep(for: pause)
+            pauses = pauses.dropFirst(max(0, askedSeconds - 1))
+            try await Task.sleep(for: max(pause, .seconds(askedSeconds)))
         }
     }
 
@@ -111,6 +116,7 @@ struct Submission {
         let index: Int = outcome.id
         let manifest: Manifest = manifests[index]
         warn(outcome.warnings, about: index)
+        if !outcome.isSuccess { faultLines[index] = manifest.faultLine(outcome) }
         guard outcome.isSuccess else { return results[index] = result(ofFailure: outcome) }
         results[index] = .written
         switch CreationOrder(of: manifest.identity) {
@@ -162,9 +168,13 @@ struct Submission {
     var messages: [String] {
         manifests.indices.flatMap { index in
             let manifest: Manifest = manifests[index]
-            var texts: [String] = warnings[index, default: []].map { "warning: \(manifest.located($0))" }
-            if case .rejected(let message) = results[index], !message.isEmpty { texts.append(message) }
-            return texts.map { "\(manifest.origin.place): \(manifest.identity.kind): \($0)" }
+            var origin: Manifest.Origin = manifest.origin
+            let texts: [String] = warnings[index, default: []].map {
+                "\(origin.place): \(manifest.identity.kind): warning: \(manifest.located($0))"
+            }
+            guard case .rejected(let message) = results[index], !message.isEmpty else { return texts }
+            origin.line = faultLines[index] ?? origin.line
+            return texts + ["\(origin.place): \(manifest.identity.kind): \(message)"]
         }
     }
 

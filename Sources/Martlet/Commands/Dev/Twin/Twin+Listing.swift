@@ -7,9 +7,6 @@ import Posix
 import Wire
 
 extension Twin {
-    private static let pageObjectsMax = 500
-    private static let attemptsMax = 10
-
     /// Adds all that a client may list. Sends only GET requests, and none for an extension API server.
     ///
     /// - Throws: Also if nodes or pods cannot be listed.
@@ -55,38 +52,19 @@ extension Twin {
         async throws
     {
         let name: String = type.resource?.name ?? type.kind
-        var options = ListOptions(limit: Self.pageObjectsMax)
-        var count = 0
         do {
-            repeat {
-                StatusLine.show("Listing \(name): \(count)")
-                let page: ObjectList = try await Self.page(of: type, options, client)
-                for item in page.items { try add(item.tree()) }
-                count += page.items.count
-                options.continuation = page.continuation
-            } while options.continuation != nil
+            let items = try await Pager(ResourceAddress(type), of: client).all {
+                StatusLine.show("Listing \(name): \($0)")
+            }
+            for item in items { try add(item.tree()) }
         } catch let error as APIError where type !== CoreV1.Node.messageType && type !== CoreV1.Pod.messageType {
             if error.code == 403 { return forbidden.append(name) }
             guard type.isCustom || Self.concernsOneResource(error) else { throw error }
             let qualified: String = type.group.isEmpty ? name : "\(name).\(type.group)"
-            notes.append(
-                "\(qualified) cannot be listed, so \(count == 0 ? "they" : "some") are missing: \(error.message)")
+            notes.append("\(qualified) cannot be listed, so they are missing: \(error.message)")
         }
     }
 
     /// Whether other lists may work. For example, only Secrets get 500 while a KMS plugin is down.
     private static func concernsOneResource(_ error: APIError) -> Bool { error.code == 404 || error.code >= 500 }
-
-    /// Repeats the request while the server is busy.
-    private static func page(of type: MessageType, _ options: ListOptions, _ client: any APIClient) async throws
-        -> ObjectList
-    {
-        for _ in 1..<attemptsMax {
-            do throws(APIError) { return try await client.list(ResourceAddress(type), options) } catch {
-                guard error.code == 429 else { throw error }
-            }
-            try await Task.sleep(for: .seconds(1))
-        }
-        return try await client.list(ResourceAddress(type), options)
-    }
 }

@@ -23,13 +23,8 @@ extension APIClient {
         _ kind: Kind.Type, namespace: String? = nil, _ selection: Selection = Selection()
     ) async throws(APIError) -> [Kind] {
         let address = ResourceAddress(Kind.messageType, namespace: namespace)
-        var options = ListOptions(selection: selection, limit: 500)
         var views: [Kind] = []
-        repeat {
-            let page = try await list(address, options)
-            for item in page.items { views.append(try Kind(answer: item.tree())) }
-            options.continuation = page.continuation
-        } while options.continuation != nil
+        for item in try await Pager(address, selection, of: self).all() { views.append(try Kind(answer: item.tree())) }
         return views
     }
 

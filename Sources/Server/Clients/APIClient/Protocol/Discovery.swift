@@ -12,10 +12,7 @@ extension APIClient {
 
     /// Returns the resources of an API version, with their kinds.
     public func resources(of apiVersion: String) async throws(APIError) -> [(kind: String, resource: Resource)] {
-        let entries: [Value] = try await read(apiVersion == "v1" ? "/api/v1" : "/apis/\(apiVersion)").list("resources")
-        func verbs(_ entry: Value) -> [String] {
-            entry.list("verbs").compactMap { if case .string(let verb) = $0 { verb } else { nil } }
-        }
+        let entries: [Value] = try await read(ResourceAddress.path(of: apiVersion)).list("resources")
         var subresources: [Substring: [Resource.Subresource]] = [:]
         for entry in entries {
             let path: [Substring] = entry.text("name").split(separator: "/")
@@ -23,14 +20,15 @@ extension APIClient {
             subresources[path[0], default: []].append(
                 Resource.Subresource(
                     name: String(path[1]), group: entry.text("group"), version: entry.text("version"),
-                    kind: entry.text("kind"), verbs: verbs(entry)))
+                    kind: entry.text("kind"), verbs: entry.texts("verbs")))
         }
         return entries.compactMap { entry in
             let name: String = entry.text("name")
             guard !name.isEmpty, !name.contains("/") else { return nil }
             let resource = Resource(
-                name: name, singular: entry.text("singularName"), shortNames: [], categories: [],
-                isNamespaced: entry.member("namespaced") == .bool(true), verbs: verbs(entry),
+                name: name, singular: entry.text("singularName"), shortNames: entry.texts("shortNames"),
+                categories: entry.texts("categories"),
+                isNamespaced: entry.member("namespaced") == .bool(true), verbs: entry.texts("verbs"),
                 subresources: subresources[name[...]] ?? [])
             return (entry.text("kind"), resource)
         }
@@ -43,6 +41,10 @@ extension Value {
     }
 
     fileprivate func list(_ name: String) -> [Value] { if case .list(let list)? = member(name) { list } else { [] } }
+
+    fileprivate func texts(_ name: String) -> [String] {
+        list(name).compactMap { if case .string(let text) = $0 { text } else { nil } }
+    }
 
     /// Returns a member of a map; empty if it is missing or is no string.
     func text(_ name: String) -> String { if case .string(let text)? = member(name) { text } else { "" } }

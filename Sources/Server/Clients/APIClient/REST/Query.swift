@@ -2,6 +2,12 @@ import Encodings
 internal import Wire
 
 extension ResourceAddress {
+    /// `/apis/apps/v1`
+    package static func path(of apiVersion: String) -> String {
+        let parts: [String] = apiVersion.split(separator: "/").map { PercentEncoding.encode(String($0)) }
+        return (parts.count == 1 ? "/api/" : "/apis/") + parts.joined(separator: "/")
+    }
+
     /// `/apis/apps/v1/namespaces/default/deployments/web/status`
     var path: String {
         var path = (type.group.isEmpty ? "/api/" : "/apis/") + type.apiVersion

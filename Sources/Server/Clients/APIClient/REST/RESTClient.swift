@@ -62,14 +62,28 @@ public struct RESTClient<Transport: RESTTransport>: APIClient {
     }
 
     public func read(_ path: String) async throws(APIError) -> Value {
-        let response = try await transport.send(
-            RESTRequest(method: "GET", target: path, accept: MediaType.json.rawValue))
-        try await response.check()
-        let bytes: [UInt8] = try await response.bytes(upTo: ResponseDecoder.bytesMax)
+        let bytes: [UInt8] = try await json(at: path, bytesMax: ResponseDecoder.bytesMax)
         do { return try Value(json: bytes) } catch { throw .noResponse("a response that is no JSON: \(error)") }
     }
 
+    /// Lists objects as the server's JSON, which keeps the fields of newer versions. Built-in ones lack their kind.
+    ///
+    /// - Parameter path: Of a resource, escaped.
+    public func jsonPager(at path: String, _ selection: Selection) -> Pager<[UInt8]> {
+        Pager(selection) { (options) throws(APIError) in
+            let page = try await json(at: path + Query(options).text, bytesMax: ResponseDecoder.jsonPageBytesMax)
+            let list = try ResponseDecoder.parts(ofJSONList: page)
+            return (list.items.map(Array.init), list.continuation)
+        }
+    }
+
     // MARK: Requests
+
+    private func json(at target: String, bytesMax: Int) async throws(APIError) -> [UInt8] {
+        let response: RESTResponse = try await response(to: RESTRequest(method: "GET", target: target))
+        try await response.check()
+        return try await response.bytes(upTo: bytesMax)
+    }
 
     private enum Body {
         case object(Message)
@@ -103,7 +117,9 @@ public struct RESTClient<Transport: RESTTransport>: APIClient {
             request.body = patch.body
         case nil: break
         }
-        let response: RESTResponse = try await transport.send(request)
+        // For an eviction, 429 is the verdict of a disruption budget, and the caller decides whether to wait.
+        let response: RESTResponse =
+            address.subresource == "eviction" ? try await transport.send(request) : try await response(to: request)
         if mediaType == .protobuf,
             response.status == 406 || response.status == 415 && request.contentType == mediaType.rawValue
         {

@@ -16,12 +16,22 @@ public struct RESTRequest: Sendable {
     public var body: [UInt8] = []
     /// Until the end of the response. Longer than an API server takes to report its own timeout.
     public var timeout: Duration = .seconds(70)
+
+    public init(method: String, target: String, accept: String = "application/json") {
+        self.method = method
+        self.target = target
+        self.accept = accept
+    }
 }
 
 public struct RESTResponse: Sendable {
     public let status: Int
     public let contentType: String
     public let body: any RESTBody
+    /// Nil unless `Retry-After` has a number.
+    public var retryAfterSeconds: Int?
+    /// The values of `Warning`.
+    public var warningHeaders: [String] = []
 
     public init(status: Int, contentType: String, body: any RESTBody) {
         self.status = status

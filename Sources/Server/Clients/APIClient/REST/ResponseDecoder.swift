@@ -6,6 +6,8 @@ internal import Wire
 struct ResponseDecoder: Sendable {
     /// Maximum size of a response in bytes. Lists are requested in pages.
     static let bytesMax: Int = 256 << 20
+    /// A page of an export can have 500 Secrets of the largest size.
+    static let jsonPageBytesMax: Int = 1 << 30
 
     /// The kind of the resource. It need not be a built-in one.
     let type: MessageType?
@@ -51,19 +53,25 @@ struct ResponseDecoder: Sendable {
     }
 
     private func jsonList(_ bytes: [UInt8]) throws(APIError) -> ObjectList {
+        let list = try Self.parts(ofJSONList: bytes)
+        var items: [StoredObject] = []
+        for part in list.items { items.append(StoredObject(try object(Array(part)))) }
+        return ObjectList(items: items, resourceVersion: list.resourceVersion, continuation: list.continuation)
+    }
+
+    static func parts(
+        ofJSONList bytes: [UInt8]
+    ) throws(APIError) -> (items: [ArraySlice<UInt8>], resourceVersion: ResourceVersion, continuation: String?) {
         guard let members = JSONParts.members(of: bytes[...]), members["kind"].map(JSONParts.text) != "Status",
             let parts = members["items"].map({ $0.starts(with: "null".utf8) ? [] : JSONParts.children(of: $0) }) ?? []
         else { throw .noResponse("a response that is no list") }
-        var items: [StoredObject] = []
-        for part in parts { items.append(StoredObject(try object(Array(part)))) }
         let metadata: Value
         do { metadata = try Value(json: Array(members["metadata"] ?? ArraySlice("{}".utf8))) } catch {
             throw .noResponse("a list with invalid metadata: \(error)")
         }
         let continuation: String = metadata.text("continue")
-        return ObjectList(
-            items: items, resourceVersion: ResourceVersion(metadata.text("resourceVersion")) ?? ResourceVersion(0),
-            continuation: continuation.isEmpty ? nil : continuation)
+        let version = ResourceVersion(metadata.text("resourceVersion")) ?? ResourceVersion(0)
+        return (parts, version, continuation.isEmpty ? nil : continuation)
     }
 
     /// Decodes one frame of a watch.
@@ -100,7 +108,7 @@ struct ResponseDecoder: Sendable {
 
 extension RESTResponse {
     /// Throws the error of a response that is no success.
-    func check() async throws(APIError) {
+    public func check() async throws(APIError) {
         guard !(200..<300).contains(status) else { return }
         let bytes: [UInt8] = try await bytes(upTo: 1 << 20)
         var found: MetaV1.Status?
@@ -113,7 +121,7 @@ extension RESTResponse {
 }
 
 extension APIError {
-    init(_ status: MetaV1.Status) {
+    package init(_ status: MetaV1.Status) {
         let details = status.details.map { details in
             Details(
                 name: details.name, group: details.group, kind: details.kind, uid: details.uid,

@@ -17,15 +17,9 @@ public struct ClusterListing: Sendable {
         for type in StoredCluster.kinds {
             let resource: String = type.resource?.name ?? type.kind
             let isRequired: Bool = type === CoreV1.Node.messageType || type === CoreV1.Pod.messageType
-            let countBefore: Int = objects.count
-            var options = ListOptions(limit: 500)
             do throws(APIError) {
-                repeat {
-                    let page: ObjectList = try await client.list(ResourceAddress(type), options)
-                    for item in page.items { objects.append(try item.tree()) }
-                    progress(resource, objects.count - countBefore)
-                    options.continuation = page.continuation
-                } while options.continuation != nil
+                let items = try await Pager(ResourceAddress(type), of: client).all { progress(resource, $0) }
+                for item in items { objects.append(try item.tree()) }
             } catch {
                 guard !isRequired, error.isNotFound || error.code == 403 else { throw error }
                 // Most clusters have no SchedulingPolicy, and respond with 403 before they look.
