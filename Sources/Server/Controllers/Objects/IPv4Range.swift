@@ -1,6 +1,6 @@
 import Wire
 
-/// A range of IPv4 addresses, such as `192.0.2.0/24`.
+/// An `AddressRange` of IPv4 addresses, such as `192.0.2.0/24`, whose hosts and parts are numbered for allocation.
 public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
     private let first: UInt32
     /// The length of the prefix that all addresses have in common: 8 to 32.
@@ -8,22 +8,19 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
 
     /// Parses a range whose first address is that of the network; nil for any other text.
     public init?(_ text: some StringProtocol) {
-        let halves = text.split(separator: "/", omittingEmptySubsequences: false)
-        guard halves.count == 2, let bits = Int(halves[1]), (8...32).contains(bits),
-            let first = IPAddress(halves[0])?.ipv4, first & Self.suffixMask(bits) == 0
+        guard let range = AddressRange(String(text)), range == range.masked, range.prefixLength >= 8,
+            let first = range.address.ipv4
         else { return nil }
-        self.init(first: first, bits: bits)
+        self.init(first: first, bits: range.prefixLength)
     }
 
     private init(first: UInt32, bits: Int) { (self.first, self.bits) = (first, bits) }
 
-    public var description: String { "\(IPAddress(ipv4: first))/\(bits)" }
+    private var range: AddressRange { AddressRange(address: IPAddress(ipv4: first), prefixLength: bits) }
 
-    public func overlaps(_ other: IPv4Range) -> Bool {
-        (first ^ other.first) & ~Self.suffixMask(min(bits, other.bits)) == 0
-    }
+    public var description: String { range.description }
 
-    private static func suffixMask(_ bits: Int) -> UInt32 { bits == 32 ? 0 : .max >> UInt32(bits) }
+    public func overlaps(_ other: IPv4Range) -> Bool { contains(other) || other.contains(self) }
 
     // MARK: Hosts
 
@@ -61,6 +58,6 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
     }
 
     func contains(_ other: IPv4Range) -> Bool {
-        other.bits >= bits && other.first & ~Self.suffixMask(bits) == first
+        other.bits >= bits && range.contains(other.range.address)
     }
 }

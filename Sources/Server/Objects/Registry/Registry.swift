@@ -152,7 +152,7 @@ public final class Registry: Sendable {
             operation.batch = nil
             return try await over(batch).execute(action, operation)
         }
-        if let quoted = operation.withQuotedOff { return try await execute(action, quoted) }
+        if let corrected = operation.type.hooks?.corrected(operation) { return try await execute(action, corrected) }
         if operation.type.isCustom { return try await executeOnCustom(action, operation) }
         guard let conversion = Conversion(of: operation.type) else {
             return try await executeOnNewest(action, operation)

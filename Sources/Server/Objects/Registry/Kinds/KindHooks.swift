@@ -7,6 +7,9 @@ import Wire
 ///
 /// Rules that need only the object are in the module Validation. Hooks can also use the registry and the request.
 protocol KindHooks: Sendable {
+    /// Returns the operation to execute in place of one whose body is not decoded yet; nil to keep it.
+    func corrected(_ operation: Operation) -> Operation?
+
     /// Returns the object to store in place of the result of defaults, admission and validation; nil if a proposal needs
     /// these steps.
     func shortcut(
@@ -68,6 +71,8 @@ extension MessageType {
 }
 
 extension KindHooks {
+    func corrected(_ operation: Operation) -> Operation? { nil }
+
     func shortcut(
         for proposal: Message, replacing old: Message, _ operation: Operation, _ registry: Registry
     ) async throws(APIError) -> Message? { nil }

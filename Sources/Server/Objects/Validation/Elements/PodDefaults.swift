@@ -137,7 +137,7 @@ enum PodDefaults {
         .fill(
             name,
             .computed([image]) { values, _ in
-                .string(ImageReference(String(values[0]) ?? "").isLatest ? "Always" : "IfNotPresent")
+                .string(ImageReference.isLatest(String(values[0]) ?? "") ? "Always" : "IfNotPresent")
             })
     }
 }

@@ -3,6 +3,24 @@ import Kubernetes
 import Wire
 
 struct SchedulingPolicyHooks: KindHooks {
+    /// Returns the operation with the rebalancing mode `Off` in place of `false`; nil if it has no such mode.
+    ///
+    /// Without quotes, YAML reads `Off` as a boolean, so kubectl sends `false`.
+    func corrected(_ operation: Operation) -> Operation? {
+        // A body that cannot be parsed is reported when it is decoded.
+        guard case .encoded(let bytes, let mediaType) = operation.body,
+            case .map(var policy)? = (try? Value(json: bytes)) ?? (try? Value(yaml: bytes)),
+            case .map(var spec)? = policy["spec"], case .map(var rebalance)? = spec["rebalance"],
+            rebalance["mode"] == .bool(false)
+        else { return nil }
+        rebalance["mode"] = .string("Off")
+        spec["rebalance"] = .map(rebalance)
+        policy["spec"] = .map(spec)
+        var operation = operation
+        operation.body = .encoded(Value.map(policy).json, mediaType: mediaType)
+        return operation
+    }
+
     /// Rejects the addition of a field that another member does not know, since any update there would erase it.
     func errors(
         in object: Message, replacing old: Message?, _ operation: Operation, _ registry: Registry

@@ -3,7 +3,7 @@ import Wire
 /// The syntax of image references: `[HOST[:PORT]/]PATH[:TAG][@DIGEST]`.
 ///
 /// - Source: The grammar and the messages of github.com/distribution/reference, which kubelets use.
-enum ImageReference {
+public enum ImageReference {
     private typealias Bytes = ArraySlice<UInt8>
 
     private static let pathBytesMax = 255
@@ -11,8 +11,18 @@ enum ImageReference {
     /// The number of hexadecimal digits of a digest, by its algorithm.
     private static let digestLengths = ["sha256": 64, "sha384": 96, "sha512": 128]
 
+    /// Whether a reference is valid, and has the tag `latest` or neither a tag nor a digest.
+    public static func isLatest(_ text: String) -> Bool {
+        let tagged = text.utf8.prefix { $0 != UInt8(ascii: "@") }
+        // A colon before the last slash is part of the registry's port.
+        guard let mark = tagged.lastIndex(where: { $0 == colon || $0 == slash }), tagged[mark] == colon else {
+            return tagged.endIndex == text.endIndex && problem(text) == nil
+        }
+        return tagged[mark...].elementsEqual(":latest".utf8) && problem(text) == nil
+    }
+
     /// Returns why a kubelet cannot parse a reference; nil if it can.
-    static func problem(_ text: String) -> String? {
+    public static func problem(_ text: String) -> String? {
         let all = Array(text.utf8)[...]
         if all.count == 64, all.allSatisfy(isLowercaseHex) {
             return "invalid repository name (\(text)), cannot specify 64-byte hexadecimal strings"
