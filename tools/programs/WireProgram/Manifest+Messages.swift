@@ -36,7 +36,7 @@ extension Manifest {
     func faultLine(_ outcome: WriteOutcome) -> Int? {
         guard let outline else { return nil }
         if outcome.code == 422, let cause = outcome.causes.first(where: { !$0.field.isEmpty }) {
-            return FieldLocation(cause.field, in: outline).node.line
+            return FieldLocation(cause.field, in: outline).line(for: cause.message)
         }
         // A server names no field for a value of the wrong type. An apply gets 500 for it.
         guard outcome.code == 400 || outcome.code == 500, let type = Schema.kind(identity.apiVersion, identity.kind)

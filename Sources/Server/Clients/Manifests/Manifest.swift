@@ -37,14 +37,14 @@ package struct Manifest: Sendable {
     package var duplicates: [Duplicate] = []
     /// Whether SOPS has encrypted an object of a built-in kind. An operator may expect its custom objects that way.
     package var isEncrypted: Bool = false
+    /// False for protobuf that does not record which fields its source has set.
+    package var hasWrittenFields: Bool = true
 
     package var isProtobuf: Bool { bytes.starts(with: Frames.magic) }
 
     /// Returns the object as JSON.
     package func json() throws(DecodeError) -> [UInt8] {
-        guard isProtobuf else { return bytes }
-        let decoded = try ObjectCodec.decode(bytes, .protobuf)
-        return ObjectCodec.encode(decoded.object, .json, apiVersion: decoded.apiVersion)
+        try isProtobuf ? WrittenFields.json(of: bytes) : bytes
     }
 
     /// The object as a tree without a schema; nil if it is too large or cannot be decoded, which the server reports.

@@ -111,6 +111,7 @@ package struct ManifestReader {
             guard case .success(var item) = entry else { throw Frames.Damage(description: "an item is not an object") }
             item.origin = manifest.origin
             item.outline = nil
+            item.hasWrittenFields = manifest.hasWrittenFields
             entries.append(.success(item))
         }
     }
@@ -128,7 +129,9 @@ package struct ManifestReader {
             identity.namespace = decoded.namespace
             identity.name = decoded.name
         }
-        return Manifest(origin: origin, identity: identity, bytes: bytes)
+        var manifest = Manifest(origin: origin, identity: identity, bytes: bytes)
+        manifest.hasWrittenFields = try WrittenFields.recorded(in: bytes) != nil
+        return manifest
     }
 
     // MARK: Text

@@ -42,6 +42,6 @@ struct Decode: ParsableCommand {
             LogOutput.writeLine(
                 "\(place): warning: fields that are not in the schema are left out; `inspect` shows them")
         }
-        return ObjectCodec.encode(decoded.object, .json, apiVersion: decoded.apiVersion, addsKinds: false)
+        do { return try manifest.json() } catch { throw Failure(.data, "\(place): \(error.explanation)") }
     }
 }

@@ -55,7 +55,9 @@ struct Encode: ParsableCommand {
         }
         let duplicates: [String] = manifest.duplicateIssues
         try report(duplicates + read.issues.map(\.text).filter { !duplicates.contains($0) }, of: manifest)
-        return ObjectCodec.encode(read.object, .protobuf, apiVersion: read.apiVersion)
+        do { return try WrittenFields.encode(read, source: manifest.bytes) } catch {
+            throw Failure(.data, "\(manifest.origin.documentPlace): \(error)")
+        }
     }
 
     private func report(_ issues: [String], of manifest: Manifest) throws {

@@ -69,6 +69,11 @@ struct Submit: AsyncParsableCommand {
         files.reportSkipped()
         guard !manifests.isEmpty else { throw Failure(.data, "there is no object in \(paths.joined(separator: ", "))") }
         guard apply else { return manifests }
+        for file in Set(manifests.filter { !$0.hasWrittenFields }.map(\.origin.file)).sorted() {
+            LogOutput.writeLine(
+                "\(file): warning: this protobuf does not say which fields were set to false, 0 or empty, so the apply "
+                    + "may differ from that of its source: encode the source again")
+        }
         // Only text can omit fields.
         return try manifests.map { manifest in
             var manifest = manifest
