@@ -80,6 +80,8 @@ class Cluster:
     def apply(self, *paths: FilePath, namespace: str | None = None) -> None:
         """Applies the manifests in files and directories with server-side apply.
 
+        A directory with a kustomization is rendered with the kustomize or kubectl on the PATH.
+
         Raises:
             ClusterError: An object was rejected. The message has its file and line.
         """

@@ -2,8 +2,6 @@ import Manifests
 import Posix
 
 extension ObjectFiles {
-    private static let kustomizations: Set<String> = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
-
     /// Returns the files of a command whose objects may end up in a cluster.
     ///
     /// - Throws: Also for a chart or a kustomization, whose templates and patches look like objects.
@@ -12,7 +10,7 @@ extension ObjectFiles {
         let files: [InputFile] = try files(at: paths) { directory, names in
             if problem == nil, names.contains("Chart.yaml") {
                 problem = "\(directory) is a chart: pipe the output of `helm template \(directory)`"
-            } else if problem == nil, names.contains(where: Self.kustomizations.contains) {
+            } else if problem == nil, names.contains(where: Kustomize.fileNames.contains) {
                 problem = "\(directory) is a kustomization: pipe the output of `kubectl kustomize \(directory)`"
             }
             return problem == nil

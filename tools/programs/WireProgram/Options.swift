@@ -6,7 +6,7 @@ import Wire
 struct Input: ParsableArguments {
     @Option(
         name: [.customShort("f"), .customLong("filename")], parsing: .upToNextOption,
-        help: ArgumentHelp("Files and directories to read; - for standard input. (default: -)", valueName: "path"))
+        help: ArgumentHelp("Files, directories and archives; - for standard input. (default: -)", valueName: "path"))
     var given: [String] = []
 
     var paths: [String] { given.isEmpty ? ["-"] : given }

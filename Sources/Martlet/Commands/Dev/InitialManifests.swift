@@ -5,7 +5,8 @@ import WireProgram
 struct InitialManifests: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Manifests to apply at the start: a file, a directory, or - for standard input. May be repeated.",
+            "Manifests to apply at the start: a file, a directory, which may have a kustomization, or - for standard "
+                + "input. May be repeated.",
             valueName: "path"))
     var apply: [String] = []
 

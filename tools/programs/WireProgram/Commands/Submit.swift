@@ -9,14 +9,15 @@ struct Submit: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Create objects from files in a cluster.",
         discussion: """
-            Reads YAML, JSON and the output of `encode`, compressed or not. Creates namespaces, \
+            Reads YAML, JSON and the output of `encode`, compressed or not. A named directory with a kustomization \
+            is rendered with the kustomize or kubectl on the PATH. Creates namespaces, \
             CustomResourceDefinitions and volumes before the objects that use them. Rejected objects and warnings \
             are listed with file and line. Uses Martlet's bulk service, or the REST API of other clusters.
             """)
 
     @Option(
         name: [.customShort("f"), .customLong("filename")], parsing: .upToNextOption,
-        help: ArgumentHelp("Files and directories to read; - for standard input.", valueName: "path"))
+        help: ArgumentHelp("Files, directories and archives; - for standard input.", valueName: "path"))
     var paths: [String]
     @OptionGroup var cluster: KubeconfigOptions
     @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace. (default: the context's)")
@@ -36,7 +37,7 @@ struct Submit: AsyncParsableCommand {
     func run() async throws {
         var isRejected = false
         try await reporting {
-            let manifests: [Manifest] = try read()
+            let manifests: [Manifest] = try await read()
             let kubeconfig = try await cluster.loaded()
             let settings = WriteSettings(
                 namespace: namespace ?? kubeconfig.namespace ?? "default", applies: apply, isAtomic: atomic,
@@ -54,18 +55,28 @@ struct Submit: AsyncParsableCommand {
         if isRejected { throw ExitCode.failure }
     }
 
-    private func read() throws -> [Manifest] {
+    private func read() async throws -> [Manifest] {
         var manifests: [Manifest] = []
-        var files = ObjectFiles()
-        for file in try files.plainFiles(at: paths) {
-            try files.read(file) { entry in
-                var manifest: Manifest = try entry.mapError { Failure($0, at: $0.origin.place) }.get()
-                // As in kubectl. For an apply, it is a precondition.
-                if !apply { manifest = manifest.removingMetadata("resourceVersion") }
-                if manifests.count >= Self.outlinesMax { manifest.outline = nil }
-                manifests.append(manifest)
-            }
+        func add(_ entry: ManifestReader.Entry) throws {
+            var manifest: Manifest = try entry.mapError { Failure($0, at: $0.origin.place) }.get()
+            // As in kubectl. For an apply, it is a precondition.
+            if !apply { manifest = manifest.removingMetadata("resourceVersion") }
+            if manifests.count >= Self.outlinesMax { manifest.outline = nil }
+            manifests.append(manifest)
         }
+        var files = ObjectFiles()
+        // A later version of an object replaces an earlier one, so the paths keep their order.
+        var plainPaths: [String] = []
+        for path in paths {
+            guard let rendered = try await Kustomize.render(path) else {
+                plainPaths.append(path)
+                continue
+            }
+            for file in try files.plainFiles(at: plainPaths) { try files.read(file, add) }
+            plainPaths = []
+            try ManifestReader.read(rendered, file: "\(path) (rendered)").forEach(add)
+        }
+        for file in try files.plainFiles(at: plainPaths) { try files.read(file, add) }
         files.reportSkipped()
         guard !manifests.isEmpty else { throw Failure(.data, "there is no object in \(paths.joined(separator: ", "))") }
         guard apply else { return manifests }

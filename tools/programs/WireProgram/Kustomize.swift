@@ -1,0 +1,29 @@
+import FoundationEssentials
+import Glibc
+import Posix
+import Wire
+
+/// Renders a kustomization for `submit`, as `kubectl apply -k` does: completely, with its remote bases.
+enum Kustomize {
+    static let fileNames: Set<String> = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
+    private static let timeout: Duration = .seconds(300)
+
+    /// Returns nil unless the path is a directory with a kustomization.
+    static func render(_ path: String) async throws -> [UInt8]? {
+        guard path != "-", fileNames.contains(where: { Files.isFile("\(path)/\($0)") }) else { return nil }
+        for command in [["kustomize", "build"], ["kubectl", "kustomize"]] {
+            do {
+                let (status, output) = try await ChildProcess.output(
+                    of: command + [Files.absolute(path)],
+                    environment: ProcessInfo.processInfo.environment.map { "\($0)=\($1)" }, readsInput: false,
+                    bytesMax: Documents.fileBytesMax, timeout: timeout)
+                guard status == 0 else { throw Failure(.data, "\(path): \(command[0]) exited with status \(status)") }
+                return output
+            } catch let error as FileError {
+                // A directory on the PATH that cannot be searched gives EACCES.
+                guard error.code == ENOENT || error.code == EACCES else { throw Failure(.noInput, "\(path): \(error)") }
+            }
+        }
+        throw Failure(.noInput, "\(path) is a kustomization: put kustomize or kubectl on the PATH")
+    }
+}
