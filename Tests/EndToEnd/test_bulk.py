@@ -486,7 +486,7 @@ def test_submit_and_export(server, tmp_path):
     (folder / "b.json").write_text('{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"moved"}}')
     done = wire("submit", "-f", folder)
     assert done.returncode == 1, done.stderr
-    assert f"{folder}/a.yaml, line 6: ConfigMap: " in done.stderr and "2 of 3 objects created" in done.stderr
+    assert f"{folder}/a.yaml, line 8: ConfigMap: " in done.stderr and "2 of 3 objects created" in done.stderr
     assert wire("submit", "--apply", "-f", folder / "b.json", folder / "a.yaml").returncode == 1
     exported = wire("export", "-n", "moved", "v1/configmaps")
     assert yaml.safe_load(exported.stdout) == {
@@ -501,7 +501,7 @@ def test_submit_and_export(server, tmp_path):
     assert wire("submit", "-f", tmp_path / "none").returncode == 66
     refused = wire("submit", "--apply", "--atomic", "-n", "moved", "-f", folder / "a.yaml", "-",
                    input=exported.stdout.replace("one", "two"))
-    assert refused.returncode == 1 and "line 6: ConfigMap: " in refused.stderr and "0 of 3 objects applied" in refused.stderr
+    assert refused.returncode == 1 and "line 8: ConfigMap: " in refused.stderr and "0 of 3 objects applied" in refused.stderr
     assert names(server, "moved") == ["one"]
 
 

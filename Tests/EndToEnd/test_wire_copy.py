@@ -115,6 +115,9 @@ def test_nothing_is_dropped_silently(server: Wire) -> None:
     assert server.submit(MISSPELLED, "--dry-run", "--validate=ignore") == "1 of 1 objects created (dry run)\n"
     assert 'warning: unknown field "dta" (line 4; did you mean "data"?)' in server.submit(MISSPELLED)
     assert "already exists" in server.submit(MISSPELLED, status=1)
+    for invalid in ("data: {a b: c}", "data: {a: 1}"):
+        for flag in ("--dry-run", "--apply"):
+            assert ", line 4: ConfigMap: " in server.submit(MISSPELLED.replace("dta: {}", invalid), flag, status=1)
 
     assert "2 of 7 objects created (dry run); 5 not checked" in server.submit(SHOP, "--dry-run")
     assert "7 of 7 objects created" in server.submit(SHOP)
