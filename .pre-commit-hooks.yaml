@@ -1,8 +1,10 @@
 - id: martlet-validate
   name: Validate Kubernetes manifests
   description: Checks manifests as the API server would, without a cluster. Needs martlet-wire on the PATH.
-  entry: martlet-wire validate --ignore-non-manifests
+  entry: martlet-wire validate --changed
   language: system
-  files: \.ya?ml$
-  # One run, so that definitions and policies apply to the objects of all files.
+  files: (\.(ya?ml|json|tpl|env)|Kustomization)$
+  # One run, so that each chart and kustomization is rendered once.
   require_serial: true
+  # Shows what is not checked, also if the hook passes.
+  verbose: true

@@ -353,14 +353,16 @@ targets += group(
         module(
             "OfflineValidation",
             uses: """
-                APIClient APIErrors Authentication Authorization BuiltInObjects CEL Controllers Kubernetes Manifests PKI
-                PodSecurity Posix Registry Store StoreCore Validation Wire
+                APIClient APIErrors Authentication Authorization BuiltInObjects CEL Controllers Encodings Kubernetes
+                Manifests PKI PodSecurity Posix Registry Store StoreCore Validation Wire
                 """),
+        module(
+            "Repositories", uses: "APIErrors Encodings KubeClient Manifests OfflineValidation PKI Posix Transport Wire"),
         module(
             "WireProgram",
             uses: """
                 APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects Controllers Encodings GRPC KubeClient
-                Kubernetes Manifests OfflineValidation Posix Transport Wire
+                Kubernetes Manifests OfflineValidation Posix Repositories Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
     ])
@@ -485,8 +487,8 @@ targets += group(
         module(
             "Fuzzing",
             uses: """
-                CEL Checksum Doctor Etcd GRPC LogTape Manifests RegularExpressions Replica SeededRandomness SPDY
-                StoreCore Transport WebSockets Wire
+                CEL Checksum Doctor Etcd GRPC LogTape Manifests RegularExpressions Replica Repositories
+                SeededRandomness SPDY StoreCore Transport WebSockets Wire
                 """, exclude: ["Seeds"]),
         tests("Fuzzing", uses: "Fuzzing SeededRandomness"),
         tests("GRPC", uses: "GRPC PKI Transport"),

@@ -5,6 +5,8 @@ clients=${here:?is the checkout}/.build/clients
 # The version of Kubernetes' components and of the newer kubectl. The Debian releases fix the versions of etcd and of
 # kubectl 1.20, and the requirements file those of the Python packages.
 kubernetes_version=1.34.3
+helm_version=4.2.0
+kustomize_version=5.8.1
 python_requirements=$here/Tests/EndToEnd/requirements.txt
 
 need_client_packages() {
@@ -39,6 +41,16 @@ fetch_kubernetes() {
         && echo "$kubernetes_version" >"$prefix/version"
 }
 
+# Installs the programs that martlet-wire validate renders with.
+fetch_renderers() {
+    local prefix=$clients/renderers packages=("kubernetes-helm==$helm_version" "kustomize==$kustomize_version")
+    ! grep -qsxF "${packages[*]}" "$prefix/version" || return 0
+    command -v micromamba >/dev/null && rm -rf "$prefix" \
+        && micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge \
+            "${packages[@]}" >/dev/null \
+        && echo "${packages[*]}" >"$prefix/version"
+}
+
 # The kubectl that came with Kubernetes. Many tests need one, so a developer without it gets Debian's newest.
 fetch_new_kubectl() {
     local pinned=${MARTLET_KUBERNETES:-$clients/kubernetes/bin}/kubectl directory=$clients/kubectl-new
@@ -55,6 +67,7 @@ fetch_clients() {
     fetch_python_clients || fail "the packages in $python_requirements could not be installed"
     fetch_kubernetes || missing_client "Kubernetes (put micromamba on the PATH, or set MARTLET_KUBERNETES)"
     fetch_new_kubectl || missing_client "a newer kubectl"
+    fetch_renderers || missing_client "Helm or kustomize (put micromamba on the PATH)"
     for suite in bookworm:3.4 trixie:3.5; do
         for program in server:etcd client:etcdctl; do
             fetch_program "${suite%:*}" "etcd-${program%:*}" "$clients/etcd-${suite#*:}" "${program#*:}" \

@@ -7,7 +7,6 @@ import subprocess
 from xml.etree import ElementTree
 
 import pytest
-import yaml
 
 from plane import BIN, ROOT
 
@@ -54,7 +53,7 @@ def test_text_and_exit_status(files: pathlib.Path) -> None:
         ["all/inner/a,b.yaml:6", "error"],
         ["<stdin>:3", "error"],
     ]
-    assert (done.returncode, done.stderr) == (1, "2 objects, 3 errors, 1 warning\n")
+    assert (done.returncode, done.stderr) == (1, "2 objects, 3 errors, 1 warning; not checked: 1 object\n")
     assert validate(files, "all", "--validate=warn").returncode == 0
     assert validate(files, "all/custom.yml", "--warnings-as-errors").returncode == 1
     assert validate(files, "-f", "missing.yaml").returncode == 66
@@ -71,7 +70,9 @@ def test_formats_for_programs(files: pathlib.Path) -> None:
         "apiVersion": "v1",
         "kind": "ConfigMap",
         "name": "a",
+        "rule": "unknown-field",
         "field": "imutable",
+        "path": "imutable",
         "message": 'unknown field "imutable"',
         "suggestion": 'did you mean "immutable"?',
     }
@@ -79,7 +80,9 @@ def test_formats_for_programs(files: pathlib.Path) -> None:
     assert [suites.get(count) for count in ("tests", "failures", "skipped")] == ["2", "1", "1"]
     assert [failure.get("message") for failure in suites.iter("failure")] == ['unknown field "d<a>,%""']
     annotation = validate(files, "./all", "-o", "github").stdout.splitlines()[1]
-    assert annotation == '::error file=all/inner/a%2Cb.yaml,line=5,title=ConfigMap a::unknown field "d<a>,%25""'
+    assert annotation == (
+        '::error file=all/inner/a%2Cb.yaml,line=5,title=ConfigMap a::unknown field "d<a>,%25"" [unknown-field]'
+    )
 
 
 def test_previous_version(tmp_path: pathlib.Path) -> None:
@@ -89,10 +92,8 @@ def test_previous_version(tmp_path: pathlib.Path) -> None:
     assert done.stdout.startswith("<stdin>:5: error: ConfigMap a: data: Forbidden: field is immutable")
 
 
-def test_the_pre_commit_hook_skips_other_files(files: pathlib.Path) -> None:
-    [hook] = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())
-    program, command, *flags = hook["entry"].split()
-    assert (program, command) == ("martlet-wire", "validate")
+def test_named_files_of_other_tools_can_be_skipped(files: pathlib.Path) -> None:
+    flags = ["--ignore-non-manifests"]
     (files / "Chart.yaml").write_text("apiVersion: v2\nname: web\n")
     (files / "kustomization.yaml").write_text("resources: [all]\n")
     assert validate(files, *flags, "Chart.yaml", "kustomization.yaml").returncode == 0

@@ -9,7 +9,7 @@ import Wire
 /// What reads bytes that nobody vouches for. `MARTLET_FUZZ_TARGET` names the one to be fed.
 package enum Target: String, CaseIterable, Sendable {
     case json, yaml, protobuf, stored, patch, apply, selector, log, frame, schema, path, expression, request, message
-    case websocket, spdy, snapshot, skeleton, manifest, dump
+    case websocket, spdy, snapshot, skeleton, manifest, repository, dump
     case metrics
 
     static let chosen: Target = {
@@ -44,6 +44,7 @@ package enum Target: String, CaseIterable, Sendable {
         case .snapshot: feedSnapshot(input)
         case .skeleton: feedSkeleton(input)
         case .manifest: feedManifests(input)
+        case .repository: feedRepositoryFile(input)
         case .dump: feedDump(input)
         }
     }

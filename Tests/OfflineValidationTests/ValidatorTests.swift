@@ -3,11 +3,13 @@ import Manifests
 import OfflineValidation
 import Testing
 
-/// Returns the report about a file as text, without the file's name.
+/// Returns the report about a file as text, without the file's name and the rules.
 private func findings(in bytes: [UInt8], previous: [UInt8] = []) async throws -> [String] {
     let earlier: [Manifest] = try ManifestReader.read(previous, file: "old").map { try $0.get() }
     let verdicts = try await Validator.check(ManifestReader.read(bytes, file: "f"), previous: earlier)
-    return Report(verdicts).rendered(as: .text).split(separator: "\n").map { String($0.trimmingPrefix("f:")) }
+    return Report(verdicts).rendered(as: .text).split(separator: "\n").map { line in
+        Rule.allCases.reduce(String(line.trimmingPrefix("f:"))) { $0.replacing(" [\($1.rawValue)]", with: "") }
+    }
 }
 
 @Suite struct ValidatorTests {

@@ -12,6 +12,8 @@ package struct Finding: Hashable, Sendable {
     package var rule: Rule
     package var severity: Severity
     package var line: Int
+    /// Is set if the line is not in the object's file, but in a patch.
+    package var file: String?
     /// Kubernetes' path of the field; empty if the finding is about the whole object.
     package var field: String
     /// The path of the value as it is written in the manifest: `metadata.labels.app` for the field `metadata.labels`.
@@ -56,13 +58,21 @@ extension Manifest {
 
 /// The result for one object, or for a part of a file that is no object.
 package struct Verdict: Sendable {
-    package let origin: Manifest.Origin
+    package var origin: Manifest.Origin
     /// Nil if there is no object.
     package let identity: ObjectIdentity?
     /// In the order of their lines.
     package var findings: [Finding] = []
-    /// Whether the schema of the object was missing.
+    /// Whether the object lacks a schema, or the part is not rendered.
     package var isSkipped = false
+    /// The chart or the kustomization that has rendered the object.
+    package var unit: String?
+
+    package init(origin: Manifest.Origin, identity: ObjectIdentity?, findings: [Finding] = []) {
+        self.origin = origin
+        self.identity = identity
+        self.findings = findings
+    }
 }
 
 /// What to do about unknown and duplicate fields, as in kubectl's `--validate`.

@@ -5,54 +5,66 @@ import Wire
 /// The findings of a run, in the formats for people and for CI systems.
 package struct Report: Sendable {
     package enum Format: String, CaseIterable, Sendable {
-        case text, json, junit, github
+        case text, json, junit, github, sarif
     }
 
     private let verdicts: [Verdict]
 
-    /// - Parameter warningsAreErrors: Whether to report each warning as an error.
-    package init(_ verdicts: [Verdict], warningsAreErrors: Bool = false) {
+    /// - Parameter errorRules: The rules whose warnings are reported as errors.
+    package init(_ verdicts: [Verdict], errorRules: Set<Rule> = []) {
         var verdicts = verdicts
-        for index in verdicts.indices where warningsAreErrors {
-            for number in verdicts[index].findings.indices { verdicts[index].findings[number].severity = .error }
+        for index in verdicts.indices where !errorRules.isEmpty {
+            for (number, finding) in verdicts[index].findings.enumerated() where errorRules.contains(finding.rule) {
+                verdicts[index].findings[number].severity = .error
+            }
         }
         self.verdicts = verdicts
     }
 
     package var hasErrors: Bool { count(.error) > 0 }
 
-    /// `12 objects, 1 error, 2 warnings`
+    /// `12 objects, 1 error, 2 warnings; not checked: 3 objects`
     package var summary: String {
         let counts: [(Int, String)] = [(objectCount, "object"), (count(.error), "error"), (count(.warning), "warning")]
-        return counts.map { "\($0) \($1)\($0 == 1 ? "" : "s")" }.joined(separator: ", ")
+        let unchecked: [(Int, String)] = [(skippedCount, "object"), (notRenderedCount, "unrendered part")].filter {
+            $0.0 > 0
+        }
+        return [counts, unchecked].filter { !$0.isEmpty }.map { $0.map(Self.counted).joined(separator: ", ") }
+            .joined(separator: "; not checked: ")
     }
+
+    package static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
 
     package func rendered(as format: Format) -> String {
         switch format {
         case .text: all.map { Self.line($1, $0) + "\n" }.joined()
         case .json: json
         case .junit: junit
+        case .sarif: sarif
         case .github: all.map { Self.annotation($1, $0) + "\n" }.joined()
         }
     }
 
-    private var all: [(Verdict, Finding)] { verdicts.flatMap { verdict in verdict.findings.map { (verdict, $0) } } }
+    var all: [(Verdict, Finding)] { verdicts.flatMap { verdict in verdict.findings.map { (verdict, $0) } } }
     private var objectCount: Int { verdicts.count { $0.identity != nil } }
+    private var skippedCount: Int { verdicts.count { $0.isSkipped && $0.identity != nil } }
+    private var notRenderedCount: Int { verdicts.count { $0.isSkipped && $0.identity == nil } }
     private func count(_ severity: Finding.Severity) -> Int { all.count { $0.1.severity == severity } }
 
     // MARK: Text
 
     private static func line(_ finding: Finding, _ verdict: Verdict) -> String {
         let subject: String = verdict.title.map { "\($0): " } ?? ""
-        let start = "\(verdict.origin.file):\(finding.line): \(finding.severity): \(subject)"
+        let start = "\(finding.file ?? verdict.origin.file):\(finding.line): \(finding.severity): \(subject)"
         // A message may have a diff or a CEL excerpt. The bar keeps its lines from passing for findings or CI commands.
         return start.printable + text(finding, verdict).printableLines.joined(separator: "\n  | ")
+            + " [\(finding.rule.rawValue)]"
     }
 
-    private static func text(_ finding: Finding, _ verdict: Verdict) -> String {
+    static func text(_ finding: Finding, _ verdict: Verdict) -> String {
         let message: Substring = finding.message.hasSuffix("\n") ? finding.message.dropLast() : finding.message[...]
         return message + (finding.suggestion.map { " (\($0))" } ?? "")
-            + (verdict.origin.template.map { " [\($0)]" } ?? "")
+            + (verdict.origin.template.map { " [\($0)]" } ?? "") + (verdict.unit.map { " [in \($0)]" } ?? "")
     }
 
     /// Applies `replacement`, and makes the remaining control characters visible.
@@ -69,9 +81,14 @@ package struct Report: Sendable {
         func property(_ text: String) -> String { escaped(text) { inData[$0] ?? [":": "%3A", ",": "%2C"][$0] } }
         let title: String = verdict.title.map { ",title=\(property($0))" } ?? ""
         let message: String = escaped(text(finding, verdict)) { inData[$0] }
-        // GitHub matches the path with those of the repository.
-        let file = String(verdict.origin.file.trimmingPrefix("./"))
-        return "::\(finding.severity) file=\(property(file)),line=\(finding.line)\(title)::\(message)"
+        let file: String = repositoryPath(of: finding, verdict)
+        return
+            "::\(finding.severity) file=\(property(file)),line=\(finding.line)\(title)::\(message) [\(finding.rule.rawValue)]"
+    }
+
+    /// GitHub matches the path with those of the repository, whose root is the working directory.
+    static func repositoryPath(of finding: Finding, _ verdict: Verdict) -> String {
+        String((finding.file ?? verdict.origin.file).trimmingPrefix(Files.absolute("")).trimmingPrefix("./"))
     }
 
     // MARK: JSON
@@ -80,7 +97,9 @@ package struct Report: Sendable {
         let findings: [Value] = all.map { verdict, finding in
             var entry = ValueMap()
             let texts: [String: String?] = [
-                "file": verdict.origin.file, "severity": finding.severity.rawValue, "field": finding.field,
+                "rule": finding.rule.rawValue, "cause": finding.cause, "path": finding.path, "unit": verdict.unit,
+                "file": finding.file ?? verdict.origin.file, "severity": finding.severity.rawValue,
+                "field": finding.field,
                 "message": finding.message, "suggestion": finding.suggestion, "template": verdict.origin.template,
                 "apiVersion": verdict.identity?.apiVersion, "kind": verdict.identity?.kind,
                 "namespace": verdict.identity?.namespace, "name": verdict.identity?.name,
@@ -92,7 +111,8 @@ package struct Report: Sendable {
         var report = ValueMap()
         report["findings"] = .list(findings)
         report["objects"] = .int(Int64(objectCount))
-        report["skipped"] = .int(Int64(verdicts.count { $0.isSkipped }))
+        report["skipped"] = .int(Int64(skippedCount))
+        report["notRendered"] = .int(Int64(notRenderedCount))
         report["errors"] = .int(Int64(count(.error)))
         report["warnings"] = .int(Int64(count(.warning)))
         return String(decoding: Value.map(report).json, as: UTF8.self).printable + "\n"
@@ -149,7 +169,7 @@ package struct Report: Sendable {
 
 extension Verdict {
     /// `Deployment shop/web`
-    fileprivate var title: String? {
+    var title: String? {
         identity.map { identity in
             let name: String = [identity.namespace, identity.name].filter { !$0.isEmpty }.joined(separator: "/")
             return identity.name.isEmpty ? identity.kind : "\(identity.kind) \(name)"

@@ -5,6 +5,7 @@ package enum Rule: String, CaseIterable, Sendable {
     case syntax
     case notAManifest = "not-a-manifest"
     case notRendered = "not-rendered"
+    case placeholder
     case unknownKind = "unknown-kind"
     case missingSchema = "missing-schema"
     case removedAPI = "removed-api"
@@ -39,6 +40,7 @@ package enum Rule: String, CaseIterable, Sendable {
         case .syntax: "The file is not valid YAML, JSON or protobuf"
         case .notAManifest: "The document is not a Kubernetes object"
         case .notRendered: "A chart or a kustomization could not be rendered"
+        case .placeholder: "A value is invalid, but looks like a placeholder"
         case .unknownKind: "The kind or its API version does not exist"
         case .missingSchema: "A custom resource has no definition or schema"
         case .removedAPI: "The target version no longer serves the API"

@@ -63,6 +63,13 @@ package struct Manifest: Sendable {
     }
 }
 
+extension Manifest {
+    /// An object that no file has.
+    package init(_ identity: ObjectIdentity, json: [UInt8], source: String) {
+        self.init(origin: Origin(file: source), identity: identity, bytes: json)
+    }
+}
+
 /// The kind and the name of an object, as they are written. Absent fields are empty.
 package struct ObjectIdentity: Hashable, Sendable {
     package var apiVersion: String

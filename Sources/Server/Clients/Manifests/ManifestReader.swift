@@ -12,7 +12,7 @@ package struct ManifestProblem: Error, Sendable {
         case foreign
     }
 
-    package let origin: Manifest.Origin
+    package var origin: Manifest.Origin
     package let cause: Cause
     package let message: String
     package var suggestion: String?

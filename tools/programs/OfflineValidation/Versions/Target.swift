@@ -85,6 +85,17 @@ package struct Target: Sendable {
         return "if the cluster has that setting, add --feature-gates \(gate)=\(!isOn(gate))"
     }
 
+    /// The built-in kinds that the target serves, as Helm names them: `apps/v1/Deployment`.
+    package var versionedKinds: [String] {
+        let constant = Schema.resourceTypes.filter {
+            KindHistory.of(ObjectIdentity(apiVersion: $0.apiVersion, kind: $0.kind)) == nil
+        }
+        return constant.map { "\($0.apiVersion)/\($0.kind)" }
+            + KindHistory.all.filter { $0.isServed(by: self) }.flatMap { row in
+                row.kinds.map { "\(row.apiVersion)/\($0)" }
+            }
+    }
+
     /// The built-in API versions that the target serves, sorted.
     package var apiVersions: [String] {
         let constant = Schema.resourceTypes.filter { type in

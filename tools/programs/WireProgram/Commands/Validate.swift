@@ -1,32 +1,60 @@
+import APIClient
+import APIErrors
 import ArgumentParser
 import Glibc
+import KubeClient
+import Kubernetes
 import Manifests
 import OfflineValidation
 import Posix
+import Repositories
+import Wire
 
 struct Validate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Check manifests as the API server would, without a cluster.",
+        abstract: "Check manifests, charts and kustomizations as the API server would, without a cluster.",
+        usage: "martlet-wire validate [<options>] [<path> ...]",
         discussion: """
-            Check a directory, a chart, or a change:
+            Check a repository, its custom resources, a change, or the output of another tool:
 
-                martlet-wire validate -f manifests/
-                helm template web chart/ | martlet-wire validate -f -
-                martlet-wire validate -f new/ --previous old/
+                martlet-wire validate .
+                martlet-wire validate . --schemas ../CRDs-catalog
+                martlet-wire validate new/ --previous old/
+                helmfile template | martlet-wire validate -f -
 
-            Runs the decoding, defaults, validation, admission and warnings of Kubernetes v1.36. \
-            CustomResourceDefinitions, admission policies and the Pod Security labels of namespaces among the files \
-            apply to the other objects. Webhooks are not called.
+            Each chart, top kustomization and plain directory is checked as its own cluster, with the decoding, \
+            defaults, validation, admission and warnings of Kubernetes. Rendering uses the helm, and the kustomize or \
+            kubectl, on the PATH. SOPS values and ${VARIABLES} are unknown values. Webhooks are not called.
 
-            Each finding begins with FILE:LINE:. The exit status is 1 if there is an error.
+            A repository keeps its settings in .martlet.yaml:
+
+                kubernetesVersion: "1.35"
+                variables: {DOMAIN: example.com}
+                charts: [{path: charts/web, values: [production.yaml]}]
+                exclude: [{path: tests/}, {kind: Job, rule: pod-security}]
+
+            Each finding begins with FILE:LINE: and ends with its [rule]. The exit status is 1 if there is an error.
             """)
 
     @OptionGroup var input: Input
-    @Argument(help: ArgumentHelp("More files and directories, as with -f.", valueName: "path"))
+    @Argument(help: ArgumentHelp("Files and directories, as with -f.", valueName: "path"))
     var morePaths: [String] = []
     @Option(
         help: ArgumentHelp("Earlier version of the files, to check changes as updates. Repeatable.", valueName: "path"))
     var previous: [String] = []
+    @Flag(help: "The paths are changed files: check what depends on them in the current directory.")
+    var changed = false
+    @Option(help: ArgumentHelp("Settings file. (default: the nearest .martlet.yaml)", valueName: "file"))
+    var config: String?
+    @Option(
+        help: ArgumentHelp(
+            "Path or URL of CustomResourceDefinitions, or of JSON schemas as GROUP/KIND_VERSION.json. Repeatable.",
+            valueName: "path"))
+    var schemas: [String] = []
+    @Option(help: ArgumentHelp("The cluster's version, from 1.33 to 1.37. (default: 1.36)", valueName: "version"))
+    var kubernetesVersion: String?
+    @Option(help: ArgumentHelp("The cluster's feature gates, such as HPAScaleToZero=true.", valueName: "gates"))
+    var featureGates: [String] = []
     @Option(name: .shortAndLong, help: "Namespace of objects without metadata.namespace.")
     var namespace = "default"
     @Option(name: [.customShort("o"), .customLong("output"), .customLong("format")], help: "Output format.")
@@ -37,67 +65,115 @@ struct Validate: AsyncParsableCommand {
     var fieldValidation = FieldValidation.strict
     @Flag(help: "Report warnings as errors.")
     var warningsAsErrors = false
-    @Flag(help: "Skip documents that are not Kubernetes objects, such as a chart's values.")
+    @Flag(help: "Report kinds without a schema, and what cannot be rendered, as errors.")
+    var failOnUnchecked = false
+    @Flag(help: "Skip documents that are not Kubernetes objects in named files too, as in directories.")
     var ignoreNonManifests = false
+    @Flag(help: "Let helm and kustomize download dependencies, charts and remote bases.")
+    var allowNetwork = false
+    @Flag(help: "Let helm and kustomize run plugins. Only for repositories that you trust.")
+    var allowPlugins = false
     @Option(help: ArgumentHelp("The cluster's range of node ports.", valueName: "range"))
     var serviceNodePortRange = "30000-32767"
-
-    private static let standardInput = "<stdin>"
+    @OptionGroup(title: "Definitions from a cluster, which is contacted only with one of these flags")
+    var cluster: KubeconfigOptions
 
     func run() async throws {
         var hasErrors = false
         try await reporting {
             guard !json || format ?? .json == .json else { throw Failure(.usage, "--json conflicts with --output") }
-            var settings = Validator.Settings()
-            settings.namespace = namespace
-            settings.fieldValidation = fieldValidation
-            guard settings.setNodePorts(serviceNodePortRange) else {
-                throw Failure(.usage, "--service-node-port-range: write a range such as 30000-32767")
-            }
-            let report = Report(try await verdicts(settings), warningsAreErrors: warningsAsErrors)
+            let results: Results
+            do { results = try await check() } catch let error as RepositoryError { throw Failure(error) }
+            let unchecked: Set<Rule> = failOnUnchecked ? [.missingSchema, .notRendered, .notChecked] : []
+            let report = Report(results.verdicts, errorRules: warningsAsErrors ? Set(Rule.allCases) : unchecked)
             try OutputFile.write(Array(report.rendered(as: json ? .json : format ?? .text).utf8), to: "-")
+            if !changed { for line in results.omissions { LogOutput.writeLine(line) } }
             LogOutput.writeLine(report.summary)
             hasErrors = report.hasErrors
         }
         if hasErrors { throw ExitCode.failure }
     }
 
-    private func verdicts(_ settings: Validator.Settings) async throws -> [Verdict] {
-        var paths: [String] = input.given + morePaths
-        if paths.isEmpty {
-            guard isatty(STDIN_FILENO) == 0 else { throw Failure(.usage, "name files or directories with -f") }
-            paths = ["-"]
+    private func check() async throws -> Results {
+        let given: [String] = input.given + morePaths
+        guard !given.isEmpty || changed || isatty(STDIN_FILENO) == 0 else {
+            throw Failure(.usage, "name files or directories, as in `martlet-wire validate .`")
         }
+        guard !changed || !given.contains("-") else { throw Failure(.usage, "--changed cannot read standard input") }
+        let paths: [String] = changed ? ["."] : given.isEmpty ? ["-"] : given
         guard !paths.contains("-") || !previous.contains("-") else {
             throw Failure(.usage, "-f and --previous cannot both read standard input")
         }
-        let entries: [ManifestReader.Entry] = try read(paths)
-        guard !entries.isEmpty || ignoreNonManifests else {
-            throw Failure(.data, "there is no object in \(InputFile.names(paths))")
+        var options = RepositoryCheck.Options()
+        if let file = config ?? RepositorySettings.file(for: paths) {
+            options.settings = try RepositorySettings(file: file)
         }
-        let earlier: [Manifest] = try read(previous).compactMap { entry in
-            do throws(ManifestProblem) { return try entry.get() } catch {
-                LogOutput.writeLine("warning: --previous: \(Failure(error, at: error.origin.place))")
-                return nil
-            }
+        options.validation = try validation(options.settings)
+        options.permissions.network = allowNetwork
+        options.permissions.plugins = allowPlugins
+        options.previous = previous
+        options.changed = changed ? given : nil
+        options.schemas = schemas
+        options.ignoresNonManifests = ignoreNonManifests
+        if cluster.isSet { options.clusterDefinitions = try await clusterDefinitions() }
+        let results: Results = try await RepositoryCheck.run(paths, options)
+        guard !results.isEmpty || ignoreNonManifests || changed else {
+            let parts: [String] = ["there is no object in \(InputFile.names(paths))"] + results.omissions
+            throw Failure(.data, parts.joined(separator: "; "))
         }
-        do { return try await Validator.check(entries, previous: earlier, settings: settings) } catch {
-            throw Failure(.cannotCreate, "cannot use a temporary directory (\(error)): set TMPDIR to a writable one")
-        }
+        return results
     }
 
-    private func read(_ paths: [String]) throws -> [ManifestReader.Entry] {
-        var entries: [ManifestReader.Entry] = []
-        var files = ObjectFiles()
-        for var file in try files.files(at: paths) {
-            if file.path == "-" { file.name = Self.standardInput }
-            try files.read(file) { entry in
-                if ignoreNonManifests, case .failure(let problem) = entry, case .foreign = problem.cause { return }
-                entries.append(entry)
-            }
+    private func validation(_ file: RepositorySettings) throws -> Validator.Settings {
+        var settings = Validator.Settings()
+        settings.namespace = namespace
+        settings.fieldValidation = fieldValidation
+        guard settings.setNodePorts(serviceNodePortRange) else {
+            throw Failure(.usage, "--service-node-port-range: write a range such as 30000-32767")
         }
-        files.reportSkipped()
-        return entries
+        do {
+            settings.target = try Target(
+                version: kubernetesVersion ?? file.kubernetesVersion,
+                featureGates: (file.featureGates + featureGates).joined(separator: ","))
+        } catch {
+            let isFromFile: Bool = kubernetesVersion == nil && featureGates.isEmpty
+            throw Failure(.usage, isFromFile ? "\(config ?? RepositorySettings.fileName): \(error)" : "\(error)")
+        }
+        return settings
+    }
+
+    private func clusterDefinitions() async throws -> [Manifest] {
+        let kubeconfig: Kubeconfig = try await cluster.loaded()
+        let client: HTTPAPIClient
+        do { client = try HTTPAPIClient(kubeconfig, userAgent: MartletWire.name) } catch {
+            throw Failure(.usage, "--kubeconfig: \(error)")
+        }
+        let objects: [Message]
+        do {
+            objects = try await client.list(ApiextensionsV1.CustomResourceDefinition.self).map(\.tree)
+        } catch {
+            await client.shutdown()
+            throw Failure(
+                .unavailable, "\(kubeconfig.authority): cannot list CustomResourceDefinitions: \(error.message)")
+        }
+        await client.shutdown()
+        return objects.map { object in
+            Manifest(ObjectIdentity(object), json: ObjectCodec.encode(object, .json), source: kubeconfig.authority)
+        }
+    }
+}
+
+extension Failure {
+    fileprivate init(_ error: RepositoryError) {
+        let code: Code =
+            switch error.cause {
+            case .settings: .usage
+            case .invalidInput: .data
+            case .unreadable: .noInput
+            case .unreachable: .unavailable
+            case .unwritable: .cannotCreate
+            }
+        self.init(code, error.description)
     }
 }
 

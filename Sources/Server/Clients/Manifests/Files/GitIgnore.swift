@@ -67,7 +67,7 @@ struct GitIgnore {
 }
 
 /// A line of a `.gitignore` file.
-package struct IgnorePattern {
+package struct IgnorePattern: Sendable {
     package let isNegated: Bool
     private let needsDirectory: Bool
     /// Whether it describes the whole path, and not only its last name.

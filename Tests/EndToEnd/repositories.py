@@ -1,0 +1,101 @@
+"""Small repositories for the tests of martlet-wire validate."""
+import contextlib
+import http.server
+import json
+import subprocess
+import threading
+
+import pytest
+
+from plane import BIN, CLIENTS
+
+RENDERERS = CLIENTS / "renderers/bin"
+needs_renderers = pytest.mark.skipif(not RENDERERS.exists(), reason="Helm and kustomize could not be fetched")
+
+
+def manifest(kind, name, rest="", version="v1"):
+    """`rest` begins at line 5."""
+    return f"apiVersion: {version}\nkind: {kind}\nmetadata:\n  name: {name}\n{rest}\n"
+
+
+def service(name="web", port=80):
+    return manifest("Service", name, f"spec:\n  ports:\n  - port: {port}\n    targetPort: 80")
+
+
+def boat(name="b", rest="", kind="Boat"):
+    return manifest(kind, name, rest, "example.com/v1")
+
+
+def boat_schema(sails_max):
+    spec = {"type": "object", "properties": {"sails": {"type": "integer", "maximum": sails_max}}}
+    return {"type": "object", "properties": {"spec": spec}}
+
+
+def boat_definition(sails_max):
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": boat_schema(sails_max)}}
+    spec = {"group": "example.com", "scope": "Namespaced", "names": {"kind": "Boat", "plural": "boats"},
+            "versions": [version]}
+    return manifest("CustomResourceDefinition", "boats.example.com", f"spec: {json.dumps(spec)}",
+                    "apiextensions.k8s.io/v1")
+
+
+def write(directory, files):
+    for name, text in files.items():
+        (directory / name).parent.mkdir(parents=True, exist_ok=True)
+        (directory / name).write_bytes(text if isinstance(text, bytes) else text.encode())
+
+
+class Repository:
+    def __init__(self, home, files):
+        self.home, self.root = home, home / "repository"
+        write(self.root, {".git/HEAD": "", **files})
+        (home / "temporary").mkdir()
+
+    def content(self):
+        return {path: path.is_file() and path.read_bytes() for path in self.root.rglob("*")}
+
+    def run(self, *words, path=RENDERERS, stdin=""):
+        """Also checks that the command leaves no files behind, and changes none."""
+        before = self.content()
+        done = subprocess.run(
+            [BIN / "martlet-wire", "validate", *words], cwd=self.root, input=stdin, capture_output=True, text=True,
+            env={"PATH": path, "HOME": self.home, "TMPDIR": self.home / "temporary"}, timeout=600)
+        assert not list((self.home / "temporary").glob("martlet-*")) and self.content() == before
+        return done
+
+    def findings(self, *words, **options):
+        """Returns sorted lines such as `web.yaml:7 invalid-value`, with `?` after a warning."""
+        done = self.run(*words, "--json", **options)
+        assert done.stdout, done.stderr
+        self.report = json.loads(done.stdout)
+        print(done.stdout, done.stderr)
+        assert done.returncode == min(1, self.report["errors"])
+        return sorted(
+            f"{one['file'].removeprefix('./')}:{one['line']} {one['rule']}{'?' * (one['severity'] == 'warning')}"
+            for one in self.report["findings"])
+
+
+@contextlib.contextmanager
+def serving(directory):
+    """Yields the URL of a directory, and the list of the requested paths. `/moved/PATH` redirects to `/PATH`."""
+    requests = []
+
+    class Handler(http.server.SimpleHTTPRequestHandler):
+        def __init__(self, *arguments):
+            super().__init__(*arguments, directory=directory)
+
+        def do_GET(self):
+            requests.append(self.path)
+            if self.path.startswith("/moved/"):
+                self.send_response(302)
+                self.send_header("Location", self.path.removeprefix("/moved"))
+                self.end_headers()
+            else:
+                super().do_GET()
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        try:
+            yield f"http://127.0.0.1:{server.server_port}", requests
+        finally:
+            server.shutdown()

@@ -1,0 +1,67 @@
+import Manifests
+import OfflineValidation
+import Wire
+
+/// Recognizes documents that are incomplete on purpose: unused patches, and the resources of a kustomization that is
+/// not rendered.
+struct Fragments {
+    private let base: Path
+    /// The objects that the kustomization of each directory contributes to.
+    private var targets: [Path: [[ObjectIdentity]]] = [:]
+
+    /// The findings that hold for a part of an object too.
+    private static let certainRules: Set<Rule> = [.unknownField, .duplicateField, .wrongType, .unsupportedValue]
+
+    init(_ repository: Repository) {
+        base = repository.names.base
+        for unit in repository.units where !unit.kustomizations.isEmpty {
+            let objects: [ObjectIdentity] = unit.manifests.map(\.identity)
+            for kustomization in unit.kustomizations { targets[kustomization.directory, default: []].append(objects) }
+        }
+    }
+
+    /// Replaces the errors that come from missing parts with one warning.
+    func excuse(_ verdict: inout Verdict, of manifest: Manifest, in unit: Unit) {
+        let errors: [Finding] = verdict.findings.filter { $0.severity == .error }
+        guard !errors.isEmpty, !unit.isRendered, !unit.isNamed else { return }
+        let isIncomplete: Bool = errors.contains { $0.rule == .requiredValue }
+        let isRenamed: Bool =
+            manifest.identity.kind == "Namespace" && unit.kustomizations.contains { $0.content["namespace"] != nil }
+        let reason: String
+        if !unit.kustomizations.isEmpty, isIncomplete || isRenamed {
+            reason = "the object is incomplete without its kustomization"
+        } else if errors.contains(where: Self.isDirective) || isIncomplete && looksLikePatch(manifest, in: unit) {
+            reason = "the object is incomplete, and looks like a patch that no kustomization uses"
+        } else {
+            return
+        }
+        let first: Finding = errors.first { $0.rule == .requiredValue } ?? errors[0]
+        verdict.isSkipped = true
+        verdict.findings.removeAll {
+            !Self.certainRules.contains($0.rule) || Self.isDirective($0) || !Self.isWritten($0, in: manifest)
+        }
+        verdict.findings.append(
+            Finding(
+                rule: .notRendered, severity: .warning, line: manifest.origin.line ?? 1,
+                message: "not checked: \(reason)", suggestion: first.message))
+    }
+
+    private static func isWritten(_ finding: Finding, in manifest: Manifest) -> Bool {
+        manifest.outline.map { FieldLocation(finding.path, in: $0).rest.isEmpty } ?? true
+    }
+
+    private static func isDirective(_ finding: Finding) -> Bool {
+        finding.rule == .unknownField
+            && ["$patch", "$retainKeys", "$setElementOrder"].contains { finding.path.contains($0) }
+    }
+
+    private func looksLikePatch(_ manifest: Manifest, in unit: Unit) -> Bool {
+        let words: [Substring] = Path(resolving: manifest.origin.file).relative(to: base).lowercased().split {
+            !$0.isLetter
+        }
+        let object: ObjectIdentity = manifest.identity
+        return words.contains("patch") || words.contains("patches")
+            || targets[unit.directory]?.joined().contains { $0.kind == object.kind && $0.name.contains(object.name) }
+                == true
+    }
+}

@@ -1,0 +1,64 @@
+import Posix
+import Wire
+
+/// An absolute path without `.` and `..`.
+struct Path: Hashable, Sendable, CustomStringConvertible {
+    private(set) var components: [String]
+
+    init(components: some Sequence<String>) { self.components = Array(components) }
+
+    /// Follows symbolic links, so that each file has one path.
+    init(resolving text: String) { self = Path(components: []).appending(Files.absolute(Files.resolved(text))) }
+
+    var description: String { "/" + components.joined(separator: "/") }
+    var name: String { components.last ?? "" }
+    var parent: Path { Path(components: components.dropLast()) }
+    var resolved: Path { Path(resolving: description) }
+    var isFile: Bool { Files.isFile(description) }
+    var isDirectory: Bool { Files.isDirectory(description) }
+    var exists: Bool { Files.exists(description) }
+
+    /// An absolute path replaces this one.
+    func appending(_ text: String) -> Path {
+        var path: Path = text.hasPrefix("/") ? Path(components: []) : self
+        for part in text.split(separator: "/") where part != "." {
+            if part == ".." { _ = path.components.popLast() } else { path.components.append(String(part)) }
+        }
+        return path
+    }
+
+    /// Whether `other` is this path or below it.
+    func contains(_ other: Path) -> Bool { other.components.starts(with: components) }
+
+    func commonAncestor(with other: Path) -> Path {
+        Path(components: zip(components, other.components).prefix { $0 == $1 }.map(\.0))
+    }
+
+    func relative(to base: Path) -> String {
+        let common: Int = commonAncestor(with: base).components.count
+        let parts: [String] = Array(repeating: "..", count: base.components.count - common) + components[common...]
+        return parts.isEmpty ? "." : parts.joined(separator: "/")
+    }
+
+    /// Returns the file's content as UTF-8.
+    func read() throws(FileError) -> [UInt8] { Documents.utf8(try Files.read(description)) }
+}
+
+/// Shows paths the way the command line names them.
+struct PathNames: Sendable {
+    private let roots: [(given: String, path: Path)]
+    private let current = Path(resolving: ".")
+
+    init(_ given: [String]) { roots = given.filter(Files.isDirectory).map { ($0, Path(resolving: $0)) } }
+
+    var directories: [Path] { roots.map(\.path) }
+
+    /// The directory that contains all named directories.
+    var base: Path { directories.reduce(directories.first ?? current) { $0.commonAncestor(with: $1) } }
+
+    subscript(path: Path) -> String {
+        guard let root = roots.first(where: { $0.path.contains(path) }) else { return path.relative(to: current) }
+        guard path != root.path else { return root.given }
+        return root.given + (root.given.hasSuffix("/") ? "" : "/") + path.relative(to: root.path)
+    }
+}

@@ -1,0 +1,181 @@
+import Manifests
+import OfflineValidation
+import Posix
+import Wire
+
+/// The content of `.martlet.yaml`.
+package struct RepositorySettings: Sendable {
+    /// One way to render a chart.
+    struct Release: Sendable {
+        var chart: Path
+        var values: [Path] = []
+        var name: String?
+        var namespace: String?
+        var apiVersions: [String] = []
+    }
+
+    package private(set) var kubernetesVersion: String?
+    /// As for the flag: `A=true`.
+    package private(set) var featureGates: [String] = []
+    package private(set) var schemas: [String] = []
+    private(set) var variables: [String: String] = [:]
+    private(set) var releases: [Release] = []
+    private(set) var exclusions: [Exclusion] = []
+
+    package static let fileName = ".martlet.yaml"
+
+    package init() {}
+
+    /// Returns the nearest settings file at or above the paths, up to the root of their git repository.
+    package static func file(for paths: [String]) -> String? {
+        let current = Path(resolving: ".")
+        let places: [Path] = paths.map { Path(resolving: $0) }.filter { $0.isFile || $0.isDirectory }
+        var directory: Path = places.reduce(places.first ?? current) { $0.commonAncestor(with: $1) }
+        while !directory.appending(fileName).isFile {
+            guard !directory.components.isEmpty, !directory.appending(".git").exists else { return nil }
+            directory = directory.parent
+        }
+        return directory.appending(fileName).relative(to: current)
+    }
+
+    package init(file: String) throws(RepositoryError) {
+        let bytes: [UInt8]
+        do throws(FileError) { bytes = try Files.read(file) } catch { throw RepositoryError(.unreadable, "\(error)") }
+        try self.init(bytes, file: file)
+    }
+
+    package init(_ bytes: [UInt8], file: String) throws(RepositoryError) {
+        let root: Path = Path(resolving: ".").appending(file).parent.resolved
+        do throws(ToolFile.Problem) {
+            let nodes: [Node] = try ToolFile(Documents.utf8(bytes)).documents.map { Node(value: $0, outline: $1) }
+            guard let node = nodes.first else { return }
+            guard nodes.count == 1 else { throw nodes[1].problem("write the settings as one document") }
+            if let (path, line) = node.outline.duplicates.first {
+                throw ToolFile.Problem(line: line, message: "duplicate key \"\(path)\"")
+            }
+            try read(node, root: root)
+        } catch { throw RepositoryError(.settings, "\(file):\(error.line): \(error.message)") }
+    }
+
+    private mutating func read(_ node: Node, root: Path) throws(ToolFile.Problem) {
+        try node.allow("kubernetesVersion", "featureGates", "schemas", "variables", "charts", "exclude")
+        kubernetesVersion = try node["kubernetesVersion"]?.text()
+        for (name, value) in try node["featureGates"]?.members() ?? [] {
+            featureGates.append("\(name)=\(try value.text())")
+        }
+        for source in node["schemas"]?.elements ?? [] {
+            let text: String = try source.text()
+            schemas.append(text.contains("://") ? text : try source.path(in: root).relative(to: Path(resolving: ".")))
+        }
+        for (name, value) in try node["variables"]?.members() ?? [] { variables[name] = try value.text() }
+        for chart in node["charts"]?.elements ?? [] { releases.append(try Self.release(chart, root: root)) }
+        for entry in node["exclude"]?.elements ?? [] { exclusions.append(try Self.exclusion(entry, root: root)) }
+    }
+
+    private static func release(_ node: Node, root: Path) throws(ToolFile.Problem) -> Release {
+        try node.allow("path", "values", "releaseName", "namespace", "apiVersions")
+        guard let chart = try node["path"]?.path(in: root), chart.appending(Chart.fileName).isFile else {
+            throw node.problem("set path to a directory with a \(Chart.fileName)")
+        }
+        var release = Release(chart: chart)
+        for file in node["values"]?.elements ?? [] { release.values.append(try file.path(in: root)) }
+        release.name = try node["releaseName"]?.text()
+        release.namespace = try node["namespace"]?.text()
+        release.apiVersions = try node["apiVersions"]?.texts() ?? []
+        return release
+    }
+
+    private static func exclusion(_ node: Node, root: Path) throws(ToolFile.Problem) -> Exclusion {
+        var exclusion = Exclusion(root: root)
+        if node.value.asString != nil {
+            exclusion.paths = try node.patterns()
+            return exclusion
+        }
+        try node.allow("path", "kind", "name", "rule")
+        exclusion.paths = try node["path"]?.patterns() ?? []
+        exclusion.kinds = try node["kind"]?.texts() ?? []
+        exclusion.names = try node["name"]?.texts() ?? []
+        for element in node["rule"]?.elements ?? [] {
+            let id: String = try element.text()
+            guard let rule = Rule(rawValue: id) else {
+                throw element.unknown("rule", id, known: Rule.allCases.map(\.rawValue))
+            }
+            exclusion.rules.append(rule)
+        }
+        guard !exclusion.paths.isEmpty || !(exclusion.kinds + exclusion.names).isEmpty || !exclusion.rules.isEmpty
+        else {
+            throw node.problem("set path, kind, name or rule")
+        }
+        return exclusion
+    }
+
+    /// Returns the settings for a copy of the directory `source` at `copy`.
+    func moved(from source: Path, to copy: Path) -> RepositorySettings {
+        func moved(_ path: Path) -> Path { copy.appending(path.relative(to: source)) }
+        var settings: RepositorySettings = self
+        for (index, release) in releases.enumerated() {
+            settings.releases[index].chart = moved(release.chart)
+            settings.releases[index].values = release.values.map { moved($0).isFile ? moved($0) : $0 }
+        }
+        for index in exclusions.indices { settings.exclusions[index].root = moved(exclusions[index].root) }
+        return settings
+    }
+
+    func excludes(_ path: Path, object: ObjectIdentity? = nil, rule: Rule? = nil) -> Bool {
+        exclusions.contains { $0.matches(path, object: object, rule: rule) }
+    }
+}
+
+/// A value of the settings file with its line.
+private struct Node {
+    let value: Value
+    let outline: Outline
+
+    subscript(key: String) -> Node? {
+        guard let value = value.asMap?[key], value != .null, let outline = outline[key] else { return nil }
+        return Node(value: value, outline: outline)
+    }
+
+    /// A single value counts as a list of one.
+    var elements: [Node] { value.asList.map { zip($0, outline.elements).map(Node.init) } ?? [self] }
+
+    func members() throws(ToolFile.Problem) -> [(String, Node)] {
+        guard let map = value.asMap else { throw problem("expected a map of keys and values") }
+        return map.entries.map { ($0.key, Node(value: $0.value, outline: outline[$0.key] ?? outline)) }
+    }
+
+    func allow(_ keys: String...) throws(ToolFile.Problem) {
+        for (key, node) in try members() where !keys.contains(key) { throw node.unknown("key", key, known: keys) }
+    }
+
+    func text() throws(ToolFile.Problem) -> String {
+        guard let text = value.scalarText else { throw problem("expected a string, a number or a Boolean") }
+        return text
+    }
+
+    func texts() throws(ToolFile.Problem) -> [String] {
+        try elements.map { (node) throws(ToolFile.Problem) in try node.text() }
+    }
+
+    func patterns() throws(ToolFile.Problem) -> [IgnorePattern] {
+        let texts: [String] = try texts().map { $0.hasPrefix("./") ? String($0.dropFirst()) : $0 }
+        let patterns: [IgnorePattern] = texts.flatMap { IgnorePattern.all(in: Array($0.utf8)) }
+        guard patterns.count == texts.count, patterns.first?.isNegated != true else {
+            throw problem("expected a pattern such as tests/, or a list such as [tests/*, \"!tests/good\"]")
+        }
+        return patterns
+    }
+
+    func path(in root: Path) throws(ToolFile.Problem) -> Path {
+        let path: Path = root.appending(try text())
+        guard path.exists else { throw problem("\(path) does not exist: write the path relative to this file") }
+        return path.resolved
+    }
+
+    func problem(_ message: String) -> ToolFile.Problem { ToolFile.Problem(line: outline.line, message: message) }
+
+    func unknown(_ noun: String, _ word: String, known: [String]) -> ToolFile.Problem {
+        let meant: String? = Spelling.closest(to: word, in: known).map { "did you mean \"\($0)\"?" }
+        return problem("unknown \(noun) \"\(word)\": \(meant ?? "use one of \(known.joined(separator: ", "))")")
+    }
+}

@@ -1,0 +1,99 @@
+import Manifests
+
+/// Divides files and directories into units.
+struct Layout {
+    private(set) var units: [Unit] = []
+    /// The number of files that the settings exclude.
+    private(set) var excludedCount = 0
+    private var kustomizations: [Path: Kustomization] = [:]
+
+    /// - Parameter others: Directories that are not entered, unless they are named.
+    init(
+        _ paths: [String], without others: [Path], reader: inout ObjectFiles, _ settings: RepositorySettings,
+        _ permissions: RenderPermissions
+    ) throws(InputError) {
+        let names = PathNames(paths)
+        var charts: [Chart] = []
+        var directories: [Path] = []
+        let found: [InputFile] = try reader.files(at: paths) { name, entries in
+            let directory = Path(resolving: name)
+            guard !others.contains(directory) || names.directories.contains(directory) else { return false }
+            guard !charts.contains(where: { $0.owns(directory) }) else { return true }
+            if entries.contains(Chart.fileName) { charts.append(Chart(directory)) }
+            if entries.contains(where: Kustomization.fileNames.contains) { directories.append(directory) }
+            return true
+        }
+        let files: [(input: InputFile, path: Path)] = found.map { ($0, Path(resolving: $0.path)) }
+            .filter { $0.path == "-" || !settings.excludes($1) }
+        excludedCount = found.count - files.count
+        load(directories, permissions)
+        let candidates: [Kustomization] = directories.compactMap { kustomizations[$0] }
+        addKustomizations(candidates.filter { !settings.excludes($0.file) }, names)
+        let used = Set(kustomizations.values.flatMap { ($0.inputs + [$0.file]).map(\.resolved) })
+        for chart in charts where !chart.isLibrary && !settings.excludes(chart.file) {
+            let definitions = files.filter { chart.owns($0.path) && $0.path.parent.name == "crds" }
+            add(chart, definitions: definitions.map(\.input), settings)
+        }
+        let plain = files.filter { file in
+            !file.input.isNamed && !used.contains(file.path) && !charts.contains { $0.owns(file.path) }
+        }
+        addDirectories(of: plain.map(\.input))
+        let named: [InputFile] = files.map(\.input).filter(\.isNamed)
+        if !named.isEmpty { units.append(Unit(source: .named, directory: names.base, files: named)) }
+    }
+
+    /// Reads the kustomizations of directories, and those that they include.
+    private mutating func load(_ directories: [Path], _ permissions: RenderPermissions) {
+        var pending: [Path] = directories
+        while let directory = pending.popLast() {
+            guard kustomizations[directory] == nil, let found = Kustomization(in: directory, permissions) else {
+                continue
+            }
+            kustomizations[directory] = found
+            pending += found.children
+        }
+    }
+
+    private mutating func addKustomizations(_ candidates: [Kustomization], _ names: PathNames) {
+        let included = Set(candidates.flatMap(\.children))
+        var covered: Set<Path> = []
+        // Only those in a cycle are left after the top ones.
+        for top in candidates.filter({ !included.contains($0.directory) }) + candidates
+        where !covered.contains(top.directory) {
+            let all: [Kustomization] = closure(of: top)
+            covered.formUnion(all.map(\.directory))
+            let files: [InputFile] = all.flatMap(\.resources).map { InputFile(names[$0]) }
+            units.append(Unit(source: .kustomization(all), directory: top.directory, files: files))
+        }
+    }
+
+    private func closure(of top: Kustomization) -> [Kustomization] {
+        var all: [Kustomization] = []
+        var pending: [Path] = [top.directory]
+        var seen: Set<Path> = []
+        while let directory = pending.popLast() {
+            guard seen.insert(directory).inserted, let next = kustomizations[directory] else { continue }
+            all.append(next)
+            pending += next.children
+        }
+        return all
+    }
+
+    private mutating func add(_ chart: Chart, definitions: [InputFile], _ settings: RepositorySettings) {
+        var releases: [RepositorySettings.Release] = settings.releases.filter { $0.chart == chart.directory }
+        if releases.isEmpty { releases = [RepositorySettings.Release(chart: chart.directory)] }
+        for (index, release) in releases.enumerated() {
+            units.append(
+                Unit(source: .chart(chart, release), directory: chart.directory, variant: index, files: definitions))
+        }
+    }
+
+    private mutating func addDirectories(of files: [InputFile]) {
+        let current = Path(resolving: ".")
+        let groups: [Path: [InputFile]] = Dictionary(grouping: files) { current.appending($0.path).parent }
+        for (directory, files) in groups.sorted(by: { $0.key.components.lexicographicallyPrecedes($1.key.components) })
+        {
+            units.append(Unit(source: .directory, directory: directory.resolved, files: files))
+        }
+    }
+}

@@ -1,0 +1,37 @@
+import Manifests
+import Wire
+
+/// Recognizes documents that have an apiVersion and a kind, but are never sent to an API server.
+enum OtherTools {
+    /// These groups and their subdomains configure tools, in documents that look like custom resources.
+    private static let groups = [
+        "config.k8s.io", "config.kubernetes.io", "kubeadm.k8s.io", "audit.k8s.io", "kind.x-k8s.io", "k3d.io",
+        "backstage.io", "eksctl.io", "fn.kpt.dev", "krew.googlecontainertools.github.com", "meta.pkg.crossplane.io",
+        "scorecard.operatorframework.io", "cli.kyverno.io", "chainsaw.kyverno.io", "kuttl.dev", "viaduct.ai",
+        "k0sctl.k0sproject.io", "score.dev",
+    ]
+    private static let builtInKinds = Set(Schema.resourceTypes.map(\.kind))
+    private static let builtInGroups = Set(Schema.resourceTypes.map(\.group) + ["extensions"]).subtracting([""])
+
+    static func owns(_ manifest: Manifest) -> Bool {
+        let identity: ObjectIdentity = manifest.identity
+        if manifest.outline?["metadata"]?["annotations"]?["config.kubernetes.io/local-config"]?.text == "true" {
+            return true
+        }
+        guard Schema.kind(identity.apiVersion, identity.kind) == nil else { return false }
+        let group: String = identity.group
+        if identity.isCustom { return groups.contains { group == $0 || group.hasSuffix(".\($0)") } }
+        // A kubeconfig.
+        if identity.apiVersion == "v1" { return identity.kind == "Config" && identity.name.isEmpty }
+        // No cluster can serve `skaffold/v3` or `builtin`, but `app/v1` with a Deployment is a mistake.
+        return !builtInGroups.contains(group) && !builtInKinds.contains(identity.kind)
+            && Spelling.closest(to: identity.kind, in: builtInKinds) == nil
+            && (identity.name.isEmpty || manifest.outline?["spec"] == nil)
+    }
+
+    /// Whether a document of a kind without a definition is a report or a configuration file.
+    static func lacksObjectFields(_ manifest: Manifest) -> Bool {
+        guard let keys = manifest.outline?.members.map(\.key) else { return false }
+        return !keys.contains("metadata") && !keys.contains("spec") && Spelling.closest(to: "metadata", in: keys) == nil
+    }
+}

@@ -1,0 +1,73 @@
+import Manifests
+import OfflineValidation
+
+/// Objects that are applied together, and are checked as one cluster.
+struct Unit: Sendable {
+    enum Source: Sendable {
+        /// The files on the command line, and standard input.
+        case named
+        case directory
+        case chart(Chart, RepositorySettings.Release)
+        /// The top kustomization, followed by those that it includes.
+        case kustomization([Kustomization])
+    }
+
+    let source: Source
+    let directory: Path
+    /// Tells the releases of one chart apart.
+    var variant = 0
+    /// The files that are read as they are. For a chart or a kustomization, only if it is not rendered.
+    var files: [InputFile] = []
+    /// False if the unit only supplies definitions and policies.
+    var isSelected = true
+    var isRendered = false
+    var entries: [ManifestReader.Entry] = []
+    /// Findings about the unit and its files, as opposed to its objects.
+    var notes: [Verdict] = []
+
+    var manifests: [Manifest] { entries.compactMap(\.manifest) }
+    var isNamed: Bool { if case .named = source { true } else { false } }
+    var release: RepositorySettings.Release? { if case .chart(_, let release) = source { release } else { nil } }
+    var kustomizations: [Kustomization] { if case .kustomization(let all) = source { all } else { [] } }
+    var needsRendering: Bool { release != nil || !kustomizations.isEmpty }
+
+    /// Whether a change to a file or a directory can change the unit.
+    func depends(on path: Path) -> Bool {
+        if path.contains(directory) { return true }
+        return switch source {
+        case .named, .directory: path.parent.resolved == directory
+        case .chart(let chart, let release):
+            ([directory] + chart.localDependencies + release.values).contains { $0.contains(path) }
+        case .kustomization(let all):
+            all.contains { $0.file == path || $0.inputs.contains { $0.resolved.contains(path) } }
+        }
+    }
+
+    /// `charts/web with production.yaml`
+    func title(_ names: PathNames) -> String {
+        let values: [String] = release?.values.map { names[$0] } ?? []
+        return names[directory] + (values.isEmpty ? "" : " with \(values.joined(separator: ", "))")
+    }
+}
+
+extension Result<Manifest, ManifestProblem> {
+    var manifest: Manifest? { if case .success(let manifest) = self { manifest } else { nil } }
+}
+
+extension Verdict {
+    init(file: String, _ finding: Finding) {
+        self.init(origin: Manifest.Origin(file: file, line: finding.line), identity: nil, findings: [finding])
+        isSkipped = finding.rule == .notRendered
+    }
+
+    static func notRendered(file: String, line: Int = 1, _ reason: String, remedy: String?) -> Verdict {
+        let message = "not checked: \(reason)"
+        return Verdict(
+            file: file,
+            Finding(rule: .notRendered, severity: .warning, line: line, message: message, suggestion: remedy))
+    }
+
+    static func syntax(file: String, _ problem: ToolFile.Problem, _ severity: Finding.Severity = .error) -> Verdict {
+        Verdict(file: file, Finding(rule: .syntax, severity: severity, line: problem.line, message: problem.message))
+    }
+}
