@@ -1,5 +1,5 @@
 name: Martlet
-description: Install Martlet, and start a Kubernetes control plane with simulated nodes for the rest of the job.
+description: Install Martlet, validate manifests, and start a Kubernetes control plane with simulated nodes for the rest of the job.
 inputs:
   version:
     description: The release to install, such as v1.2.3. By default, the tag at which the action is used.
@@ -7,8 +7,12 @@ inputs:
     description: The path or URL of a martlet-*.tar.xz file to install instead of a release.
   sha256:
     description: The expected SHA-256 checksum of the archive.
+  validate:
+    description: Files and directories to validate, one per line, such as ".". Findings become annotations, and an error fails the step.
+  validate-flags:
+    description: Further flags of martlet-wire validate, separated by white space.
   start:
-    description: Whether to start a control plane and set KUBECONFIG. With false, the commands are only installed.
+    description: Whether to start a control plane and set KUBECONFIG. The commands are installed in any case.
     default: "true"
   nodes:
     description: The number of simulated nodes.
@@ -42,6 +46,8 @@ runs:
         INPUT_VERSION: ${{ inputs.version }}
         INPUT_ARCHIVE: ${{ inputs.archive }}
         INPUT_SHA256: ${{ inputs.sha256 }}
+        INPUT_VALIDATE: ${{ inputs.validate }}
+        INPUT_VALIDATE_FLAGS: ${{ inputs.validate-flags }}
         INPUT_START: ${{ inputs.start }}
         INPUT_NODES: ${{ inputs.nodes }}
         INPUT_STRICT: ${{ inputs.strict }}

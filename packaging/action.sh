@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The steps of action.yml: installs a release archive, and starts a control plane for the rest of the job.
+# The steps of action.yml: installs a release archive, validates manifests, and starts a control plane for the rest of the job.
 # action.yml documents the inputs, which arrive as environment variables.
 set -euo pipefail
 
@@ -30,6 +30,20 @@ fetch_archive() {
     [ -f "$archive" ] || fail "there is no file $archive"
     [ -z "${INPUT_SHA256:-}" ] || [ "$(sha256sum <"$archive")" = "${INPUT_SHA256,,}  -" ] \
         || fail "the SHA-256 checksum of the archive is not $INPUT_SHA256"
+}
+
+validate() {
+    local paths=() path flags
+    while read -r path; do
+        [ -z "$path" ] || paths+=("$path")
+    done <<<"${INPUT_VALIDATE:-}"
+    read -r -a flags <<<"$(tr '\n' ' ' <<<"${INPUT_VALIDATE_FLAGS:-}")"
+    if [ ${#paths[@]} != 0 ]; then
+        "$work/bin/martlet-wire" validate --output github "${flags[@]}" -- "${paths[@]}" </dev/null \
+            || fail "the validation failed"
+    elif [ ${#flags[@]} != 0 ]; then
+        fail "the input validate-flags needs paths in the input validate"
+    fi
 }
 
 start() {
@@ -64,4 +78,5 @@ fetch_archive
 tar -C "$work" --strip-components 1 -xf "$archive" || fail "$archive is not a release archive of Martlet"
 "$work/bin/martlet" --version || fail "Martlet needs glibc 2.36 or newer, as on ubuntu-24.04"
 printf '%s\n' "$work/bin" >>"$GITHUB_PATH"
+validate
 [ "$INPUT_START" = false ] || start

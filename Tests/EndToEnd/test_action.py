@@ -96,11 +96,21 @@ def test_the_release_of_the_tag_is_installed(job, archive, tmp_path):
     assert f"cannot download {url}/owner/martlet/releases/download/v99.0.0/" in missing.stdout
 
 
+def test_findings_become_annotations(job, archive, tmp_path):
+    file = tmp_path / "a map.yaml"
+    file.write_text("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndta: {}\n")
+    inputs = {"archive": archive, "validate": f"docs/demo/three-tiers.yaml\n{file}\n", "start": "false"}
+    done = job.use_action(**inputs)
+    assert done.returncode == 1 and "a map.yaml,line=4," in done.stdout, done.stdout + done.stderr
+    assert job.use_action(**inputs, **{"validate-flags": "--validate\nwarn"}).returncode == 0
+
+
 @pytest.mark.parametrize("inputs, message", [
     ({"archive": ""}, "set the input version or archive"),
     ({"archive": "README.md"}, "is not a release archive"),
     ({"sha256": "00"}, "checksum of the archive is not 00"),
     ({"strict": "yes"}, "strict takes true or false"),
+    ({"validate-flags": "--json"}, "needs paths"),
     ({"apply": "missing.yaml"}, "missing.yaml"),
 ])
 def test_a_failure_ends_the_step(job, archive, inputs, message):
