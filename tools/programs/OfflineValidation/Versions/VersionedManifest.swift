@@ -25,6 +25,7 @@ struct VersionedManifest {
         }
         if let changed = adapted(content, type, at: "") { replaceContent(changed) }
         if type === AppsV1.StatefulSet.messageType { adaptUpdateStrategy() }
+        if type.kind == "HorizontalPodAutoscaler", target.version.minor < 34 { adaptScaleTarget() }
     }
 
     /// Returns a warning for each field that the server itself drops with the target's gates.
@@ -203,6 +204,15 @@ struct VersionedManifest {
                 }
             }
         }
+    }
+
+    /// Before v1.34, the target of an autoscaler needs no API group.
+    private mutating func adaptScaleTarget() {
+        guard case .map(let reference)? = content[at: "spec", "scaleTargetRef"],
+            case .string(let version) = reference["apiVersion"] ?? .string(""), !version.contains("/")
+        else { return }
+        content[at: "spec", "scaleTargetRef", "apiVersion"] = .string("apps/v1")
+        replaceContent(content)
     }
 
     /// The server lacks the strategy Recreate, which has no parameters, like OnDelete.

@@ -31,18 +31,25 @@ extension ErrorCollector {
     }
 
     /// Checks a CIDR block.
-    mutating func addressBlock(_ field: String?, _ text: String) {
+    ///
+    /// - Parameter isGated: Whether the field is older than the strict rules, so that a feature gate decides about them.
+    mutating func addressBlock(_ field: String?, _ text: String, isGated: Bool = true) {
+        let problem: String
         if let block = AddressRange(text, isLenient: true), text.hasSuffix("/\(block.prefixLength)") {
             if block.address.mappedIPv4 != nil {
-                with(.strictAddresses) { $0.invalid(field, text, "must not have an IPv4-mapped IPv6 address") }
+                problem = "must not have an IPv4-mapped IPv6 address"
             } else if block.masked != block {
-                with(.strictAddresses) { $0.invalid(field, text, "must not have bits set beyond the prefix length") }
+                problem = "must not have bits set beyond the prefix length"
+            } else {
+                return
             }
         } else if AddressRange(text.withoutLeadingZeros, isLenient: true) != nil {
-            with(.strictAddresses) { $0.invalid(field, text, "must not have leading 0s in IP or prefix length") }
+            problem = "must not have leading 0s in IP or prefix length"
         } else {
-            invalid(field, text, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")
+            return invalid(field, text, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")
         }
+        guard isGated else { return invalid(field, text, problem) }
+        with(.strictAddresses) { $0.invalid(field, text, problem) }
     }
 
     /// Checks an address at which other machines can reach an endpoint.

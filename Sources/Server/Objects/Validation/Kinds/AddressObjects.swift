@@ -41,7 +41,7 @@ enum AddressRules {
         if blocks.count > 2 {
             return errors.invalid("spec.cidrs", InternalValue(range.spec), "may only hold up to 2 values")
         }
-        errors.each("spec.cidrs", of: blocks) { $0.addressBlock(nil, $1) }
+        errors.each("spec.cidrs", of: blocks) { $0.addressBlock(nil, $1, isGated: false) }
         if blocks.count == 2, blocks[0].contains(":") == blocks[1].contains(":") {
             errors.invalid(
                 "spec.cidrs", JSONValue(blocks.value),
