@@ -29,6 +29,16 @@ struct WorldsOfReplicasTests {
         #expect(report.faults[.diskFull] > 0)
     }
 
+    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    func growsAndShrinksWhileNewMembersDie(seed: UInt64) {
+        var settings = SimulationSettings()
+        settings.makeGrowing()
+        settings.chaosSeconds = 40
+        let report = World(of: SimulatedReplica.self, seed: seed, settings: settings).run()
+        #expect(report.violations.map { $0.text(report.history) } == [])
+        #expect(report.faults[.joinerDied] > 0 && report.faults[.memberPromoted] > 0)
+    }
+
     private func longWorld(
         _ seed: UInt64, faults: Bool, leavesTicksOut: Bool
     ) -> SimulationReport {

@@ -15,7 +15,7 @@ extension RaftMember {
             throw .tooManyMembers(max: configuration.membersMax)
         }
         for case .promote(let learner) in changes { try checkHasCaughtUp(learner) }
-        guard Membership(voters: joint.voters).hasQuorum(where: isActive) else {
+        guard Membership(voters: joint.voters).hasQuorum(where: isResponding) else {
             throw .quorumAtRisk
         }
         append(joint, &actions)
@@ -28,11 +28,19 @@ extension RaftMember {
         return membership.isVoter(id) && (!latest.isJoint || latest.outgoingVoters.contains(id))
     }
 
-    /// A voter that lacks the log would only delay the others (4.2.1).
+    /// Whether a member is known to be running. A new follower counts as active before its first response.
+    private func isResponding(_ member: MemberID) -> Bool {
+        guard let follower = leadership.followers[member] else { return member == id }
+        return isActive(member) && !follower.isUnreachable && (follower.matched > .zero || follower.round > 0)
+    }
+
+    /// A voter that lacks the log would only delay the others (4.2.1). In a short log, even a learner that never
+    /// started lacks few entries, so it must also have acknowledged the membership that contains it.
     private func checkHasCaughtUp(_ learner: MemberID) throws(RaftRefusal) {
         let matched = leadership.followers[learner]?.matched ?? .zero
         let entries = Int(log.lastIndex.number - matched.number)
-        guard isActive(learner), entries <= configuration.learnerLagEntriesMax else {
+        let isPresent = isResponding(learner) && matched >= log.membershipIndex
+        guard isPresent, entries <= configuration.learnerLagEntriesMax else {
             throw .learnerBehind(learner, entries: entries)
         }
     }

@@ -34,7 +34,7 @@ struct Options {
         usage: simulate [--seeds N] [--seed S] [--trace] [--members 1|3|5] [--seconds N]
                         [--only FAULT]... [--without FAULT]... [--defect NAME] [--gate]
                         [--history FILE] [--current FILE] [--reference] [--busy] [--long]
-                        [--dense] [--full-disk] [--every-tick] [--list]
+                        [--dense] [--full-disk] [--grow] [--every-tick] [--list]
           --seeds N       how many worlds to run (100; 1 with --seed)
           --seed S        the first seed (a fresh one)
           --trace         prints all that happens
@@ -46,7 +46,7 @@ struct Options {
           --only FAULT    a kind of fault that may happen, and no others; --list names them
           --without FAULT a kind of fault that may not
           --defect NAME   plants a defect into the store
-          --gate          runs worlds until one finds the defect, two a seed, and says which;
+          --gate          runs worlds until one finds the defect, three a seed, and says which;
                           with --list, names the defects
           --history FILE  where to write the history of a world in which something is wrong
           --busy          many impatient clients, which are in every fourth six worlds otherwise
@@ -54,6 +54,8 @@ struct Options {
                           few seconds or minutes, minutes between two faults
           --full-disk     worlds in which a follower's or the leader's disk is full for a long time, and
                           nothing else fails: the leader must not change without need
+          --grow          worlds in which one member grows to five and shrinks again, while new
+                          members die at any step
           --every-tick    leaves out no ticks of members, and sees whether those that come to
                           nothing do (slow)
           --reference     a plain store made to try the simulator, instead of the real one
@@ -79,6 +81,7 @@ struct Options {
     var isDense = false
     var isEveryTick = false
     var isFullDisk = false
+    var grows = false
 
     init(_ arguments: [String]) throws {
         var rest = arguments[...]
@@ -101,12 +104,16 @@ struct Options {
             case "--long": isLong = true
             case "--dense": isDense = true
             case "--full-disk": isFullDisk = true
+            case "--grow": grows = true
             case "--every-tick": isEveryTick = true
             default: throw UsageError(reason: "\(name) is not known")
             }
         }
         guard (members ?? 1) > 0, (seeds ?? 1) > 0, seconds > 0 else {
             throw UsageError(reason: "numbers have to be positive")
+        }
+        guard !grows || members == nil && !isReference && !isFullDisk && !isLong && !isBusy else {
+            throw UsageError(reason: "--grow has its own members and clients, and needs the real store")
         }
         guard !isFullDisk || members ?? 3 >= 3 else { throw UsageError(reason: "--full-disk needs 3 members or more") }
     }
@@ -138,6 +145,7 @@ struct Options {
 
     /// The settings of a world. They depend only on the seed and the options.
     func settings(_ seed: UInt64, isDense: Bool) -> SimulationSettings {
+        if grows { return growthSettings }
         if isFullDisk { return fullDiskSettings(seed) }
         var settings = SimulationSettings(members: members ?? [3, 5, 3, 5, 3, 1][Int(seed % 6)])
         settings.chaosSeconds = seconds
@@ -151,6 +159,14 @@ struct Options {
         }
         if !isLong, !isDense { settings.drawPace(seed: seed) }
         settings.leavesTicksOut = !isEveryTick
+        settings.faults = (only.isEmpty ? settings.faults : only).subtracting(without)
+        return settings
+    }
+
+    var growthSettings: SimulationSettings {
+        var settings = SimulationSettings()
+        settings.chaosSeconds = seconds
+        settings.makeGrowing()
         settings.faults = (only.isEmpty ? settings.faults : only).subtracting(without)
         return settings
     }

@@ -98,7 +98,7 @@ struct Simulate<Machine: SimulatedMachine> {
             }
         let kind =
             (options.isLong ? " --long" : "") + (options.isDense ? " --dense" : "")
-            + (options.isFullDisk ? " --full-disk" : "")
+            + (options.isFullDisk ? " --full-disk" : "") + (options.grows ? " --grow" : "")
         print(
             "again: tools/simulate --seed \(seed) --trace\(kind)\(members)\(seconds)\(defect)"
                 + faults.joined())
@@ -139,20 +139,24 @@ struct Simulate<Machine: SimulatedMachine> {
 
     // MARK: Mutation gate
 
-    /// Prints which world detects the defect. Each seed is run twice: in a dense world, and in a normal one, which
-    /// detects defects that need more time.
+    /// Prints which world detects the defect. Each seed is run in a dense world, in a normal one, which detects
+    /// defects that need more time, and in one that grows.
     private func gate(_ defect: Machine.Defect) throws {
         let first = options.firstSeed ?? 1
         let seedsMax = options.seeds ?? 200
         for count in 0..<UInt64(seedsMax) {
             let seed = first &+ count
             try record(current: seed)
-            for isDense in options.isDense ? [true] : [true, false] {
-                let settings = options.settings(seed, isDense: isDense)
+            var worlds = [(options.grows ? " --grow" : " --dense", options.settings(seed, isDense: true))]
+            if !options.isDense, !options.grows {
+                worlds.append(("", options.settings(seed, isDense: false)))
+                if !options.isReference { worlds.append((" --grow", options.growthSettings)) }
+            }
+            for (flag, settings) in worlds {
                 let world = World(of: Machine.self, seed: seed, settings: settings, defect: defect)
                 guard let violation = world.run().violations.first else { continue }
                 let name = Self.padded("\(defect)", 34)
-                let place = Self.padded("\(seed)\(isDense ? " --dense" : "")", 14)
+                let place = Self.padded("\(seed)\(flag)", 14)
                 return print("\(name) seed \(place) \(violation.name)")
             }
         }

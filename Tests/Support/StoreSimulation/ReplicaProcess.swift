@@ -196,6 +196,7 @@ final class ReplicaProcess {
             out.status.hash = hash
         }
         out.status.isParticipating = running.loop.isParticipating
+        out.status.isInOwnMembership = running.replica.members.membership.contains(member)
         out.status.term = running.replica.raft.term.number
         out.status.isLeader = running.replica.raft.isLeader
         let published = running.replica.published

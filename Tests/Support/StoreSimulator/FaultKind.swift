@@ -38,6 +38,8 @@ package enum FaultKind: String, Hashable, Sendable, CaseIterable {
     /// A member requests a new ID itself.
     case rejoined = "member rejoined"
     case memberAdded = "member added"
+    /// A new member ends before, during or soon after its first start.
+    case joinerDied = "joiner died"
     case memberPromoted = "member promoted"
     case memberRemoved = "member removed"
     case leadershipTransferred = "leadership transferred"

@@ -40,6 +40,8 @@ final class Node {
     var inputsToInterruption: Int?
     /// The earliest time of that crash.
     var sparedUntil = Moment(0)
+    /// The planned death of its new member.
+    var joinerDeath: JoinerDeath?
 
     /// Whether the disk has lost data that it reported as written.
     var isDamaged = false
@@ -95,6 +97,7 @@ final class Node {
 extension World {
     func start(_ node: Node) {
         node.isStarting = false
+        if case .happened = node.joinerDeath { return }
         guard let member = node.member, !node.isUp, !node.isRetired,
             !node.isAway
         else { return }
@@ -182,6 +185,7 @@ extension World {
         observe(node)
         examine(node, effects.status)
         interrupt(node)
+        countDownToDeath(node)
     }
 
     private func observe(_ node: Node) {

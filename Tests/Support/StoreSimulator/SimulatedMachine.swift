@@ -272,6 +272,8 @@ package struct MachineStatus: Hashable, Sendable {
     package var hasInjectedDifference = false
     /// Whether it participates in the cluster. An initial member first waits for the others.
     package var isParticipating = true
+    /// Whether its log has the entry that added it.
+    package var isInOwnMembership = false
     /// Whether it has detected that members' states differ.
     package var hasReportedDifference = false
 

@@ -30,6 +30,20 @@ package struct SimulationSettings: Sendable {
     /// The member whose disk is full for most of the time.
     package private(set) var fullDisk: FullDiskRole?
 
+    /// Whether the operator grows the cluster to all nodes and shrinks it to one, again and again.
+    package private(set) var grows = false
+
+    /// One member grows to five and shrinks again, while new members die. Clients write little, as after an
+    /// installation, so that an empty log lacks only a few entries.
+    package mutating func makeGrowing() {
+        grows = true
+        members = 1
+        sparesMax = 4
+        restMicrosecondsMax = 2_000_000
+        chaosSeconds *= 4
+        faultRestFactor = 8
+    }
+
     /// A steady load on busy machines, with one full disk and no other fault.
     package mutating func makeFullDisk(of role: FullDiskRole) {
         fullDisk = role

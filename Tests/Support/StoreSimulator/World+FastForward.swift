@@ -16,7 +16,7 @@ extension World {
 
     /// Starts to skip ticks, if the leader's tick that is due now can be the first.
     func startsFastForward(at node: Node) -> Bool {
-        guard node.status.isLeader, phase == .chaos, operatorState.isIdle,
+        guard node.status.isLeader, phase == .chaos, operatorState.isIdle, !settings.grows,
             clients.allSatisfy({ $0.call == nil }), let end = fastForwardEnd, network.isSound(now)
         else { return false }
         isFastForwarding = true

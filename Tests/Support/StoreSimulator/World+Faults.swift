@@ -22,7 +22,8 @@ extension World {
         case .memberAdded, .memberPromoted, .memberRemoved, .leadershipTransferred:
             changeMembership(kind)
         // These have their own schedules.
-        case .snapshotInterrupted, .leaderIsolation, .stateDiverged, .voterCrash, .initialMemberLost, .rejoined:
+        case .snapshotInterrupted, .leaderIsolation, .stateDiverged, .voterCrash, .initialMemberLost, .rejoined,
+            .joinerDied:
             break
         }
     }

@@ -20,6 +20,8 @@ struct OperatorState {
     /// The pending request, and its change.
     var request: RequestNumber?
     var change: MemberChange?
+    /// Whether a growing cluster has reached its full size, and is not back at one member yet.
+    var isShrinking = false
 
     var isIdle: Bool { steps.isEmpty && request == nil }
 }
@@ -111,6 +113,7 @@ extension World {
     func operate() {
         guard phase != .reading, phase != .done else { return }
         queue.add(.operate, at: after(200_000))
+        if settings.grows { planGrowth() }
         guard operatorState.request == nil, let step = operatorState.steps.first else { return }
         switch step {
         case .change(let change, _): ask(for: change)
