@@ -11,6 +11,7 @@ struct SharedFlagsTests {
             "--encryption-provider-config keys.yaml -v 4 --simulated-nodes=3 --unsafe-no-fsync"
         ),
         ("serve --initial-cluster n1=https://10.0.0.1:6480 --config a;b", "--config 'a;b'"),
+        ("serve --advertise-address 10.0.0.1 -v 4 --advertise-address=10.0.0.1", "-v 4"),
         ("serve --config it's", #"--config 'it'\''s'"#),
     ])
     func areThoseThatSayNothingAboutOneMember(arguments: String, expected: String) {

@@ -2,7 +2,7 @@
 enum SharedFlags {
     /// Flags that say something about one member only. All take a value.
     private static let ownFlags: Set = [
-        "name", "data-dir", "listen", "peer-listen", "initial-cluster", "join", "join-token",
+        "name", "data-dir", "listen", "peer-listen", "initial-cluster", "join", "join-token", "advertise-address",
     ]
 
     /// Returns those in the arguments of `martlet serve`, as they can be pasted into a shell.
