@@ -53,6 +53,7 @@ struct JoinAuthorizerTests {
         let token = Self.issued
         let learner = [member("n1"), member("n4", isVoter: false)]
         #expect(try decide("n4", at: "10.0.0.4:1", by: token, learner) == .learner(4))
+        #expect(try decide("n2", at: "10.0.0.2:1", by: token, [member("n2", isVoter: false)]) == .learner(2))
         let error = #expect(throws: JoinRefusal.self) {
             try decide("n4", at: "10.0.0.4:1", by: token, [member("n1"), member("n4")])
         }

@@ -197,7 +197,7 @@ def test_a_member_joins_a_running_cluster_gets_the_log_and_votes(three, tmp_path
     (tmp_path / "again").mkdir()
     again = subprocess.run(
         [BIN / "martlet", "serve", "--name", "n4", "--data-dir", tmp_path / "again", "--join", join,
-         "--join-token", token, "--peer-listen", f"127.0.0.1:{free_ports(1)[0]}"],
+         "--join-token", token, "--peer-listen", f"127.0.0.1:{free_ports(1)[0]}", "--listen", "127.0.0.1:0"],
         capture_output=True, text=True, timeout=60)
     assert again.returncode == 64 and again.stderr.startswith("--join-token"), again.stderr
     status, _, errors = store(other, "member", "promote", "n4")

@@ -23,12 +23,12 @@ struct MemberAddressesTests {
         var known = addresses()
         #expect(known.address(of: Self.c, in: members) == "c")
         known.record(Self.c, at: "d", in: members)
-        known.tick(members, hasLeader: true)
+        known.tick(members)
         #expect(known.address(of: Self.c, in: members) == "d")
         // Recorded, and moved once more, which this member learns from the log only.
         for logged in ["d", "e", "c"] {
             let later = Self.members([Self.a: "a", Self.b: "b", Self.c: logged])
-            known.tick(later, hasLeader: true)
+            known.tick(later)
             #expect(known.address(of: Self.c, in: later) == logged)
         }
     }
@@ -47,24 +47,17 @@ struct MemberAddressesTests {
         #expect(known.moved(in: members, Self.a, at: "").isEmpty)
     }
 
-    @Test func withoutALeaderTheSettingsAreTriedInTurnWithTheLog() {
-        var known = addresses(configured: ["n2": "new", "n3": "c"])
-        var tried: [String] = []
-        for _ in 0..<200 {
-            known.tick(members, hasLeader: false)
-            let address = known.address(of: Self.b, in: members) ?? ""
-            if tried.last != address { tried.append(address) }
-        }
-        #expect(tried == ["b", "new", "b", "new"])
-        known.tick(members, hasLeader: true)
+    @Test func theSettingsAloneMoveNoMember() {
+        let known = addresses(configured: ["n2": "new", "n3": "c"])
         #expect(known.address(of: Self.b, in: members) == "b")
+        #expect(known.all(in: members) == ["a", "b", "c", "new"])
     }
 
     @Test func aRemovedMemberIsReachedWhileItMayNotKnow() {
         var known = addresses()
         known.recordLeaving(Self.c, of: members)
         let later = Self.members([Self.a: "a", Self.b: "b", MemberID(4): "c"])
-        known.tick(later, hasLeader: true)
+        known.tick(later)
         #expect(known.address(of: Self.c, in: later) == "c")
         #expect(known.address(of: MemberID(4), in: later) == "c")
         // Removing it again, or hearing from it again, does not cut off its successor.

@@ -151,39 +151,6 @@ struct MemberLoopTests {
         #expect(files == ["3.log"], "each place is reported once")
     }
 
-    @Test func followsAMemberThatHasMovedAndHasItsAddressRecorded() throws {
-        var one = LoopOfOne()
-        try one.member.lead()
-        let request = RaftMessage(from: MemberID(3), to: MemberID(1), term: .none, body: .preVote(last: .zero))
-        var frame = PeerFrame(cluster: 1, message: request)
-        frame.address = "moved:1"
-        one.receive(.raft(frame))
-        #expect(one.loop.address(of: MemberID(3), one.member.replica) == "moved:1")
-        one.tick()
-        let moves = one.loop.removeActions().compactMap { action in
-            if case .reportMove(let member, let earlier, let address) = action {
-                "\(member) \(earlier.peer) \(address)"
-            } else {
-                nil
-            }
-        }
-        #expect(moves == ["3 c:1 moved:1"])
-        try one.member.write()
-        // The joint membership, and then the final one.
-        for _ in 1...2 {
-            for other: UInt64 in [2, 3] {
-                one.member.receive(from: other, term: 1, .accepted(through: one.member.replica.last.index))
-            }
-            try one.member.write()
-            try one.member.publish()
-        }
-        let members = one.member.replica.members
-        #expect(members.membership == Membership(voters: [MemberID(1), MemberID(2), MemberID(3)]))
-        #expect(members.addresses[MemberID(3)] == .init(name: "c", peer: "moved:1"))
-        one.tick()
-        #expect(one.loop.removeActions().isEmpty)
-    }
-
     @Test func knowsWhoseConnectionHasEnded() throws {
         var one = LoopOfOne()
         try one.member.lead()

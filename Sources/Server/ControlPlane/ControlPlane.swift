@@ -41,7 +41,7 @@ package struct ControlPlane {
         var directory = try DataDirectory(settings)
         let pki = settings.dataDirectory + "/pki"
         let newMember = NewMember(plan: settings.cluster, directory: pki)
-        try await newMember.fetchSecrets()
+        try await newMember.fetchSecrets(settings)
         try directory.checkKeyFiles()
         let (settings, identity) = try establishTrust(settings, directory: pki, time)
         let tokenKeys = try TokenKeys(settings, identity, directory: pki)

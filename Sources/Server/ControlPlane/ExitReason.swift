@@ -58,8 +58,8 @@ package struct ExitReason: Error {
         case .removed:
             (
                 64,
-                "--data-dir: it is of a member that was removed from its cluster. Join again with an empty "
-                    + "directory and the flags that martlet store member add NAME prints. Or, if all others are "
+                "--data-dir: it is of a member that was removed from its cluster, or a copy that was refused. "
+                    + "Join again with an empty directory and the flags that martlet store member add NAME prints. Or, if all others are "
                     + "lost, continue with this directory: martlet store recover --data-dir DIR"
             )
         case .locked(let directory):

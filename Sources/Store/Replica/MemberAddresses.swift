@@ -17,26 +17,19 @@ package struct MemberAddresses: Sendable {
     private var introduced: [MemberID: Introduction] = [:]
     private let contacts: [MemberID: ClusterMembers.Address]
     /// Addresses by name, from the settings of this start.
-    private let configured: [String: String]
-    /// How long no leader was known.
-    private var ticksWithoutLeader = 0
+    let configured: [String: String]
 
     private static let introducedMax = 64
-    /// For so many ticks without a leader, members are looked for at one of their addresses. Several campaigns, and
-    /// the time for a connection, are in it.
-    private static let ticksForAddress = 64
 
     /// - Parameters:
     ///   - initialMembers: The members that this one knew when it started.
-    ///   - configured: Addresses by name, from the settings of this start. They are tried if no leader is found: all
-    ///     members may have moved.
+    ///   - configured: Addresses by name, from the settings of this start. All members may have moved.
     package init(initialMembers: ClusterMembers, configured: [String: String] = [:]) {
         (contacts, self.configured) = (initialMembers.addresses, configured)
     }
 
     /// One tick of the clock. Addresses that the log has changed since they were introduced are outdated.
-    package mutating func tick(_ members: ClusterMembers, hasLeader: Bool) {
-        ticksWithoutLeader = hasLeader ? 0 : ticksWithoutLeader + 1
+    package mutating func tick(_ members: ClusterMembers) {
         guard !introduced.isEmpty else { return }
         introduced = introduced.filter { member, introduction in
             members.addresses[member].map { $0.peer == introduction.logged } ?? true
@@ -68,8 +61,6 @@ package struct MemberAddresses: Sendable {
             return introduced[member]?.address ?? contacts[member]?.peer
         }
         guard let address = members.address(toReach: member) else { return nil }
-        let isSearching = ticksWithoutLeader / Self.ticksForAddress % 2 == 1
-        if isSearching, let configured = configured[logged.name] { return configured }
         if let introduction = introduced[member], introduction.logged == logged.peer { return introduction.address }
         // Another member has moved to where this one was. A removed one does not count: this one replaces it there.
         let isTaken = introduced.contains { other, introduction in
@@ -78,6 +69,14 @@ package struct MemberAddresses: Sendable {
                 && introduction.logged == loggedOther
         }
         return isTaken ? nil : address
+    }
+
+    /// Every address at which a member may be, sorted.
+    package func all(in members: ClusterMembers) -> [String] {
+        var all = Set(configured.values)
+        all.formUnion(members.addresses.values.map(\.peer))
+        all.formUnion(introduced.values.map(\.address))
+        return all.subtracting([""]).sorted()
     }
 
     /// The members that have moved, with addresses that the log can have: no other member is at one of them.

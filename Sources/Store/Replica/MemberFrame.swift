@@ -15,6 +15,8 @@ package enum MemberFrame: Sendable, Equatable {
     /// Asks the leader for what an operator wants.
     case membershipRequest(Envelope, number: UInt64, MembershipRequest)
     case membershipResponse(Envelope, number: UInt64, MembershipResponse)
+    /// About a member at another address than the log says. A request is addressed to any member.
+    case move(Envelope, MoveMessage)
 
     package struct Envelope: Sendable, Equatable {
         package var cluster: UInt64
@@ -33,7 +35,7 @@ package enum MemberFrame: Sendable, Equatable {
         case .proposal(let envelope, _, _), .answer(let envelope, _, _),
             .snapshot(let envelope, _), .rejoin(let envelope, _),
             .bootstrap(let envelope, _), .membershipRequest(let envelope, _, _),
-            .membershipResponse(let envelope, _, _):
+            .membershipResponse(let envelope, _, _), .move(let envelope, _):
             envelope
         }
     }
@@ -43,6 +45,7 @@ package enum MemberFrame: Sendable, Equatable {
         var fields = PeerFields(cluster: envelope.cluster, from: envelope.from.number, to: envelope.to.number)
         switch self {
         case .raft: break
+        case .move(_, let message): message.write(to: &fields)
         case .proposal(_, let number, let body):
             fields.kind = PeerKind.proposal.rawValue
             (fields.context, fields.body) = (number, body)
@@ -90,6 +93,7 @@ package enum MemberFrame: Sendable, Equatable {
             self = .membershipRequest(envelope, number: fields.context, try MembershipRequest(fields.body))
         case .membershipResponse:
             self = .membershipResponse(envelope, number: fields.context, try MembershipResponse(fields.body))
+        case .move: self = .move(envelope, try MoveMessage(fields))
         case nil: throw PeerFrameError(offset: 0, unknownKind: fields.kind)
         default:
             guard let frame = try PeerFrame(fields) else { throw PeerFrameError(offset: 0) }

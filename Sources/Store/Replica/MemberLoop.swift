@@ -18,6 +18,8 @@ package struct MemberLoop: Sendable {
         case restart(RestartReason)
         /// The cluster has removed this member: stop for good.
         case stop
+        /// Another copy of this data directory has the member's ID: stop for good.
+        case stopAsCopy
         /// Stop with this error.
         case fail(StoreError)
         /// The disk was full, and may have space again: try to make the next segment.
@@ -52,7 +54,7 @@ package struct MemberLoop: Sendable {
 
     /// What follows once the identity file is on disk.
     enum AfterWrite: Sendable {
-        case participate, requestRejoin, nothing, stop
+        case participate, requestRejoin, nothing, stop, stopAsCopy
         case state(to: MemberID, at: String)
         case restart(RestartReason)
     }
@@ -78,7 +80,8 @@ package struct MemberLoop: Sendable {
     var bootstrap: ClusterBootstrap
     var rejoin = RejoinState()
     var receiver: SnapshotReceiver?
-    private var addresses: MemberAddresses
+    var addresses: MemberAddresses
+    var move: PendingMove?
     /// Ticks until the addresses of members that have moved are proposed again.
     private var ticksUntilMoves = 0
     /// Ticks after which a question about a snapshot is asked again.
@@ -114,9 +117,7 @@ package struct MemberLoop: Sendable {
             of: replica.id, in: identity.initialMembers.membership, incarnation: identity.incarnation,
             incarnations: identity.incarnations, hasBegun: identity.log == .begun)
         resumeRejoin(replica)
-        if let me, let logged, me.peer != logged.peer {
-            perform(.reportMove(id, from: logged, to: me.peer))
-        }
+        beginMove(replica)
     }
 
     package mutating func removeActions() -> [Action] {
@@ -129,7 +130,7 @@ package struct MemberLoop: Sendable {
     /// Whether a tick changes nothing here but counters.
     package var isIdle: Bool {
         !isEnding && isParticipating && writing.isEmpty && !rejoin.hasFound && rejoin.request == nil
-            && receiver == nil && !isDiskFull
+            && receiver == nil && !isDiskFull && move == nil
     }
 
     /// Whether a snapshot is being fetched.
@@ -147,6 +148,8 @@ package struct MemberLoop: Sendable {
         _ effects: inout ReplicaEffects
     ) {
         guard isParticipating else { return tickBootstrap(replica) }
+        requestMove(replica)
+        guard !isWaitingForMove else { return }
         tickDisk(hasSpace: hasSpace, isFull: isDiskFull, &replica)
         if hasSpace {
             replica.tick(&core, &effects)
@@ -164,11 +167,13 @@ package struct MemberLoop: Sendable {
     /// settings, say where they are.
     private mutating func tickMoves(_ replica: inout Replica, _ core: inout StoreState, _ effects: inout ReplicaEffects)
     {
-        addresses.tick(replica.members, hasLeader: replica.raft.leader != nil)
+        addresses.tick(replica.members)
         ticksUntilMoves = max(0, ticksUntilMoves - 1)
         guard let me, replica.raft.isLeader, ticksUntilMoves == 0 else { return }
         let known = replica.members.addresses
-        let moved = addresses.moved(in: replica.members, id, at: me.peer)
+        var moved = addresses.moved(in: replica.members, id, at: me.peer)
+        // A member that began alone is in the log without a name or an address.
+        if known[id] == nil, !me.peer.isEmpty, replica.isAlone { moved[id] = me }
         guard !moved.isEmpty else { return }
         // Another change may be in progress, or this member may not know yet what is committed.
         ticksUntilMoves = replica.raft.configuration.electionTicks
@@ -187,6 +192,13 @@ package struct MemberLoop: Sendable {
         identity.log = .removed
         isEnding = true
         writeIdentity(then: .stop)
+    }
+
+    /// The directory is marked, so that a restart cannot take the original's place while that is down.
+    mutating func stopAsCopy() {
+        identity.log = .removed
+        isEnding = true
+        writeIdentity(then: .stopAsCopy)
     }
 
     // MARK: The disk
@@ -252,6 +264,11 @@ package struct MemberLoop: Sendable {
             if case .raft(let frame) = frame { bootstrap.recordContact(of: envelope.from, at: frame.address) }
             return nil
         }
+        if case .move(_, let message) = frame {
+            receive(message, envelope, &replica)
+            return nil
+        }
+        guard !isWaitingForMove else { return nil }
         if rejoin.hasRejoined(by: envelope, replica) {
             restart(.damaged, replica)
             return nil
@@ -268,14 +285,14 @@ package struct MemberLoop: Sendable {
         }
         switch frame {
         case .raft(let frame):
-            if !frame.address.isEmpty { addresses.record(envelope.from, at: frame.address, in: replica.members) }
+            if !frame.address.isEmpty, !acceptAddress(of: frame, replica) { return nil }
             if envelope.from != id { replica.recordDisk(of: envelope.from, isFull: frame.isDiskFull) }
             replica.receive(
                 frame.message, payloads: frame.payloads, checksumMessage: frame.checksumMessage,
                 newestKind: frame.newestKind, &core, &effects)
             handleFindings(replica, &effects)
         case .snapshot(_, let message): receive(message, from: envelope.from, replica)
-        case .rejoin, .bootstrap: break
+        case .rejoin, .bootstrap, .move: break
         case .proposal, .answer, .membershipRequest, .membershipResponse: return frame
         }
         return nil
@@ -345,6 +362,7 @@ package struct MemberLoop: Sendable {
             switch next {
             case .restart(let reason): perform(.restart(reason))
             case .stop: perform(.stop)
+            case .stopAsCopy: perform(.stopAsCopy)
             case _ where isEnding: break
             case .participate: isParticipating = true
             case .requestRejoin: resumeRejoin(replica)

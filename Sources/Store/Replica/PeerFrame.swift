@@ -43,6 +43,7 @@ enum PeerKind: UInt64 {
     case proposal, proposalResponse, snapshot, rejoin
     case bootstrap = 21
     case membershipRequest, membershipResponse
+    case move
 }
 
 /// The fields of a message, in the order of their numbers; `write(to:)` has the encoding.
@@ -294,7 +295,8 @@ extension PeerFields {
         case .snapshotOffer:
             guard let members = ClusterMembers(membership.raw) else { return nil }
             return .snapshotOffer(Snapshot(last: position, membership: members.membership))
-        case .proposal, .proposalResponse, .snapshot, .rejoin, .bootstrap, .membershipRequest, .membershipResponse:
+        case .proposal, .proposalResponse, .snapshot, .rejoin, .bootstrap, .membershipRequest, .membershipResponse,
+            .move:
             return nil
         }
     }

@@ -29,6 +29,7 @@ extension ReplicaProcess {
         case .removeDamagedLogs: removeDamagedLogs()
         case .restart(let reason): end(as: AbandonCause(reason, damage: lastDamage))
         case .stop: (isHalted, out.halt) = (true, .removed)
+        case .stopAsCopy: (isHalted, out.halt) = (true, .broken("it is taken for a copy"))
         case .fail(let error): throw error
         case .retryDisk: break  // See `retryBlocked`.
         case .sendParts(let member):

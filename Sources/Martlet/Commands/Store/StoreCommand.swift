@@ -55,8 +55,9 @@ struct StoreCommand: AsyncParsableCommand {
                             \(["--data-dir DIR --listen ADDRESS:PORT", answer["flags"]].filter { !$0.isEmpty }
                                 .joined(separator: " "))
 
-                    The files in this command must exist on its machine with the same content as here. The member copies
-                    the log first, and becomes a voter when it is up to date.
+                    The files in this command must exist on its machine with the same content as here, except for
+                    serving certificates and for this member's name and addresses in a --config file. The member
+                    copies the log first, and becomes a voter when it has started and is up to date.
                     """)
             }
         }

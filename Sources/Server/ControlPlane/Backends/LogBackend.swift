@@ -41,7 +41,7 @@ struct LogBackend: StorageBackend {
 
     func services(_ settings: Settings, address: APIAddress?, _ time: SystemTime) -> [Service] {
         var services: [Service] = []
-        if isShared { services.append(Service(on: .leader) { await LearnerPromotion(store: store, time: time).run() }) }
+        if isShared { services += LearnerPromotion(store: store, time: time).services }
         if let interval = settings.compactionInterval {
             // A leader may not last for an interval.
             services.append(Service(on: .everyMember) { await compactHistory(every: interval, time) })

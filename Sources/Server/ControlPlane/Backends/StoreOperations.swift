@@ -121,7 +121,7 @@ struct StoreOperations: OperatorPaths {
     }
 
     private func change(_ change: MemberChange) async throws(APIError) {
-        do throws(MemberChangeRefusal) { try await store.change(change) } catch {
+        do throws(MemberChangeRefusal) { try await store.changeInTurn(change) } catch {
             throw .badRequest("\(error)")
         }
     }

@@ -109,6 +109,14 @@ struct ClusterNetwork: Sendable {
                 """)
             kill(getpid(), SIGTERM)
         }
+        options.onCopyRefused = {
+            Logger(label: "store").critical(
+                """
+                --data-dir: another copy of this directory is the member \(me.name), and two copies must not vote. To \
+                add this machine, empty the directory and use the flags that martlet store member add NEW-NAME prints
+                """)
+            ProcessEnd.now(status: 64)
+        }
         options.onDifference = { [store] in
             Logger(label: "store").error("\($0.text(name: store.name(ofMember:)))")
         }
@@ -118,8 +126,8 @@ struct ClusterNetwork: Sendable {
         options.onMove = { move in
             let text =
                 move.isThisMember
-                ? "this member has moved from \(move.from) to \(move.to): the others record that once a majority of the "
-                    + "members is connected"
+                ? "this member has moved from \(move.from) to \(move.to): it waits until the leader has recorded that. "
+                    + "If the others have no quorum, start all members with the new addresses in --initial-cluster"
                 : "member \(move.name) has moved from \(move.from) to \(move.to), which is recorded"
             Logger(label: "store").notice("\(text)")
         }
@@ -136,7 +144,11 @@ struct JoinDetails: Equatable {
     var member: UInt64
     var contacts: [UInt64: ClusterOptions.InitialMember]
 
-    struct Unreadable: Error {}
+    struct Unreadable: Error, CustomStringConvertible {
+        let description =
+            "pki/joined does not say where the other members are: empty the data directory, and join again with a new "
+            + "token (martlet store member add NAME)"
+    }
 
     init(cluster: UInt64, member: UInt64, contacts: [UInt64: ClusterOptions.InitialMember]) {
         (self.cluster, self.member, self.contacts) = (cluster, member, contacts)
@@ -162,30 +174,12 @@ struct JoinDetails: Equatable {
             case ("contact", 4):
                 guard let number = UInt64(words[1]) else { throw Unreadable() }
                 contacts[number] = .init(name: words[2], peerAddress: words[3])
+            // An earlier version that began alone sends no address for itself. Its heartbeats have one.
+            case ("contact", 2): continue
             default: throw Unreadable()
             }
         }
         guard let cluster, let member else { throw Unreadable() }
         (self.cluster, self.member) = (cluster, member)
-    }
-}
-
-/// Promotes learners that have caught up. Runs on the leader.
-struct LearnerPromotion: Sendable {
-    let store: Store
-    let time: SystemTime
-
-    private static let interval = Duration.milliseconds(500)
-
-    func run() async {
-        while true {
-            do { try await time.sleep(for: Self.interval) } catch { return }
-            for learner in store.memberStatus?.members ?? [] where !learner.isVoter {
-                // The store refuses a learner that has not caught up; it is retried later.
-                do throws(MemberChangeRefusal) {
-                    try await store.change(.promote(learner.number))
-                } catch { continue }
-            }
-        }
     }
 }

@@ -32,7 +32,7 @@ struct JoinAuthorizer {
         let name = request.name
         let known = members?.first { $0.name == name }
         if case .new(let cluster) = plan.start, let founder = cluster[name],
-            known != nil || members == nil
+            known != nil || members == nil, token == nil || known?.isVoter != false
         {
             let address = known?.peerAddress ?? founder.address.description
             guard request.address == address else {
@@ -51,7 +51,9 @@ struct JoinAuthorizer {
         guard members != nil else { throw .notNow("the member is starting") }
         guard let known else { return .newLearner }
         guard known.peerAddress == request.address else {
-            throw .never("there is a member \(name) at \(known.peerAddress)")
+            throw .never(
+                "there is a member \(name) at \(known.peerAddress): choose another name, or remove it "
+                    + "(martlet store member remove \(name))")
         }
         // A voter without its disk may have voted in the current term, and could vote again.
         guard !known.isVoter else {
@@ -66,9 +68,8 @@ struct JoinAuthorizer {
     ///
     /// - Returns: Its ``JoinDetails``; empty if it receives only the cluster's secrets.
     func admit(_ request: JoinRequest, by token: IssuedToken?) async throws(JoinRefusal) -> [UInt8] {
-        let status = store.memberStatus
-        let decision = try Self.decide(on: request, by: token, plan: plan, members: status?.members)
-        guard let status, decision != .secrets else { return [] }
+        let decision = try Self.decide(on: request, by: token, plan: plan, members: store.memberStatus?.members)
+        guard decision != .secrets else { return [] }
         let number: UInt64
         if case .learner(let known) = decision {
             number = known
@@ -81,7 +82,11 @@ struct JoinAuthorizer {
                 throw .notNow("\(error)")
             }
         }
-        let contacts = status.members.map {
+        // Another leader could discard the addition, and the new member would wait for ever.
+        guard let status = await store.status(includingCommitted: number) else {
+            throw .notNow("a majority has not confirmed the new member yet")
+        }
+        let contacts = status.members.filter { $0.number != number }.map {
             ($0.number, ClusterOptions.InitialMember(name: $0.name, peerAddress: $0.peerAddress))
         }
         return JoinDetails(

@@ -3,6 +3,8 @@ import Logging
 import Peers
 import PKI
 import Posix
+import Store
+import Transport
 
 /// Starts a member that has no CA: fetches the CA and the keys from another member, unless this member must
 /// create them.
@@ -21,9 +23,40 @@ struct NewMember {
     /// applied them, because a token works only once.
     private var detailsPath: String { directory + "/joined" }
 
-    /// Does nothing if a CA exists, or if this member must create it.
-    func fetchSecrets() async throws {
-        guard !ClusterIdentity.exists(in: directory) else { return }
+    /// Does nothing if this member has been admitted before, or if it must create the CA.
+    func fetchSecrets(_ settings: Settings) async throws {
+        let hasKeys = ClusterIdentity.exists(in: directory)
+        guard case .join = plan.start else {
+            if !hasKeys { try await requestSecrets() }
+            return
+        }
+        let log = settings.dataDirectory + "/log"
+        // Keys that the operator has copied here do not make it a member.
+        let isAdmitted = [detailsPath, log + "/member", log + "/member.copy"].contains { Files.exists($0) }
+        if hasKeys, isAdmitted || plan.token == nil { return }
+        // The request uses up the token and changes the cluster, so local failures come first.
+        try Files.makeDirectory(directory)
+        try Store.prepare(directory: log)
+        try await reserving("--listen", host: settings.host, port: settings.port) {
+            try await reserving("--peer-listen", host: plan.listenHost, port: plan.listenPort) {
+                try await requestSecrets()
+            }
+        }
+    }
+
+    private func reserving(_ flag: String, host: String, port: Int, _ body: () async throws -> Void) async throws {
+        let reservation: PortReservation
+        do throws(ListenError) { reservation = try await PortReservation(host: host, port: port) } catch {
+            throw SettingError(flag, "\(host):\(port) cannot be had: \(error.reason)")
+        }
+        do { try await body() } catch {
+            try await reservation.release()
+            throw error
+        }
+        try await reservation.release()
+    }
+
+    private func requestSecrets() async throws {
         let founder = await reachableFounder()
         guard let joinAddress = founder?.address ?? plan.joinAddress else { return }
         guard let token = plan.token else {
@@ -36,7 +69,9 @@ struct NewMember {
             if let grant = founder?.grant { grant } else { try await requestGrant(joinAddress, token) }
         try Files.makeDirectory(directory)
         try Files.write(grant.details, to: detailsPath)
-        do { try ClusterIdentity.write(grant.secrets, to: directory) } catch let error as PKIError {
+        do { try ClusterIdentity.write(grant.secrets, to: directory) } catch {
+            try removeDetails()
+            guard error is PKIError else { throw error }
             throw JoinError(joinAddress: joinAddress, reason: "it gave what is no CA or key (\(error))")
         }
         Logger(label: "join").notice("\(joinAddress) let this member in as \(plan.name)")
@@ -99,7 +134,9 @@ struct NewMember {
             switch error {
             case .failed(.refused(.unknownToken)), .failed(.refused(.expiredToken)),
                 .failed(.unprovenMember):
-                throw SettingError("--join-token", "does not open \(joinAddress): \(error)")
+                let remedy =
+                    plan.otherFounders.isEmpty ? ". Create a new one: martlet store member add \(plan.name)" : ""
+                throw SettingError("--join-token", "does not open \(joinAddress): \(error)\(remedy)")
             default: throw JoinError(joinAddress: joinAddress, reason: "\(error)")
             }
         }

@@ -30,11 +30,6 @@ final class IncomingPeerConnection: @unchecked Sendable {
 
     private var address: String { channel?.remoteAddress ?? "unknown" }
 
-    /// Name of the authenticated member.
-    var memberName: String? {
-        if case .member(let name) = state { name } else { nil }
-    }
-
     func close() {
         state = .ended
         deciding?.cancel()
@@ -82,7 +77,6 @@ extension IncomingPeerConnection: FrameChannel.Owner {
         case .notMember(let reason): refuse(reason)
         case .member(let name):
             state = .member(name: name)
-            loop.replaceOthers(of: self, named: name)
             loop.report(.accepted(name: name, address: address))
             channel.permitFrames(upTo: loop.limits.frameBytesMax)
             channel.write([])

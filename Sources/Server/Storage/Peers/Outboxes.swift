@@ -24,8 +24,7 @@ final class Outboxes: Sendable {
         var isWoken = false
         var isClosed = false
 
-        /// Each address has one member. If a second number has the same address, it replaces the first: two
-        /// connections to the same member would close each other.
+        /// Each address has one member. If a second number has the same address, it replaces the first.
         mutating func route(_ member: UInt64, to address: String) {
             for (other, outbox) in outboxes where other != member {
                 guard outbox.route.address == address else { continue }

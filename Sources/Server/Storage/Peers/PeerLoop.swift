@@ -106,13 +106,6 @@ final class PeerLoop: @unchecked Sendable {
         incoming.removeValue(forKey: ObjectIdentifier(channel))
     }
 
-    /// Each member has one incoming connection. An older one remains from a crash or a partition.
-    func replaceOthers(of connection: IncomingPeerConnection, named name: String) {
-        for other in Array(incoming.values) where other !== connection && other.memberName == name {
-            other.close()
-        }
-    }
-
     func report(_ notice: PeerNotice) {
         if filter.shouldReport(notice, now: .now) { onNotice(notice) }
     }

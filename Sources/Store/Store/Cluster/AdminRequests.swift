@@ -131,7 +131,8 @@ extension MembershipResponse {
                 caught up
                 """
             case .noVoterLeft: "a cluster needs a voter"
-            case .quorumAtRisk: "too few of the voters to come have been heard of lately"
+            case .quorumAtRisk:
+                "too few of the voters to come have been heard of lately: start or remove unreachable members, and try again"
             case .cannotLead(let id): "\(name(id)) cannot lead: it has to be a voter"
             case .diskFull(let id): "\(name(id)) cannot lead while its disk is full: make space, or name another member"
             }

@@ -46,6 +46,8 @@ public struct ClusterOptions: Sendable {
     /// Called when this member was removed from the cluster. It sends nothing more, and its directory cannot be opened
     /// again. Close the store.
     public var onRemoved: @Sendable () -> Void = {}
+    /// Called when another copy of this directory has the member's ID. The consequences are those of ``onRemoved``.
+    public var onCopyRefused: @Sendable () -> Void = {}
     /// Called at the leader when a member with a damaged log rejoins: its old ID, its new ID, and its name.
     public var onRejoin: @Sendable (UInt64, UInt64, String) -> Void = { _, _, _ in }
     /// Called when a member is at another address than the cluster knows: at that member when it starts, and at the
@@ -191,6 +193,9 @@ public enum MemberChange: Sendable, Equatable {
 /// Why the cluster's members were not changed: one sentence.
 public struct MemberChangeRefusal: Error, Sendable, Equatable, CustomStringConvertible {
     public let description: String
+
+    /// Whether nothing was changed, and the reason may end by itself. Leaders send only the sentence.
+    public var isTemporary: Bool { description.hasSuffix(" try again") }
 
     init(_ text: String) { description = text }
 }

@@ -113,7 +113,7 @@ extension LogAppender {
         case .membershipRequest(_, let number, let request):
             try receive(request, number: number, from: envelope.from)
         case .membershipResponse(_, let number, let answer): cluster?.adminRequests.remove(number)?(answer)
-        case .raft, .snapshot, .rejoin, .bootstrap, nil: break
+        case .raft, .snapshot, .rejoin, .bootstrap, .move, nil: break
         }
     }
 

@@ -36,6 +36,7 @@ extension LogAppender {
         case .removeDamagedLogs: try DamagedLog(directory: directory, disk: disk).removeEarlier()
         case .restart: cluster?.options.onMemberIDAbandoned()
         case .stop: cluster?.options.onRemoved()
+        case .stopAsCopy: cluster?.options.onCopyRefused()
         case .fail(let error): throw error
         case .retryDisk: maintenance.prepareNext()
         case .sendParts(let member):
