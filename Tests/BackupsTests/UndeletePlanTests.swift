@@ -13,10 +13,11 @@ struct UndeletePlanTests {
         for line in script.dropLast() {
             let key = try #require(EntryKey(Array((EntryKey.prefix + line.name).utf8)))
             var outline = outline(of: line, named: key.name)
-            objects[key] = EntryState(saved: outline)
+            objects[key] = EntryState(saved: line.verb == "unreadable" ? nil : outline)
+            if line.verb == "unreadable" { objects[key]?.problem = "its key is missing" }
             if line.verb == "replaced" { outline.uid = "another" }
             outline.isTerminating = line.verb == "terminating"
-            if line.verb != "deleted" { live[key] = outline }
+            if line.verb != "deleted", line.verb != "unreadable" { live[key] = outline }
         }
         let command = try #require(script.last)
         let selection = try UndeleteSelection(

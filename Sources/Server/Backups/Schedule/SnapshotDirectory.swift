@@ -49,7 +49,8 @@ final class SnapshotDirectory: Sendable {
         } catch {
             logger.warning("\(catalogPath) cannot be read, so delete the earlier snapshots yourself: \(error)")
         }
-        return Files.exists(partialPath)
+        // Only one start is delayed by it. The next snapshot reports a file that cannot be removed.
+        return unsafe unlink(partialPath) == 0
     }
 
     private func isPresent(_ entry: SnapshotCatalog.Entry) -> Bool {

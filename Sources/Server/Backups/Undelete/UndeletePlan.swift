@@ -50,9 +50,16 @@ struct UndeletePlan: Sendable {
 
     /// The objects whose current state the plan depends on.
     var related: Set<EntryKey> {
-        let selected = pending.union(pending.flatMap(requirements))
+        let selected = pending.union(pending.flatMap(requirements) + possibleDependents)
         return selected.union(
             selected.flatMap { $0.containers + owners(of: $0) + (account(of: $0).map { [$0] } ?? []) })
+    }
+
+    /// Objects beside the selected ones that cannot be read, so that their owners are not known.
+    private var possibleDependents: [EntryKey] {
+        let namespaces = Set(pending.map(\.namespace))
+        return objects.filter { $1.problem != nil && namespaces.contains($0.namespace) && !pending.contains($0) }.map(
+            \.key)
     }
 
     /// What comes back with an object if it is missing. A namespace comes back only for a named object.
@@ -67,8 +74,12 @@ struct UndeletePlan: Sendable {
     /// - Parameter live: The current state of those ``related`` objects that exist.
     mutating func begin(live: [EntryKey: ObjectOutline]) {
         for (key, outline) in live { objects[key, default: EntryState()].live = outline }
+        let unreadable = possibleDependents
         let wanted = pending.filter { live[$0] == nil && objects[$0]?.saved?.exclusion == nil }
         pending.formUnion(wanted.flatMap(requirements).filter { live[$0] == nil && objects[$0] != nil })
+        for key in unreadable where live[key] == nil && !pending.contains(key) {
+            record(UndeleteOutcome(.skipped, "it may be a dependent, but \(objects[key]?.problem ?? "")"), for: key)
+        }
         for key in pending { if let outcome = ownObstacle(of: key) { record(outcome, for: key) } }
         settle()
     }
@@ -151,7 +162,18 @@ struct UndeletePlan: Sendable {
         if let account = account(of: key), isOriginal(account) {
             return UndeleteOutcome(.skipped, "its deletion has revoked this token: create a Secret with another name")
         }
-        return ownerObstacle(of: key) ?? volumeObstacle(of: key)
+        return ownerObstacle(of: key) ?? volumeObstacle(of: key) ?? claimObstacle(of: key)
+    }
+
+    /// A StatefulSet would create an empty claim with the name of one that has failed: `TEMPLATE-SET-ORDINAL`.
+    private func claimObstacle(of key: EntryKey) -> UndeleteOutcome? {
+        guard key.collection == "apps/statefulsets" else { return nil }
+        let failed = outcomes.filter { claim, outcome in
+            outcome.result == .failed && claim.collection == "core/persistentvolumeclaims"
+                && claim.namespace == key.namespace
+                && claim.name[..<(claim.name.lastIndex(of: "-") ?? claim.name.startIndex)].hasSuffix("-" + key.name)
+        }
+        return failed.keys.min().map(missing)
     }
 
     private func missing(_ needed: EntryKey) -> UndeleteOutcome {
