@@ -11,7 +11,7 @@ struct MutationTests {
         "\\u0000", "\\ud800", "\u{feff}", "\u{2028}", "\0", "? ", "|", "!!binary ", "99999999999999999999",
     ]
 
-    @Test("keep their invariants", arguments: [Target.skeleton, .metrics, .manifest, .repository, .dump])
+    @Test("keep their invariants", arguments: [Target.skeleton, .metrics, .manifest, .repository, .dump, .undelete])
     func mutations(_ target: Target) throws {
         let directory = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .appendingPathComponent("Fuzzing/Seeds/\(target.rawValue)")
