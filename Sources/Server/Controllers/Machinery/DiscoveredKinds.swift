@@ -23,8 +23,9 @@ struct DiscoveredKinds: Sendable {
     ) async throws(APIError) -> DiscoveredKinds {
         var served: [String] = []
         do throws(APIError) { served = try await client.apiVersions() } catch  where error.isNotFound {}
+        let versions = Set(served)
         let builtIn: Set<String> = Set(
-            Schema.resourceTypes.filter { served.contains($0.apiVersion) }.map(\.resourceName))
+            Schema.resourceTypes.filter { versions.contains($0.apiVersion) }.map(\.resourceName))
         var found = DiscoveredKinds()
         for apiVersion in served where !Self.builtInVersions.contains(apiVersion) {
             let parts: [String] = apiVersion.split(separator: "/").map(String.init)

@@ -93,8 +93,11 @@ public final class ServedKinds: Sendable {
 
     /// Asks the server for its kinds now.
     func discover() async throws(APIError) -> DiscoveredKinds {
+        var defined: [String: Set<String>] = [:]
         let found = try await state.withLock { $0.discovered }.updated(by: client) { group, version in
-            definitions.all(in: group).contains { $0.spec.versions.contains { $0.name == version } }
+            let versions = defined[group] ?? Set(definitions.all(in: group).flatMap { $0.spec.versions.map(\.name) })
+            defined[group] = versions
+            return versions.contains(version)
         }
         state.withLock { state in
             for name in Set(state.discovered.types.keys).union(found.types.keys) where definitions[name] == nil {
