@@ -211,6 +211,8 @@ def proxy_that_sends_goaway(etcd):
 def test_no_write_fails_because_of_goaway(tmp_path, etcd):
     etcd = etcd()
     watches = 'grpc_server_started_total{grpc_method="Watch"'
+    # On a busy machine, the proxy is too slow for the concurrent writes of a first start.
+    assert ControlPlane(tmp_path, "--etcd-servers", etcd.urls, *API_ONLY).start().stop() == 0
     with proxy_that_sends_goaway(etcd) as url:
         plane = ControlPlane(tmp_path, "--etcd-servers", url, *API_ONLY).start()
         last, number = etcd.metric(watches) + 3, 0

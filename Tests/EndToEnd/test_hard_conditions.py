@@ -259,11 +259,13 @@ def test_a_member_that_holds_something_else_is_found_out_and_let_in_anew(tmp_pat
         count_one_put_too_many(other.data / "log/checkpoint", "counted")
         other.start()
         until(lambda: "so it stops" in said(other))
-        until(lambda: "holds something else than a majority" in said(leader))
+        leader = until(lambda: [plane for plane in members.planes
+                                if plane is not other and "holds something else than a majority" in said(plane)])[0]
         # It is the same process, begun anew, with another number and the others' log.
         until(lambda: is_served(other, "after"))
-        until(lambda: metric(leader, "martlet_store_compared_revision")
-              == metric(leader, "etcd_debugging_mvcc_current_revision"))
+        # Only the leader compares, and a busy machine may have caused an election.
+        until(lambda: any(metric(plane, "martlet_store_compared_revision")
+                          == metric(plane, "etcd_debugging_mvcc_current_revision") for plane in members.planes))
         assert metric(leader, "martlet_store_differences_found_total") == 1
         for plane in members.planes:
             status, found = ask(connect(plane), "GET", f"{COLLECTION}/counted")

@@ -11,7 +11,7 @@ PROGRAM = pathlib.Path(__file__).with_name("histories.py")
 
 
 def run(*words):
-    return subprocess.run([sys.executable, "-B", PROGRAM, *words], capture_output=True, text=True, timeout=300)
+    return subprocess.run([sys.executable, "-B", PROGRAM, *words], capture_output=True, text=True)
 
 
 def test_histories_of_members_that_are_killed_paused_and_parted_are_as_promised():

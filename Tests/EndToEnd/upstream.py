@@ -20,8 +20,12 @@ from test_encryption import write
 
 KUBERNETES = pathlib.Path(os.environ.get("MARTLET_KUBERNETES") or CLIENTS / "kubernetes/bin")
 SERVER, CONTROLLERS, SCHEDULER = COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
-#: Shortens the takeover from a component that does not release its Lease.
-LEASE_FLAGS = ["--leader-elect-lease-duration=8s", "--leader-elect-renew-deadline=6s", "--leader-elect-retry-period=1s"]
+#: A busy machine must not make a component lose its Lease.
+LEASE_FLAGS = [
+    "--leader-elect-lease-duration=60s",
+    "--leader-elect-renew-deadline=50s",
+    "--leader-elect-retry-period=1s",
+]
 
 needs_kubernetes = pytest.mark.skipif(
     not (KUBERNETES / SERVER).exists(),
@@ -89,7 +93,18 @@ class MixedCluster(Machine):
         if name != SERVER and old:
             before = self.holder(name)
             old.stop()
-            self.until(lambda: self.holder(name) != before)
+            self.until(lambda: self.is_taken_over(name, before))
+
+    def is_taken_over(self, name, holder):
+        """Shortens the Lease of a killed holder, so that it expires soon."""
+        path = f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{name}"
+        lease = self.get(path)
+        if lease["spec"]["holderIdentity"] != holder:
+            return True
+        if lease["spec"]["leaseDurationSeconds"] > 2:
+            lease["spec"]["leaseDurationSeconds"] = 2
+            assert self.request("PUT", path, lease)[0] in (200, 409)
+        return False
 
     def is_ready(self):
         try:
