@@ -17,6 +17,8 @@ extension RESTClient {
                     let seconds = response.retryAfterSeconds ?? (isRead && response.status == 429 ? 1 : nil),
                     .seconds(seconds) <= request.timeout
                 else { return response }
+                // Reading the body keeps the connection. If that fails, the next request opens another one.
+                _ = try? await response.bytes(upTo: 4096)
                 pause = .seconds(max(0, seconds))
             } catch {
                 guard isRead, error.code == 0, let seconds = error.details?.retryAfterSeconds else { throw error }
