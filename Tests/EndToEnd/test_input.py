@@ -147,6 +147,7 @@ DAMAGED = {
     "the file ends in the middle of a list": json.dumps(listed(NODE, pod("a")))[:-20],
     "the tar archive is damaged or cut off": ARCHIVE[:1024],
     "the gzip stream is damaged or cut off": gzip.compress(ARCHIVE)[:-4],
+    "save it as UTF-8": tar({"a.yaml": yaml.dump(NODE).encode("utf-16-le")}),
     "is a zip archive": b"PK\3\4",
     "holds no object": OTHERS["version.json"],
 }
@@ -226,6 +227,7 @@ def test_a_kustomization_is_rendered_or_rejected(tmp_path, plane):
     save(tmp_path / "app", {"kustomization.yaml": "namePrefix: blue-\nresources: [a.yaml]\n", "a.yaml": yaml.dump(PAUSED)})
     submit = ["martlet-wire", "submit", "--apply", "--kubeconfig", plane.kubeconfig, "-f"]
     assert b"app is a kustomization" in run(*submit, tmp_path, status=65).stderr
+    assert b"unpack it first" in run(*submit, "-", input=tar({"app/kustomization.yaml": ""}), status=65).stderr
     assert b"on the PATH" in run(*submit, tmp_path / "app", env={"PATH": str(tmp_path)}, status=66).stderr
     run(*submit, tmp_path / "app", env={"PATH": str(KUBECTLS["new"].parent)})
     assert plane.get("/apis/apps/v1/namespaces/default/deployments/blue-web")["spec"]["paused"]

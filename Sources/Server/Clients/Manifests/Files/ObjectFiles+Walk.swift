@@ -68,7 +68,7 @@ extension ObjectFiles {
                 let target = Files.resolved(path)
                 let isParent = target == "/" || "\(real)/".hasPrefix("\(target)/")
                 if isParent { skipped.add(.linkToParent) } else { walk.links.append(path) }
-            } else if type != S_IFREG, !Files.isFile(path) {
+            } else if let type, type != S_IFREG, !Files.isFile(path) {
                 skipped.add(type == S_IFLNK ? .brokenLink : .foreign)
             } else if let reason = reasonToSkip(fileNamed: name) {
                 skipped.add(reason)

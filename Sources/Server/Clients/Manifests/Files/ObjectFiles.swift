@@ -69,6 +69,13 @@ package struct ObjectFiles {
             guard file.isNamed else { return skipped.add(.foreign) }
             throw InputError("\(file.name) \(format.problem)")
         }
+        // UTF-16 without a byte-order mark and UTF-32 have a zero beside each letter.
+        if start.prefix(4).contains(0), case let text = Documents.utf8(try source.peek(4096)),
+            case let letters = text.filter({ $0 != 0 }), letters.count < text.count * 2 / 3,
+            letters.has("apiVersion", in: letters.indices), !text.has("apiVersion", in: text.indices)
+        {
+            throw InputError("\(file.name) has an unsupported encoding: save it as UTF-8")
+        }
         guard try file.isNamed || ManifestReader.mayHaveObjects(head: source.peek(Self.headBytes)),
             try body(file, source.rest(upTo: bytesMax))
         else { return skipped.add(.foreign) }
@@ -79,6 +86,11 @@ package struct ObjectFiles {
         var readCount: Int = 0
         while let (path, member) = try archive.next() {
             let isHidden = path.hasPrefix(".") || path.contains("/.")
+            // Templates and patches look like objects.
+            let sources = ["/Chart.yaml", "/kustomization.yaml", "/kustomization.yml", "/Kustomization"]
+            if purpose != .dump, !isHidden, sources.contains(where: member.name.hasSuffix) {
+                throw InputError("\(member.name) cannot be rendered in an archive: unpack it first")
+            }
             if let reason = isHidden ? .hidden : reasonToSkip(fileNamed: path) {
                 skipped.add(reason)
                 continue
