@@ -15,7 +15,7 @@ from conftest import KUBECTLS
 from plane import BIN
 
 NODE = {
-    "apiVersion": "v1", "kind": "Node", "metadata": {"name": "n"},
+    "apiVersion": "v1", "kind": "Node", "metadata": {"name": "n1"},
     "status": {"allocatable": {"cpu": "8", "pods": "110"}, "conditions": [{"type": "Ready", "status": "True"}]},
 }
 OTHERS = {
@@ -32,7 +32,7 @@ def run(*words, status=0, **options):
 
 
 def pod(name):
-    spec = {"containers": [{"name": "c", "image": "i", "ports": [{"containerPort": 8080}]}], "nodeName": "n"}
+    spec = {"containers": [{"name": "c", "image": "i", "ports": [{"containerPort": 8080}]}], "nodeName": "n1"}
     return {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": "default"}, "spec": spec}
 
 
