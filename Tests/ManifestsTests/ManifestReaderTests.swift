@@ -30,7 +30,7 @@ struct ManifestReaderTests {
     @Test(arguments: [
         "knid: Pod\napiVersion: v1\nmetadata: {}", "Kind: Pod\napiVersion: v1", "kind: Boat\nmetadata: {name: a}",
         "kind: Pod\nspec: {}", "apiversion: v1\nKind: Pod\nmetadata: {}", #"{"apiVersion": "v1" "kind": "Pod"}"#,
-        "apiVersion: v1: a\nkind: Pod",
+        "apiVersion: v1: a\nkind: Pod", "```json\n{\"apiVersion\": \"v1\", \"kind\": \"Pod\"}",
     ])
     func isNotSkippedForAMistake(_ text: String) { #expect(read(text) == ["1 problem"]) }
 
@@ -38,6 +38,7 @@ struct ManifestReaderTests {
     private static let list = "apiVersion: v1\nitems:\n- \(pod)\nkind: List\n"
 
     static let places: [(String, [String])] = [
+        ("apiVersion: v1\nkind: Pod\nstatus:\n  podIP: ***HIDDEN***:80\n", ["1 Pod"]),
         ("a: b\n---\n\(pod)", ["1 problem", "3 Pod"]),
         ("\(list)Warning: old\n\(list)", ["3 Pod", "8 Pod duplicate"]),
         ("# Pods\n[\n\(pod),\n\n\(pod)]", ["3 Pod", "5 Pod"]),

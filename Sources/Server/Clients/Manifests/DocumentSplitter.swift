@@ -78,19 +78,20 @@ struct DocumentSplitter: Sequence, IteratorProtocol {
     /// Reads the lines from ``position`` up to a separator, or up to the next output of kubectl that was appended.
     private func yamlDocument(from start: Int, firstByte: Int) -> Document {
         var block = Block(indent: firstByte - position)
-        let isFlow = bytes[firstByte] == UInt8(ascii: "{") || bytes[firstByte] == UInt8(ascii: "[")
+        // Also JSON after a comment or a Markdown fence, which is an error to report and not a file to skip.
+        let isFlow = "{[/`".utf8.contains(bytes[firstByte])
         var line = position
         while line < bytes.count {
             let end = bytes.endOfLine(from: line)
             let first = bytes.skippingSpace(line..<end)
             if first < end, bytes[first] != UInt8(ascii: "#") {
-                let key = first - line <= block.indent ? TopKeys(at: first, in: bytes) : []
-                if first == line, line > position {
+                let isEntry = bytes[first] == UInt8(ascii: "-") && (first + 1 == end || bytes[first + 1].isSpace)
+                let key = !isEntry && first - line <= block.indent ? TopKeys(at: first, in: bytes) : []
+                if first == line, line > position, !isEntry {
                     let mayEnd = !isFlow && (splitsObjects || block.keys.isSuperset(of: [.items, .kind]))
                     if bytes.has("---", at: line) { break }
                     if mayEnd, !block.keys.isDisjoint(with: key) || endOfRemark(at: line) != nil { break }
                 }
-                let isEntry = bytes[first] == UInt8(ascii: "-") && (first + 1 == end || bytes[first + 1].isSpace)
                 block.add(line: line, indent: first - line, key: key, isEntry: isEntry, of: bytes)
             }
             line = end

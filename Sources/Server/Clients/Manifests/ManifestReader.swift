@@ -32,6 +32,9 @@ package struct ManifestReader {
         case dump
     }
 
+    /// A file that begins with so many other documents is data, such as JSON Lines.
+    private static let leadingForeignMax: Int = 1000
+
     let file: String
     let purpose: Purpose
     /// What was read since the caller last got entries.
@@ -67,6 +70,7 @@ package struct ManifestReader {
             for entry in entries {
                 if held != nil, case .failure(let problem) = entry, case .foreign = problem.cause {
                     held?.append(entry)
+                    if held?.count == leadingForeignMax { return false }
                     continue
                 }
                 for earlier in held.take() ?? [] { try body(earlier) }

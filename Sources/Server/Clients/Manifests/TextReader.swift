@@ -16,6 +16,7 @@ struct TextReader {
 
     /// Of a document that must be parsed as a whole, such as a list whose items share anchors.
     private static let documentBytesMax: Int = 16 << 20
+    private static let redacted: StaticString = "***HIDDEN***"
     private static let cutOff: String = "the file ends in the middle of a list, so it is incomplete"
 
     private let text: [UInt8]
@@ -113,7 +114,23 @@ struct TextReader {
     private func parse(_ bytes: [UInt8], firstLine: Int) -> [Parsed] {
         var results: [Parsed] = []
         Documents.forEachOutlined(in: bytes, linesBefore: firstLine - 1) { results.append($0) }
+        guard case .failure? = results.last, bytes.has(Self.redacted, in: bytes.indices) else { return results }
+        results = []
+        Documents.forEachOutlined(in: Self.quotingRedacted(bytes), linesBefore: firstLine - 1) { results.append($0) }
         return results
+    }
+
+    /// Troubleshoot redacts text without regard to YAML, in which a value that begins with a star is an alias.
+    private static func quotingRedacted(_ yaml: [UInt8]) -> [UInt8] {
+        let quote = UInt8(ascii: "'")
+        let lines: [[UInt8]] = yaml.split(separator: 0x0a, omittingEmptySubsequences: false).map { slice in
+            let line = Array(slice)
+            guard let start = line.offset(of: redacted, in: line.indices), !line.contains(quote),
+                line.has(": ", at: start - 2) || line.has("- ", at: start - 2)
+            else { return line }
+            return Array([line[..<start], line[start...].prefix { $0 != 0x0d }, []].joined(separator: [quote]))
+        }
+        return Array(lines.joined(separator: [0x0a]))
     }
 
     private mutating func fail(_ failure: Documents.Failure) {
