@@ -63,7 +63,8 @@ private func rules(_ verdicts: [Verdict]) -> [Rule] { verdicts.flatMap(\.finding
             #expect(rules(try await validator.check(boat + namespace)) == [.wrongType])
         }
         try validator.define(definition("integer")[0].get())
-        #expect(rules(try await validator.check(boat)) == [])
+        // More units than one store takes.
+        for _ in 0..<130 { #expect(rules(try await validator.check(boat + namespace)) == []) }
         try validator.close()
     }
 

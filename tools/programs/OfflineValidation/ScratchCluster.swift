@@ -48,8 +48,9 @@ final class ScratchCluster {
         var admission = AdmissionSettings()
         admission.disabledPlugins = Self.disabledPlugins
         admission.podSecurity.latestMinor = settings.target.version.minor
+        let (store, name) = try shared.nextCluster()
         registry = try Registry(
-            store: shared.store, cluster: shared.newClusterName(), environment: environment, serviceRange: services,
+            store: store, cluster: name, environment: environment, serviceRange: services,
             nodePorts: settings.nodePorts,
             authorizer: Authorizer(), tokens: TokenRequests(issuer: "offline", audiences: []) { _ in "" },
             admission: admission)
