@@ -46,6 +46,7 @@ objects:
 - {apiVersion: admissionregistration.k8s.io/v1beta1, kind: MutatingAdmissionPolicyBinding, spec: {policyName: a}}
 - {apiVersion: storage.k8s.io/v1, kind: CSIDriver, spec: {tokenRequests: [{audience: a}], serviceAccountTokenInSecrets: true}}
 - {apiVersion: storage.k8s.io/v1, kind: CSIDriver, spec: {nodeAllocatableUpdatePeriodSeconds: 60}}
+- {apiVersion: storage.k8s.io/v1, kind: CSIDriver, spec: {nodeAllocatableUpdatePeriodSeconds: 1m}}
 - {apiVersion: storage.k8s.io/v1, kind: VolumeAttributesClass, driverName: a, parameters: {a: b}}
 - {apiVersion: resource.k8s.io/v1, kind: DeviceClass}
 - {apiVersion: resource.k8s.io/v1, kind: DeviceClass, spec: {extendedResourceName: example.com/a}}

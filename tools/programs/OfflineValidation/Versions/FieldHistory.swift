@@ -18,6 +18,15 @@ struct FieldHistory: Sendable {
         self.gate = gate
     }
 
+    /// False if the server's schema lacks the field.
+    func hasDecodingProblem(_ value: Value) -> Bool {
+        guard type.path(to: name) != nil else { return false }
+        var alone = ValueMap()
+        alone[name] = value
+        let (fields, issues) = MalformedField.all(in: Value.map(alone).json, as: type)
+        return !fields.isEmpty || !issues.isEmpty
+    }
+
     /// The histories of each type's own fields. A type that only contains such types has an empty list.
     static let byType: [MessageType: [FieldHistory]] = {
         var table = Dictionary(grouping: all, by: \.type)

@@ -82,7 +82,7 @@ package struct Target: Sendable {
         guard history.since <= version.minor else {
             return "the feature gate \(gate) needs Kubernetes v1.\(history.since)"
         }
-        return "if the cluster has that setting, add --feature-gates \(gate)=\(!isOn(gate))"
+        return "if the cluster sets this gate, pass --feature-gates \(gate)=\(!isOn(gate))"
     }
 
     /// The built-in kinds that the target serves, as Helm names them: `apps/v1/Deployment`.

@@ -163,6 +163,8 @@ struct VersionedManifest {
             }
         } else if let gate = history.gate, !target.isOn(gate) {
             if value != .null, value != .list([]), let finding = dropped(path, gate) { findings.append(finding) }
+            // The target decodes a field before it drops it.
+            return history.hasDecodingProblem(value)
         } else if history.type.path(to: history.name) != nil {
             return true
         } else if !path.hasPrefix("status.") {
