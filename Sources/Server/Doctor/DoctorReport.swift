@@ -27,7 +27,12 @@ package struct DoctorReport: Sendable {
             ("webhooks", cluster.webhookFindings),
         ]
         var findings = cluster.accessFindings.merged.map { (check: "access", finding: $0) }
-        for (check, results) in checks {
+        let unread = cluster.members.filter { $0.metrics == nil }.map(\.name)
+        for (check, all) in checks {
+            var results = all
+            if !unread.isEmpty, results.first?.status == .ok, !["members", "versions", "settings"].contains(check) {
+                results[0] = Finding(.ok, "\(results[0].message) (without \(unread.joined(separator: ", ")))")
+            }
             findings += (results.isEmpty ? [Finding(.unknown, "not checked")] : results.merged).map { (check, $0) }
         }
         self.findings = findings
@@ -35,7 +40,7 @@ package struct DoctorReport: Sendable {
     }
 
     private static func state(of member: MemberObservation) -> String {
-        if member.silence != nil { return "unreachable" }
+        if member.silence != nil { return member.listed.isHeard == true ? "not checked" : "unreachable" }
         if member.isolation != nil { return "cut off" }
         return member.failedChecks.map { $0.isEmpty ? "ready" : "not ready" } ?? "unknown"
     }

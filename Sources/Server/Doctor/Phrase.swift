@@ -20,6 +20,7 @@ package enum Phrase {
     }
 
     static func build(_ version: String, commit: String) -> String {
-        commit.isEmpty ? version : "\(version) (\(commit))"
+        // A suffix after the hash marks modified sources.
+        commit.isEmpty ? version : "\(version) (\(commit.prefix(8))\(commit.dropFirst(40)))"
     }
 }

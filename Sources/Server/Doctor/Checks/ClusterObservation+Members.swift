@@ -27,7 +27,7 @@ extension ClusterObservation {
     var memberFindings: [Finding] {
         let ready = members.count { $0.failedChecks?.isEmpty == true }
         let findings = quorumFindings + members.flatMap { presence(of: $0) + readiness(of: $0) }
-        return findings.orOK(ready == 0 ? nil : "\(ready) of \(members.count) ready")
+        return findings.orOK(ready == 0 ? nil : "\(ready) \(ready == members.count ? "ready" : "known to be ready")")
     }
 
     private var hasQuorum: Bool { members.contains(where: \.confirmsReads) }
@@ -57,7 +57,7 @@ extension ClusterObservation {
             return [Finding(.note, at: member.name, "a learner, which votes when it has caught up")]
         }
         guard members.count > 1 else {
-            var remedy = "Start the server, or use the kubeconfig of another member."
+            var remedy = "Start the server, or use another member's kubeconfig. A starting member waits for quorum."
             if case .untrusted = member.failures.first {
                 remedy =
                     "Check the certificates and the clocks, and compare the kubeconfig with the server's admin.kubeconfig."
