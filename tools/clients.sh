@@ -2,8 +2,8 @@
 # Fetches the real clients that Tests/EndToEnd uses. Sourced after tools/dependencies.sh; `here` is the checkout.
 
 clients=${here:?is the checkout}/.build/clients
-# The version of Kubernetes' components and of the newer kubectl. The Debian releases fix the versions of etcd and of
-# kubectl 1.20, and the requirements file those of the Python packages.
+# The version of Kubernetes' components and of the newer kubectl. The Debian releases fix the versions of etcd, promtool
+# and kubectl 1.20, and the requirements file those of the Python packages.
 kubernetes_version=1.34.3
 helm_version=4.2.0
 kustomize_version=5.8.1
@@ -68,6 +68,7 @@ fetch_clients() {
     fetch_kubernetes || missing_client "Kubernetes (put micromamba on the PATH, or set MARTLET_KUBERNETES)"
     fetch_new_kubectl || missing_client "a newer kubectl"
     fetch_renderers || missing_client "Helm or kustomize (put micromamba on the PATH)"
+    fetch_program bookworm prometheus "$clients/promtool" promtool || missing_client promtool
     for suite in bookworm:3.4 trixie:3.5; do
         for program in server:etcd client:etcdctl; do
             fetch_program "${suite%:*}" "etcd-${program%:*}" "$clients/etcd-${suite#*:}" "${program#*:}" \

@@ -1,0 +1,69 @@
+"""The alert rules of examples/monitoring, checked with promtool and against a server's metrics."""
+
+import re
+import subprocess
+
+import pytest
+import yaml
+
+from plane import CLIENTS, ROOT, ControlPlane
+from test_doctor import add_dead_webhook
+
+FILE = ROOT / "examples/monitoring/alerts.yaml"
+RULES = {rule["alert"]: rule for group in yaml.safe_load(FILE.read_text())["groups"] for rule in group["rules"]}
+CASES = yaml.safe_load((ROOT / "Tests/EndToEnd/alert-cases.yaml").read_text())
+
+
+def promtool(*words):
+    program = CLIENTS / "promtool/promtool"
+    if not program.exists():
+        pytest.skip("promtool could not be fetched")
+    done = subprocess.run([program, *words], capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def rule_test(alert, series, count):
+    query = f'count(ALERTS{{alertname="{alert}", alertstate="firing"}}) or vector(0)'
+    return {
+        "name": f"{alert} with {series}",
+        "interval": "1m",
+        "input_series": [
+            {"series": name, "values": value if isinstance(value, str) else f"{value}+0x180"}
+            for name, value in series.items()
+        ],
+        "promql_expr_test": [{"expr": query, "eval_time": "3h", "exp_samples": [{"labels": "{}", "value": count}]}],
+    }
+
+
+def test_each_alert_fires_and_stays_quiet(tmp_path):
+    promtool("check", "rules", "--lint-fatal", FILE)
+    assert CASES.keys() == RULES.keys()
+    for alert, cases in CASES.items():
+        tests = [rule_test(alert, series, 1) for series in cases["fires"]]
+        tests += [rule_test(alert, series, 0) for series in cases["quiet"]]
+        (tmp_path / f"{alert}.rules").write_text(yaml.safe_dump({"groups": [{"name": "one", "rules": [RULES[alert]]}]}))
+        (tmp_path / f"{alert}.test").write_text(yaml.safe_dump({"rule_files": [f"{alert}.rules"], "tests": tests}))
+    promtool("test", "rules", *tmp_path.glob("*.test"))
+
+
+def test_a_server_has_each_metric_and_label_that_alerts_and_doctor_read(tmp_path):
+    plane = ControlPlane(
+        tmp_path, "--disable=controllers,scheduler", "--snapshot-interval=1h", f"--snapshot-dir={tmp_path}/snapshots"
+    ).start()
+    add_dead_webhook(plane, "Ignore")
+    add_dead_webhook(plane, "Fail")
+    served = {
+        name: set(re.findall(r'(\w+)="', labels))
+        for name, labels in re.findall(r"^(\w+)(\{.*\})? ", plane.curl("/metrics")[1], re.MULTILINE)
+    }
+    served["up"] = set()  # Prometheus adds it.
+    for alert, rule in RULES.items():
+        names = set(re.findall(r"\b(up|[a-z]+_\w+)\b(?!\()", rule["expr"])) - {"group_left"}
+        assert names, alert
+        assert not names - served.keys(), alert
+        labels = re.findall(r"\$labels\.(\w+)", str(rule["annotations"])) + re.findall(r"\{(\w+)", rule["expr"])
+        assert set(labels) <= {"job", "instance"}.union(*(served[name] for name in names)), alert
+    sources = "".join(path.read_text() for path in (ROOT / "Sources/Server/Doctor").rglob("*.swift"))
+    read = set(re.findall(r'"((?:martlet|etcd|apiserver|process)_\w+)"', sources))
+    assert read
+    assert not read - served.keys()
