@@ -126,6 +126,19 @@ def test_no_plugin_runs_unless_allowed(tmp_path):
     assert repository.findings(".", "--allow-plugins") == [] and repository.report["objects"] == 2
 
 
+def test_files_outside_the_repository_are_not_read(tmp_path):
+    write(tmp_path, {"outside.env": "A=b", "outside.yaml": "port: 80000"})
+    paths = ["../inside.env", "../../outside.env", tmp_path / "outside.env", "link.env", "../.git/HEAD"]
+    repository = Repository(tmp_path, {
+        **CHART, ".martlet.yaml": "charts: [{path: chart, values: ../outside.yaml}]", "inside.env": "A=b",
+        "app/kustomization.yaml": "configMapGenerator:\n" + "".join(
+            f"- {{name: m{number}, Envs: ['{path}']}}\n" for number, path in enumerate(paths))})
+    (repository.root / "app/link.env").symlink_to(tmp_path / "outside.env")
+    assert repository.findings("app", "chart") == [
+        *(f"app/kustomization.yaml:{line} not-rendered?" for line in (3, 4, 5, 6)), "chart/Chart.yaml:1 not-rendered?"]
+    assert repository.report["objects"] == 1
+
+
 def test_previous_renders_with_the_previous_values(tmp_path):
     files = {**CHART, ".martlet.yaml": "charts: [{path: chart, values: live.yaml}]", "live.yaml": "text: old",
              "chart/templates/map.yaml": manifest("ConfigMap", "a", "immutable: true\ndata:\n  a: {{ .Values.text }}")}

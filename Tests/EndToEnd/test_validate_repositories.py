@@ -67,6 +67,15 @@ spec:
     assert repository.findings(".") == sorted([*expected, "boat.yaml:6 invalid-value", "web.yaml:7 invalid-value"])
 
 
+def test_a_patch_of_flux_may_set_a_required_field(tmp_path):
+    patch = {"target": {"kind": "Service", "name": "a"}, "patch": service("_")}
+    repository = Repository(tmp_path, {
+        "flux.yaml": manifest("Kustomization", "all", f"spec: {json.dumps({'patches': [patch]})}",
+                              "kustomize.toolkit.fluxcd.io/v1"),
+        "apps/a.yaml": manifest("Service", "a", "spec: {}"), "apps/b.yaml": manifest("Service", "b", "spec: {}")})
+    assert repository.findings(".") == ["apps/b.yaml:5 required-value", "flux.yaml:2 missing-schema?"]
+
+
 def test_environments_are_separate_clusters(tmp_path):
     files = {"live/claim.yaml": claim("fast"), "live/crd.yaml": boat_definition(2), "live/namespace.yaml": NAMESPACE,
              "test/claim.yaml": claim("slow"), "test/crd.yaml": boat_definition(5)}

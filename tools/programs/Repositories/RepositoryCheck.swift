@@ -35,10 +35,13 @@ package struct RepositoryCheck {
     private let definitions: Definitions
     private let setup: SharedSetup
     private let fragments: Fragments
+    private let patches: ControllerPatches
     private var results: Results
 
     /// - Throws: ``RepositoryError``, ``InputError``.
     package static func run(_ paths: [String], _ options: Options) async throws -> Results {
+        var options: Options = options
+        options.permissions.permitReading(around: PathNames(paths + options.previous).directories)
         var sources: [SchemaSource] = [SchemaSource(definitions: options.clusterDefinitions)]
         for location in options.schemas + options.settings.schemas { sources.append(try await SchemaSource(location)) }
         let others: [String] = options.previous + sources.compactMap(\.catalogDirectory)
@@ -50,7 +53,7 @@ package struct RepositoryCheck {
                 options: options, repository: repository, previous: previous, validator: validator,
                 definitions: Definitions(repository.units, sources: sources, validator: validator),
                 setup: SharedSetup(repository.units, named: repository.names.directories),
-                fragments: Fragments(repository),
+                fragments: Fragments(repository), patches: ControllerPatches(repository.units),
                 results: Results(of: repository, options.settings))
             do { try await check.checkUnits() } catch {
                 try validator.close()
@@ -124,6 +127,7 @@ package struct RepositoryCheck {
                     return nil
                 }
                 explainSchema(&verdict, of: manifest)
+                patches.excuse(&verdict)
                 fragments.excuse(&verdict, of: manifest, in: unit)
             }
             return unit.isRendered ? sources.located(verdict, of: entry.manifest) : verdict

@@ -60,12 +60,13 @@ struct Substitution {
         let unknown: [String] = fields.filter(\.value.isUnknown).map(\.key)
         // An unknown value of an enumeration, such as a Service's type, decides which of its siblings are allowed.
         let undecided: [String] = findings.filter { $0.rule == .unsupportedValue }.map { Self.normalized($0.path) }
-            .filter(unknown.contains).map { String($0[..<($0.lastIndex(of: ".") ?? $0.startIndex)]) }
+            .filter(unknown.contains)
         return findings.filter(Set(others).contains).filter { finding in
             if finding.rule == .unknownField || finding.rule == .duplicateField { return true }
             let path: String = Self.normalized(finding.path)
             let isAboutPresence: Bool = finding.rule == .forbiddenValue || finding.rule == .requiredValue
-            if isAboutPresence, undecided.contains(where: { Self.contains($0, path) }) { return false }
+            if isAboutPresence, undecided.contains(where: { Self.contains(Self.parent($0), path) }) { return false }
+            if finding.rule == .invalidValue, undecided.contains(Self.parent(path) + ".type") { return false }
             // An expression may read every field below the one that it is reported at.
             let isExpression: Bool =
                 finding.rule == .admissionPolicy
@@ -98,12 +99,14 @@ struct Substitution {
         case .map(let map):
             let entries: [(key: String, value: Value)] = map.entries.map { entry in
                 let inner: String = path.isEmpty ? entry.key : "\(path).\(entry.key)"
-                let key: String = replaced(text: entry.key, at: inner, variant) ?? entry.key
+                let key: String = replaced(text: entry.key, at: inner, variant, guesses: false) ?? entry.key
                 return (key, replaced(entry.value, at: inner, variant))
             }
             return .map(ValueMap(entries))
         case .string(let written):
-            guard let text = replaced(text: written, at: path, variant), let field = fields[Self.normalized(path)]
+            guard
+                let text = replaced(text: written, at: path, variant, guesses: guesses && !written.utf8.contains(0x0a)),
+                let field = fields[Self.normalized(path)]
             else { return value }
             guard field.attempts > 0 else { return .string(text) }
             guard field.isUnknown else {
@@ -115,10 +118,10 @@ struct Substitution {
     }
 
     /// Returns nil if the text has no placeholder.
-    private mutating func replaced(text: String, at path: String, _ variant: Int) -> String? {
+    private mutating func replaced(text: String, at path: String, _ variant: Int, guesses: Bool) -> String? {
         let bytes = Array(text.utf8)
         let placeholders: [Placeholder] = Placeholder.all(in: bytes).filter {
-            !$0.isGuess || guesses && !bytes.contains(0x0a)
+            !$0.isGuess || guesses
         }
         guard !placeholders.isEmpty else { return nil }
         var result: [UInt8] = []
@@ -148,6 +151,10 @@ struct Substitution {
     /// `.spec.ports.0.port`, since a path may have a key after a dot or in brackets.
     private static func normalized(_ path: String) -> String {
         path.split { ".[]".contains($0) }.map { ".\($0)" }.joined()
+    }
+
+    private static func parent(_ path: String) -> String {
+        String(path[..<(path.lastIndex(of: ".") ?? path.startIndex)])
     }
 
     private static func contains(_ outer: String, _ inner: String) -> Bool {

@@ -17,6 +17,10 @@ extension Renderer {
             unit.notes.append(.syntax(file: names[file], cause))
             throw Failure(reason: "\(file.name) is invalid")
         }
+        if let outside = release.values.first(where: { !permissions.permitsReading($0, from: chart.directory) }) {
+            throw Failure(
+                reason: "\(names[outside]) is outside the repository", remedy: RenderPermissions.outsideRemedy)
+        }
         guard let helm = find("helm") else { throw Failure(reason: "helm is not on the PATH", remedy: "install Helm") }
         var stage: Stage = stage
         let place: Path = stage.mirror(of: chart.directory)
@@ -30,8 +34,16 @@ extension Renderer {
                     file: names[chart.file], "dependencies that are not downloaded: \(missing.joined(separator: ", "))",
                     remedy: "run `helm dependency build`, or pass --allow-network"))
         }
-        let output: [UInt8] = try await template(
-            [helm, "template", place.description] + flags(for: release), on: stage)
+        let output: [UInt8]
+        do {
+            output = try await template([helm, "template", place.description] + flags(for: release), on: stage)
+        } catch var failure as Failure {
+            failure.remedy =
+                missing.isEmpty || permissions.network
+                ? "if the chart needs values, name their files under charts in \(RepositorySettings.fileName)"
+                : "it may need its dependencies: pass --allow-network"
+            throw failure
+        }
         unit.entries = ManifestReader.read(output, file: names[chart.file]).map { entry in
             entry.map { manifest in
                 var manifest: Manifest = manifest
@@ -45,24 +57,21 @@ extension Renderer {
         }
     }
 
+    /// Helm reads `--values` as CSV, so a path with a comma needs quotes.
     private func flags(for release: RepositorySettings.Release) -> [String] {
         let versions: [String] = validation.target.apiVersions + validation.target.versionedKinds + release.apiVersions
         return [
             "--name-template=\(release.name ?? "release")", "--namespace=\(release.namespace ?? validation.namespace)",
             "--kube-version=\(validation.target.version).0", "--api-versions=\(versions.joined(separator: ","))",
             "--include-crds",
-        ] + release.values.map { "--values=\($0)" }
+        ] + release.values.map { "--values=\"\($0.description.replacing("\"", with: "\"\""))\"" }
     }
 
     private func template(_ words: [String], on stage: Stage) async throws -> [UInt8] {
-        do { return try await run(words, on: stage) } catch var failure as Failure {
+        do { return try await run(words, on: stage) } catch let failure as Failure {
+            guard !permissions.network, failure.reason.contains("proxyconnect") else { throw failure }
             // The values schema of a subchart refers to a URL.
-            if !permissions.network, failure.reason.contains("proxyconnect") {
-                return try await run(words + ["--skip-schema-validation"], on: stage)
-            }
-            failure.remedy =
-                "if the chart needs values, name their files under charts in \(RepositorySettings.fileName)"
-            throw failure
+            return try await run(words + ["--skip-schema-validation"], on: stage)
         }
     }
 

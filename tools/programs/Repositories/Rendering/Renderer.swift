@@ -3,12 +3,6 @@ import Glibc
 import OfflineValidation
 import Posix
 
-/// What helm and kustomize may do apart from reading files.
-package struct RenderPermissions: Sendable {
-    package var network = false
-    package var plugins = false
-}
-
 /// Runs helm, kustomize or kubectl on a ``Stage``.
 struct Renderer: Sendable {
     struct Failure: Error {

@@ -7,7 +7,8 @@ final class Definition {
     let manifest: Manifest
     /// The kind with its group, in lowercase.
     let key: String
-    let servedVersions: [String]
+    private(set) lazy var servedVersions: [String] =
+        manifest.content?.maps("spec", "versions").filter { $0["served"] == .bool(true) }.map { $0.text("name") } ?? []
     let file: Path
 
     static let qualifiedKind = "CustomResourceDefinition.apiextensions.k8s.io"
@@ -15,12 +16,13 @@ final class Definition {
     /// Returns nil for another kind, and for a patch of a definition.
     init?(_ manifest: Manifest) {
         guard manifest.identity.kind == "CustomResourceDefinition",
-            manifest.identity.apiVersion == "apiextensions.k8s.io/v1", let spec = manifest.content?.map("spec"),
-            !spec.text("names", "kind").isEmpty, !spec.maps("versions").isEmpty
+            manifest.identity.apiVersion == "apiextensions.k8s.io/v1",
+            let kind = manifest.outline?["spec"]?["names"]?["kind"]?.text
+                ?? manifest.content?.text("spec", "names", "kind"), !kind.isEmpty
         else { return nil }
         self.manifest = manifest
-        key = "\(spec.text("names", "kind")).\(spec.text("group"))".lowercased()
-        servedVersions = spec.maps("versions").filter { $0["served"] == .bool(true) }.map { $0.text("name") }
+        let group: String? = manifest.outline?["spec"]?["group"]?.text ?? manifest.content?.text("spec", "group")
+        key = "\(kind).\(group ?? "")".lowercased()
         file = Path(resolving: manifest.origin.file)
     }
 
@@ -47,7 +49,6 @@ final class Definition {
         ])
         manifest = Manifest(identity, json: content.json, source: "--schemas")
         key = object.definitionKey
-        servedVersions = schemas.map(\.version)
         file = Path(components: [])
     }
 

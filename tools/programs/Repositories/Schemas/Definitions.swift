@@ -61,14 +61,15 @@ final class Definitions {
 
     /// Among definitions that are equally near, the largest is most likely the newest.
     private static func best(of all: [Definition], for types: [ObjectIdentity], in directory: Path) -> Definition? {
-        func rank(_ definition: Definition) -> (Int, Int, Int, String) {
+        func rank(_ definition: Definition) -> (Int, Int, String) {
             (
-                types.count { definition.servedVersions.contains($0.version) },
                 definition.file.commonAncestor(with: directory).components.count, definition.manifest.bytes.count,
                 definition.file.description
             )
         }
-        return all.max { rank($0) < rank($1) }
+        let ranked: [Definition] = all.sorted { rank($0) > rank($1) }
+        return ranked.first { types.map(\.version).allSatisfy($0.servedVersions.contains) }
+            ?? ranked.first { types.map(\.version).contains(where: $0.servedVersions.contains) } ?? ranked.first
     }
 
     private func supply(_ types: [ObjectIdentity]) async throws(RepositoryError) -> Definition {

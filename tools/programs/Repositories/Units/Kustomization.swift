@@ -61,10 +61,7 @@ struct Kustomization: Sendable {
     }
 
     private mutating func read(_ key: String, _ value: Value, _ outline: Outline) {
-        // kustomize ignores the case of keys.
-        let known: Set<String> = Self.resourceFields.union(Self.pluginFields).union(Self.pathKeys).union(
-            Self.containerKeys)
-        let field: String = known.first { $0.lowercased() == key.lowercased() } ?? key
+        let field: String = Self.canonical(key)
         guard let list = value.asList else { return content[field] = allowed(value, of: field, line: outline.line) }
         content[field] = .list(zip(list, outline.elements).compactMap { allowed($0, of: field, line: $1.line) })
     }
@@ -77,7 +74,12 @@ struct Kustomization: Sendable {
         var plugin: String?
         if let text = element.asString, Self.resourceFields.contains(field) || Self.pluginFields.contains(field) {
             let path: Path = directory.appending(text)
-            if path.isDirectory {
+            if path.isDirectory, Self.pluginFields.contains(field), !permissions.plugins {
+                // What these plugins read is only known once the directory is rendered.
+                omissions.append(
+                    Omission(line: line, part: "the plugins in \(text)", remedy: "--allow-plugins runs them"))
+                return nil
+            } else if path.isDirectory {
                 children.append(path.resolved)
                 return .string(path.resolved.relative(to: directory))
             }
@@ -85,8 +87,9 @@ struct Kustomization: Sendable {
             if Self.resourceFields.contains(field) {
                 if path.isFile { resources.append(path.resolved) } else if Self.isRepository(text) { remote = text }
             } else {
-                // kustomize reports a configuration that cannot be read.
-                for map in (try? path.isFile ? ToolFile(at: path) : ToolFile(Array(text.utf8)))?.maps ?? [] {
+                let maps: [ValueMap] = (try? path.isFile ? ToolFile(at: path) : ToolFile(Array(text.utf8)))?.maps ?? []
+                if maps.isEmpty { plugin = "a plugin whose configuration cannot be read" }
+                for map in maps {
                     references += map.entries.flatMap { Self.references(in: $0.value, key: $0.key) }
                     if map.text("apiVersion") != "builtin" { plugin = "the plugin \(map.text("kind"))" }
                     if map["repo"] != nil { remote = "the chart from \(map.text("repo"))" }
@@ -94,6 +97,11 @@ struct Kustomization: Sendable {
             }
         }
         let paths: [Path] = references.filter { !$0.contains("://") }.map(directory.appending)
+        if let outside = paths.first(where: { !permissions.permitsReading($0, from: directory) }) {
+            let part = "\(outside.relative(to: directory)) is outside the repository"
+            omissions.append(Omission(line: line, part: part, remedy: RenderPermissions.outsideRemedy))
+            return nil
+        }
         // The files of a plugin that does not run, such as encrypted Secrets, are checked as they are.
         inputs += plugin != nil && !permissions.plugins ? Array(paths.prefix(1)) : paths
         if field.hasPrefix("patches") { patches += paths.filter(\.isFile).map(\.resolved) }
@@ -107,8 +115,15 @@ struct Kustomization: Sendable {
         return nil
     }
 
+    /// kustomize ignores the case of keys.
+    private static func canonical(_ key: String) -> String {
+        [resourceFields, pluginFields, pathKeys, containerKeys].joined().first { $0.uppercased() == key.uppercased() }
+            ?? key
+    }
+
     private static func references(in value: Value, key: String) -> [String] {
-        switch value {
+        let key: String = canonical(key)
+        return switch value {
         case .list(let list): list.flatMap { references(in: $0, key: key) }
         case .map(let map) where containerKeys.contains(key):
             map.entries.flatMap { references(in: $0.value, key: $0.key) }
