@@ -25,6 +25,7 @@ extension Registry {
         var environment: Environment = .system(time)
         environment.recipeUse = settings.recipeUse
         environment.usesOnePass = settings.usesOnePass
+        environment.encryption = settings.encryption?.encryption
         environment.otherMembers = members
         try self.init(
             store: store, environment: environment, serviceRange: settings.services ?? .standard,

@@ -32,8 +32,6 @@ public enum KeyServiceState: Sendable, Equatable {
 }
 
 extension Store {
-    package var valueEncryption: (any ValueEncryption)? { encryption }
-
     public var keyServiceState: KeyServiceState { encryption?.keyServiceState ?? .notNeeded }
 
     /// Whether a write of the same value would encrypt it differently. Always false without encryption.

@@ -31,6 +31,7 @@ package final class Snapshots: Sendable {
 
     private let store: Store
     private let keys: ClusterKeys?
+    private let encryption: EncryptionAtRest?
     private let schedule: SnapshotSchedule?
     private let directory: SnapshotDirectory?
     private let now: @Sendable () -> Int64
@@ -42,11 +43,12 @@ package final class Snapshots: Sendable {
     ///   - keys: Nil if they are not to be recorded.
     ///   - now: Seconds since 1970.
     package init(
-        of store: Store, keys: ClusterKeys?, schedule: SnapshotSchedule?, member: String, dataDirectory: String,
-        now: @escaping @Sendable () -> Int64
+        of store: Store, keys: ClusterKeys?, encryption: EncryptionAtRest?, schedule: SnapshotSchedule?, member: String,
+        dataDirectory: String, now: @escaping @Sendable () -> Int64
     ) {
         self.store = store
         self.keys = keys
+        self.encryption = encryption
         self.schedule = schedule
         self.now = now
         directory = schedule.map { [logger] in
@@ -161,7 +163,7 @@ package final class Snapshots: Sendable {
 extension Snapshots {
     /// The encryption keys that the kept snapshots need, and that the configuration no longer has.
     private var missingKeys: [String] {
-        let configured = (store.valueEncryption as? EncryptionAtRest)?.qualifiedKeyNames ?? []
+        let configured = encryption?.qualifiedKeyNames ?? []
         return Set(directory?.catalog.entries.flatMap(\.encryptionKeys) ?? []).subtracting(configured).sorted()
     }
 

@@ -13,7 +13,7 @@ extension Snapshots {
             keys = try ClusterKeys(authorityPEM: identity.authorityPEM, serviceAccountKey: tokenKeys.signing)
         }
         self.init(
-            of: store, keys: keys, schedule: settings.snapshots, member: settings.name,
-            dataDirectory: settings.dataDirectory, now: { time.now.seconds })
+            of: store, keys: keys, encryption: settings.encryption?.encryption, schedule: settings.snapshots,
+            member: settings.name, dataDirectory: settings.dataDirectory, now: { time.now.seconds })
     }
 }

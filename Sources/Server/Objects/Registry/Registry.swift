@@ -57,6 +57,8 @@ public final class Registry: Sendable {
         public var collectionDeletionMax = Duration.seconds(60)
         public var recipeUse: RecipeUse = .repeated
         public var usesOnePass: Bool = true
+        /// Decrypts the entries of snapshots.
+        package var encryption: EncryptionAtRest?
         /// Nil for a registry that is not part of a control plane.
         package var otherMembers: (any OtherMembers)?
 

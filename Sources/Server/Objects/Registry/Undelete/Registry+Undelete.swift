@@ -1,6 +1,5 @@
 import APIErrors
 import Kubernetes
-import Store
 import StoreCore
 import Wire
 
@@ -26,7 +25,7 @@ extension Registry {
         var bytes = entry.value
         if let encrypted = bytes.withRawSpan({ EncryptedValue($0) }) {
             let key = entry.key.bytes
-            let encryption = hub.store.valueEncryption as? EncryptionAtRest
+            let encryption = environment.encryption
             await encryption?.learnKey(of: bytes, of: key)
             guard let plain = encryption?.decrypted(bytes, of: key, storedAt: key) else {
                 throw .badRequest(encrypted.problem)
