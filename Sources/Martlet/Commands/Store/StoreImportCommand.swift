@@ -48,8 +48,9 @@ extension StoreCommand {
             default: throw SettingError("--etcd", "or --etcd-snapshot says where the objects are: set one of them")
             }
             print("\(dataDir)/log: \(made.keys) keys, revision \(made.revision)")
-            try ServedRecord.acceptNewStore(in: dataDir)
-            print("Start it with: martlet serve --data-dir \(dataDir)")
+            try ServedRecord.acceptNewStore(in: dataDir, isEncrypted: encryption?.fingerprints.encrypts ?? false)
+            let keys = encryptionProviderConfig.map { " --encryption-provider-config \($0)" } ?? ""
+            print("Start it with: martlet serve --data-dir \(dataDir)\(keys)")
         }
 
         private func importSnapshot(

@@ -50,9 +50,14 @@ package struct ServedRecord: Codable, Equatable, Sendable {
     }
 
     /// Lets a directory serve the store that a command has just created in it, with whichever keys it then has.
-    package static func acceptNewStore(in directory: String) throws {
-        guard Files.exists(path(in: directory)) || Files.exists(directory + "/admin.kubeconfig") else { return }
-        try ServedRecord().write(in: directory)
+    ///
+    /// - Parameter isEncrypted: Whether the store has encrypted objects; nil if that has not changed.
+    package static func acceptNewStore(in directory: String, isEncrypted: Bool? = nil) throws {
+        var record = ServedRecord()
+        // A damaged record is replaced.
+        if isEncrypted ?? (try? read(in: directory))?.encrypts == true { record.encrypts = true }
+        let hasServed = Files.exists(path(in: directory)) || Files.exists(directory + "/admin.kubeconfig")
+        if hasServed || record.encrypts == true { try record.write(in: directory) }
     }
 
     /// Lets a directory serve the etcd that its store was exported to. The next start decides between the two.

@@ -29,7 +29,6 @@ struct StartRules: Sendable {
 
     /// Checks the back end, before any file is created.
     func checkStorage() throws(StartRefusal) {
-        guard hasServed else { return }
         if usesEtcd, record.backend == .log, hasLog {
             throw .flag(
                 "--etcd-servers is set, but \(directory) has served its own store, whose changes etcd lacks: remove the "
@@ -42,7 +41,7 @@ struct StartRules: Sendable {
                     + "objects first (martlet store import --data-dir \(directory)). To serve "
                     + "\(hasLog ? "the store in log/" : "an empty cluster") instead, \(override)")
         }
-        if !usesEtcd, !hasLog, !namesOthers {
+        if hasServed, !usesEtcd, !hasLog, !namesOthers {
             let remedy = record.member == nil ? "put it back" : "put it back, join the other members again"
             throw .file(
                 "\(directory)/log, the cluster's database, is missing, and nodes would stop all pods of an empty cluster: "
@@ -51,7 +50,7 @@ struct StartRules: Sendable {
         }
         if record.encrypts == true, !hasEncryptionFile {
             throw .flag(
-                "--encryption-provider-config is missing, but \(directory) has served encrypted objects: set the flag. To "
+                "--encryption-provider-config is missing, but \(directory) has encrypted objects: set the flag. To "
                     + "stop encrypting, make identity the first provider and rewrite the objects first. If the keys are "
                     + "lost, \(override)")
         }
