@@ -130,6 +130,14 @@ def test_a_reconcile_that_exceeds_its_budget_writes_nothing(run, create):
     assert "mirrored" not in str(run.server.ask("GET", "/apis/discovery.k8s.io/v1/endpointslices")[1])
 
 
+def test_an_autoscaler_cannot_send_thousands_of_requests_in_each_period(run, create):
+    metric = {"type": "Resource", "resource": {"name": "cpu", "target": {"type": "AverageValue", "averageValue": "1"}}}
+    target = {"apiVersion": "apps/v1", "kind": "Deployment", "name": "first"}
+    spec = {"scaleTargetRef": target, "maxReplicas": 1, "metrics": [metric] * 600}
+    create("/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers", "metrics", spec=spec)
+    wait_for(run, events("metrics"), "The reconcile exceeds the limit")
+
+
 def test_a_stateful_set_builds_only_the_claims_that_it_sends(run, create):
     claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}}
     spec = {

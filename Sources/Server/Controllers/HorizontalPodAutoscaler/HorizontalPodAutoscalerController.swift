@@ -11,6 +11,8 @@ public struct HorizontalPodAutoscalerController: Controller {
     static let period = Duration.seconds(15)
     /// The cost of one metric of one pod.
     private static let stepsPerReading: Int = 100
+    /// Each metric takes one request, in every period.
+    private static let stepsPerRequest: Int = 20_000
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -56,7 +58,8 @@ public struct HorizontalPodAutoscalerController: Controller {
                 throw .noResponse("the scale of \(address) is none")
             }
             let pods = try pods(selectedBy: scale, key.namespace)
-            try Budget.require(steps: autoscaler.spec.metrics.count * (pods.count + 1) * Self.stepsPerReading)
+            try Budget.require(
+                steps: autoscaler.spec.metrics.count * (Self.stepsPerRequest + pods.count * Self.stepsPerReading))
             let observed = ObservedAutoscaler(
                 autoscaler: autoscaler, scale: scale, pods: pods, readings: await readings(autoscaler, scale),
                 rivals: histories.rivals(of: key, scale.status.selector, pods),
