@@ -14,7 +14,8 @@ from members import COLLECTION
 from plane import BIN, ControlPlane, make_key_and_certificate
 from runbook import Runbook, Shell
 from test_certificates import as_administrator
-from test_clocks import DAY_SECONDS, Clocks, library
+from test_clocks import DAY_SECONDS, Clocks
+from test_clocks import library as library
 from test_envtest import make_authority, sign
 from test_hard_conditions import create, said
 
@@ -71,9 +72,8 @@ def test_the_components_of_kubeadm_report_their_certificates(tmp_path):
     try:
         machine.start_server()
         eventually(lambda: machine.healthy(machine.port, "/readyz"))
-        assert samples(machine.kubectl("get", "--raw", "/metrics")) == dict.fromkeys(
-            ["serving", "client-ca", "front-proxy-ca", "front-proxy-client", "kubelet-client", "etcd-ca", "etcd-client"], 7
-        )
+        uses = "serving client-ca front-proxy-ca front-proxy-client kubelet-client etcd-ca etcd-client".split()
+        assert samples(machine.kubectl("get", "--raw", "/metrics")) == dict.fromkeys(uses, 7)
         machine.start_controllers()
         eventually(lambda: machine.healthy(machine.controllers))
         server = f"--server=https://127.0.0.1:{machine.controllers}"

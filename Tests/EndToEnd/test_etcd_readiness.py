@@ -11,7 +11,8 @@ from test_etcd_copy import API_ONLY
 
 def watch(plane):
     connection = connect(plane, 300)
-    connection.request("GET", f"{CONFIGMAPS}?watch=1&resourceVersion=0", headers={"Authorization": "Bearer admin-token"})
+    path = f"{CONFIGMAPS}?watch=1&resourceVersion=0"
+    connection.request("GET", path, headers={"Authorization": "Bearer admin-token"})
     return connection.getresponse()
 
 

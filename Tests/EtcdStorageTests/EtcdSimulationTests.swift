@@ -16,7 +16,7 @@ struct EtcdSimulationTests {
             return
         }
         var counts: [String: Int] = [:]
-        for seed in 0..<(try Self.setting("ETCD_SEEDS") ?? 200) {
+        for seed in 0..<(try Self.setting("ETCD_SEEDS") ?? 300) {
             let world = EtcdWorld(seed: seed)
             try #require(world.run() == [], "to replay it, set ETCD_TRACE_SEED=\(seed)")
             counts.merge(world.counts, uniquingKeysWith: +)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import EtcdStorage
 
-/// What the simulated etcd never does.
+/// What the simulated etcd never or rarely does.
 @Suite("The decisions about a copy of etcd")
 struct FollowerCoreTests {
     private var core = FollowerCore(sendsMax: 2)
@@ -12,8 +12,8 @@ struct FollowerCoreTests {
     init() { _ = step(.opened(EtcdListing(sample: HistorySample(newest: nil, at: 10), connection: 1))) }
 
     /// Returns the names of the actions, and of replies.
-    private mutating func step(_ input: FollowerCore.Input) -> [String] {
-        core.step(input, now: .zero).map { action in
+    private mutating func step(_ input: FollowerCore.Input, now: Duration = .zero) -> [String] {
+        core.step(input, now: now).map { action in
             let text = if case .reply(_, let reply) = action { "\(reply)" } else { "\(action)" }
             return String(text.prefix { $0 != "(" })
         }
@@ -49,6 +49,25 @@ struct FollowerCoreTests {
         #expect(step(.stored(through: 11, .success(()))) == ["proceed"])
         for revision in Int64(12)..<76 { #expect(step(.part(2, try part([revision]))) == ["store", "proceed"]) }
         #expect(step(.part(3, try part([76]))) == ["store"])
+    }
+
+    @Test("A deletion proves nothing if the put before it is compacted")
+    mutating func compactedAnchor() throws {
+        var changes = try part([11, 12])
+        changes.events[1].isDeletion = true
+        let inputs: [FollowerCore.Input] = [
+            .part(1, changes), .stored(through: 12, .success(())), .watchEnded, .tick(.reconnect),
+            .connected(.success(2)), .entryRead(.success(nil)), .entryRead(.failure(.compacted)),
+        ]
+        for input in inputs { _ = step(input) }
+        #expect("\(core.phase)" == "comparing(isAtNewest: false)")
+    }
+
+    @Test("A write that has changed nothing gets past a revision of other keys")
+    mutating func unchanged() {
+        _ = step(.written(1, .init(connection: 1, number: 1), .success(.init(revision: 11, succeeded: true))))
+        for _ in 0..<2 { #expect(step(.tick(.waiters)) == ["startTimer"]) }
+        #expect(step(.tick(.waiters), now: .seconds(1)) == ["writeMark", "startTimer"])
     }
 
     @Test("A stop fails the waiting requests")

@@ -189,16 +189,25 @@ final class EtcdWorld {
     private func compact() { etcd.compacted = max(etcd.compacted, etcd.revision - Int64(random.below(3))) }
 
     private func restore() {
+        let old = etcd
         etcd = etcd.restored(at: max(1, etcd.revision - Int64(random.below(random.pick([3, 4, 20])))))
         observations.beginHistory(of: etcd)
         if random.chance(permille: 250) {
             // --bump-revision with --mark-compacted
             for _ in 0..<30 { etcd.writeUnwatchedKey() }
             etcd.compacted = etcd.revision
+        } else if random.chance(permille: 600) {
+            for lost in old.log.dropFirst(etcd.log.count) { imitate(lost.events) }
         }
         // Others may reuse the lost revisions before a server notices.
         for _ in 0..<random.below(8) { writeAsOther() }
         if random.chance(permille: 200) { compact() }
+    }
+
+    /// Controllers repeat their work after a restore, so the new history resembles the lost one.
+    private func imitate(_ events: [EtcdChanges.Change]) {
+        let changes = events.map { ($0.entry.key, $0.isDeletion ? nil : uniqueValue()) }
+        _ = writeDirectly(.init(changes: events.isEmpty ? [(random.pick(Self.keys), uniqueValue())] : changes))
     }
 
     private func restartServers() {

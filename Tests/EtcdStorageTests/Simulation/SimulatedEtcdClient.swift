@@ -9,7 +9,7 @@ final class SimulatedEtcdClient {
         var isBroken = false
         /// After GOAWAY, new calls are refused, and the others go on.
         var hasGoAway = false
-        /// Its watch neither delivers nor ends.
+        /// Its present watch neither delivers nor ends.
         var isSilent = false
         var wantsProgress = false
 

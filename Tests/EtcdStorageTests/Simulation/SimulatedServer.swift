@@ -97,6 +97,7 @@ final class SimulatedServer {
             if hasIncompleteHistory { world.fail("the copy keeps an incomplete history") }
             guard let connection = client.inUse(number) else { return send(.watchEnded) }
             source = (connection.etcd, true)
+            connection.isSilent = false
             watch(connection, after: first - 1)
         }
     }
