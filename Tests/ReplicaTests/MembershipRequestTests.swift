@@ -22,7 +22,7 @@ struct MembershipRequestTests {
     }
 
     private static let answers: [MembershipResponse] = [
-        .granted, .refused("n9 is no member"),
+        .granted, .notNow("try again"), .refused("n9 is no member"),
         .progress([
             MemberProgress(member: MemberID(1), entriesBehind: 0, isHeard: true),
             MemberProgress(member: MemberID(.max), entriesBehind: 300, isHeard: false),

@@ -61,6 +61,8 @@ package enum MembershipResponse: Sendable, Equatable {
     case granted
     /// Why not, in a sentence.
     case refused(String)
+    /// A refusal whose reason may end by itself. Earlier versions read it as ``refused(_:)``.
+    case notNow(String)
     case progress([MemberProgress])
 
     func encoded() -> [UInt8] {
@@ -68,6 +70,9 @@ package enum MembershipResponse: Sendable, Equatable {
         switch self {
         case .granted: break
         case .refused(let sentence): bytes.append(field: 1, bytes: Array(sentence.utf8))
+        case .notNow(let sentence):
+            bytes.append(field: 1, bytes: Array(sentence.utf8))
+            bytes.append(field: 3, varint: 1)
         case .progress(let members):
             for member in members { bytes.append(field: 2, message: member.encoded()) }
         }
@@ -76,16 +81,22 @@ package enum MembershipResponse: Sendable, Equatable {
 
     init(_ bytes: [UInt8]) throws(PeerFrameError) {
         var (refusal, members) = ("", [MemberProgress]())
+        var isTemporary = false
         let raw = bytes.raw
         var reader = FieldReader(raw, in: 0..<raw.byteCount)
         while let tag = try reader.nextTag() {
             switch tag {
             case 1 << 3 | 2: refusal = String(decoding: try reader.bytes(), as: UTF8.self)
             case 2 << 3 | 2: members.append(try MemberProgress(try reader.bytes()))
+            case 3 << 3: isTemporary = try reader.varint() != 0
             default: try reader.skip(tag)
             }
         }
-        self = !refusal.isEmpty ? .refused(refusal) : members.isEmpty ? .granted : .progress(members)
+        if refusal.isEmpty {
+            self = members.isEmpty ? .granted : .progress(members)
+        } else {
+            self = isTemporary ? .notNow(refusal) : .refused(refusal)
+        }
     }
 }
 

@@ -136,7 +136,10 @@ extension MembershipResponse {
             case .cannotLead(let id): "\(name(id)) cannot lead: it has to be a voter"
             case .diskFull(let id): "\(name(id)) cannot lead while its disk is full: make space, or name another member"
             }
-        self = .refused(sentence)
+        switch refusal {
+        case .notLeader, .transferring, .busy, .notReady, .changeInProgress, .quorumAtRisk: self = .notNow(sentence)
+        default: self = .refused(sentence)
+        }
     }
 }
 

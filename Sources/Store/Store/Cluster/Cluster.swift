@@ -193,9 +193,6 @@ public enum MemberChange: Sendable, Equatable {
 /// Why the cluster's members were not changed: one sentence.
 public struct MemberChangeRefusal: Error, Sendable, Equatable, CustomStringConvertible {
     public let description: String
-
-    /// Whether nothing was changed, and the reason may end by itself. Leaders send only the sentence.
-    public var isTemporary: Bool { description.hasSuffix(" try again") }
-
-    init(_ text: String) { description = text }
+    /// Whether nothing was changed, and the reason may end by itself.
+    public let isTemporary: Bool
 }

@@ -102,8 +102,10 @@ extension Store {
     }
 
     private func perform(_ request: MembershipRequest) async throws(MemberChangeRefusal) {
-        if case .refused(let sentence) = await response(to: request) {
-            throw MemberChangeRefusal(sentence)
+        switch await response(to: request) {
+        case .refused(let sentence): throw MemberChangeRefusal(description: sentence, isTemporary: false)
+        case .notNow(let sentence): throw MemberChangeRefusal(description: sentence, isTemporary: true)
+        case .granted, .progress: break
         }
     }
 
