@@ -24,12 +24,14 @@ def test_other_files_are_skipped_and_mistakes_are_not(tmp_path):
         "report.yaml": "apiVersion: example.com/v1\nkind: Report\nresult: fine", "values.yaml": "kind: Deployment\nimage: a",
         "catalog-info.yaml": manifest("Component", "My_App", "spec: {}", "backstage.io/v1alpha1"),
         "template.yaml": service("{{ name }}"), "other.yaml": "a: 1\n b: 2",
+        "ytt.yaml": '#@ load("@ytt:data", "data")\n' + service("#@ data.values.name"),
         "key.yaml": service().replace("kind", "knd"), "group.yaml": manifest("Deployment", "a", version="app/v1"),
         "rule.yaml": manifest("ConfigMap", "a", "data:\n  a: '{{ $labels.a }}'\n  b: c: d"),
         "kustomization.yaml": manifest("Kustomization", "Flux_", "spec: {}", "kustomize.toolkit.fluxcd.io/v1")})
     assert repository.findings(".") == [
         "group.yaml:1 unknown-kind", "key.yaml:2 not-a-manifest", "kustomization.yaml:2 missing-schema?",
-        "kustomization.yaml:4 invalid-value", "other.yaml:2 syntax?", "rule.yaml:7 syntax", "template.yaml:4 not-rendered?"]
+        "kustomization.yaml:4 invalid-value", "other.yaml:2 syntax?", "rule.yaml:7 syntax", "template.yaml:4 not-rendered?",
+        "ytt.yaml:2 not-rendered?"]
 
 
 @pytest.mark.parametrize("name, text", [("-", ""), ("-", "---\n# nothing\n"), ("/dev/stdin", "Error: no chart")])

@@ -34,7 +34,7 @@ package struct RepositoryCheck {
     private let validator: Validator
     private let definitions: Definitions
     private let setup: SharedSetup
-    private let fragments: Fragments
+    private var fragments: Fragments
     private let patches: ControllerPatches
     private var results: Results
 

@@ -2,12 +2,13 @@ import Manifests
 import OfflineValidation
 import Wire
 
-/// Recognizes documents that are incomplete on purpose: unused patches, and the resources of a kustomization that is
-/// not rendered.
+/// Recognizes documents that are incomplete on purpose: unused patches, ytt templates, and the resources of a
+/// kustomization that is not rendered.
 struct Fragments {
     private let base: Path
     /// The objects that the kustomization of each directory contributes to.
     private var targets: [Path: [[ObjectIdentity]]] = [:]
+    private var templates: [String: Bool] = [:]
 
     /// The findings that hold for a part of an object too.
     private static let certainRules: Set<Rule> = [.unknownField, .duplicateField, .wrongType, .unsupportedValue]
@@ -21,7 +22,7 @@ struct Fragments {
     }
 
     /// Replaces the errors that come from missing parts with one warning.
-    func excuse(_ verdict: inout Verdict, of manifest: Manifest, in unit: Unit) {
+    mutating func excuse(_ verdict: inout Verdict, of manifest: Manifest, in unit: Unit) {
         let errors: [Finding] = verdict.findings.filter { $0.severity == .error }
         guard !errors.isEmpty, !unit.isRendered, !unit.isNamed else { return }
         let isIncomplete: Bool = errors.contains { $0.rule == .requiredValue }
@@ -32,6 +33,8 @@ struct Fragments {
             reason = "the object is incomplete without its kustomization"
         } else if errors.contains(where: Self.isDirective) || isIncomplete && looksLikePatch(manifest, in: unit) {
             reason = "the object is incomplete, and looks like a patch that no kustomization uses"
+        } else if isIncomplete, isTemplate(manifest.origin.file) {
+            reason = "the file is a ytt template"
         } else {
             return
         }
@@ -44,6 +47,15 @@ struct Fragments {
             Finding(
                 rule: .notRendered, severity: .warning, line: manifest.origin.line ?? 1,
                 message: "not checked: \(reason)", suggestion: first.message))
+    }
+
+    /// The directives of ytt are comments, so its templates are valid YAML without some values.
+    private mutating func isTemplate(_ file: String) -> Bool {
+        if let known = templates[file] { return known }
+        let head: [UInt8] = Array((try? Path(resolving: file).read())?.prefix(4_096) ?? [])
+        let isTemplate: Bool = head.textLines.contains { $0.hasPrefix("#@ load(") }
+        templates[file] = isTemplate
+        return isTemplate
     }
 
     private static func isWritten(_ finding: Finding, in manifest: Manifest) -> Bool {
