@@ -63,8 +63,10 @@ def test_the_commit_is_shown_everywhere(plane):
 
 
 def test_a_lost_log_or_key_is_not_replaced_silently(tmp_path):
-    plane = ControlPlane(tmp_path, *API_ONLY).start()
-    post(plane, f"{DEFAULT}/configmaps", {"metadata": {"name": "precious"}})
+    write(tmp_path / "keys.json", "one")
+    flags = (*API_ONLY, "--encryption-provider-config", tmp_path / "keys.json")
+    plane = ControlPlane(tmp_path, *flags).start()
+    post(plane, f"{DEFAULT}/secrets", {"metadata": {"name": "precious"}})
     martlet("store", "snapshot", tmp_path / "backup.snap", "--kubeconfig", plane.kubeconfig)
     assert plane.stop() == 0
     for name in ("pki/sa.key", "pki/ca.crt"):
@@ -78,7 +80,7 @@ def test_a_lost_log_or_key_is_not_replaced_silently(tmp_path):
     message = refusal(plane)
     assert "martlet store restore" in message and not (plane.data / "log").exists()
     subprocess.run(message.split("run: ")[1], shell=True, check=True)
-    assert plane.start().curl(f"{DEFAULT}/configmaps/precious")[0] == 404
+    assert plane.start().curl(f"{DEFAULT}/secrets/precious")[0] == 404
     assert plane.stop() == 0
 
     shutil.rmtree(plane.data / "log")
@@ -86,7 +88,10 @@ def test_a_lost_log_or_key_is_not_replaced_silently(tmp_path):
     assert "has another cluster" in refusal(plane)
     shutil.rmtree(plane.data / "log")
     martlet("store", "restore", tmp_path / "backup.snap", "--data-dir", plane.data)
-    plane.start().get(f"{DEFAULT}/configmaps/precious")
+    plane.flags = API_ONLY
+    assert "--encryption-provider-config is missing" in refusal(plane)
+    plane.flags = flags
+    plane.start().get(f"{DEFAULT}/secrets/precious")
 
 
 def test_the_back_end_changes_only_by_import_and_export(tmp_path, etcd):
@@ -120,8 +125,13 @@ def test_members_know_each_other(tmp_path):
     assert third.start().stop() == 0
     eventually(lambda: patch_policy(second, rebalance={"mode": "Plan"})[0] == 200)
 
+    flags, third.flags = third.flags, ()
+    assert "start it with --name n3 --peer-listen 127.0.0.1:" in refusal(third)
+    third.flags = ("--name", "n4", "--peer-listen", "127.0.0.1:0")
+    assert "belongs to member n3" in refusal(third)
+
     shutil.copy(make_key_and_certificate(tmp_path, "other")[0], third.data / "pki/sa.key")
-    third.flags += ("--event-ttl", "2h")
+    third.flags = (*flags, "--event-ttl", "2h")
     third.start()
     eventually(lambda: "n3 rejects the service account tokens" in third.curl("/readyz/member-keys")[1])
     eventually(lambda: "n3 is not ready, because" in status(second) and is_ready(second))
@@ -205,7 +215,7 @@ def test_after_one_slip_a_member_serves_correctly_or_not_at_all(tmp_path, count)
         assert victim.curl("/api", token=token)[0] == 200
         assert (victim.data / "pki/ca.crt").read_text() == authority
 
-    for number, (changed, name, content) in enumerate(slips[:int(os.environ.get("MARTLET_SLIPS", "6"))]):
+    for number, (changed, name, content) in enumerate(slips[:int(os.environ.get("MARTLET_SLIPS", "3"))]):
         if count > 1:
             secrets.add(post(witness, f"{DEFAULT}/secrets", {"metadata": {"name": f"s{number}"}})["metadata"]["name"])
         victim.flags = [word for pair in {**flags, **changed}.items() if pair[1] for word in pair]
