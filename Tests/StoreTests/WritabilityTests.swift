@@ -32,6 +32,39 @@ struct WritabilityTests {
         #expect(store.writability == .closed)
     }
 
+    @Test func compactsOldHistoryBeforeItFillsTheDisk() async throws {
+        let (scratch, told) = (try Scratch(), WritabilityLog())
+        var options = StoreOptions()
+        options.disk = SmallDisk(bytes: 16 << 20)
+        options.segmentBytesMax = options.segmentBytesMin
+        options.onWritability = { told.note($0) }
+        let store = try Store.open(directory: scratch.path, options: options)
+        for number in 0..<400 {
+            let revision = try await store.put(.text("hot"), [UInt8](repeating: 1, count: 100_000))
+            #expect(store.compactedRevision.number <= (number < 30 ? 0 : revision.number - 3))
+            // The maintenance thread may be slow on a busy machine.
+            try await wait(while: { store.logBytes > 10 << 20 })
+        }
+        #expect(store.earlyCompactions > 0 && told.all.isEmpty)
+        store.close()
+    }
+
+    @Test func measuresRangesAsTheQuotaDoes() async throws {
+        let scratch = try Scratch()
+        let store = try Store.open(directory: scratch.path)
+        #expect(store.size(of: .all).keys == 0)
+        for (prefix, count) in [("a/", 700), ("b/", 1), ("d/", 300)] {
+            _ = try await store.propose(
+                Transaction(if: [], then: (0..<count).map { .put(key: .text("\(prefix)\($0)"), value: [1]) }, else: []))
+        }
+        try await store.delete("a/5")
+        _ = try await store.put(.text("d/99"), [UInt8](repeating: 1, count: 100_000))
+        let sizes = ["a/", "b/", "c/", "d/", "e/"].map { store.size(of: .prefix(.text($0))) }
+        #expect(sizes.map(\.keys) == [699, 1, 0, 300, 0])
+        #expect(sizes.map(\.bytes).reduce(0, +) == store.dataBytes && sizes[3].bytes > 100_000)
+        store.close()
+    }
+
     /// Nobody compacts the store or makes space on the disk.
     @Test func ofAFullDiskHasSpaceOnceSomethingIsDeleted() async throws {
         let (scratch, told) = (try Scratch(), WritabilityLog())
@@ -93,6 +126,9 @@ private final class SmallDisk: Disk {
     func remove(_ path: String) throws(StoreError) {
         files.withLock { $0[path] = nil }
         try disk.remove(path)
+    }
+    func space(at path: String) -> DiskSpace? {
+        DiskSpace(totalBytes: bytes, freeBytes: bytes - files.withLock { $0.values.reduce(0, +) })
     }
     func open(_ path: String) throws(StoreError) -> Int32 { try disk.open(path) }
     func write(_ bytes: RawSpan, to descriptor: Int32, at offset: Int) throws(StoreError) {
