@@ -34,14 +34,15 @@ struct SnapshotCatalog: Codable, Sendable, Equatable {
         var largestLater = entries.suffix(retention).map(\.objects).max() ?? 0
         var held: [Entry] = []
         for entry in entries.dropLast(retention).reversed() {
-            let isBeforeLoss = entry.objects - entry.objects / 10 > largestLater
+            let isBeforeLoss = entry.objects > largestLater
             guard isBeforeLoss, entry.objects / 2 > current, entry.objects - Self.lostObjectsMin >= current else {
                 continue
             }
             held.append(entry)
             largestLater = entry.objects
         }
-        return held.suffix(Self.heldMax)
+        // The newest may be from the middle of a deletion, and the oldest has the most objects.
+        return held.count > Self.heldMax ? Array(held.prefix(Self.heldMax - 1) + held.suffix(1)) : held
     }
 
     func expired(retention: Int) -> [Entry] {
