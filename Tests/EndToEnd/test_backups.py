@@ -1,0 +1,206 @@
+"""Scheduled snapshots, the files of snapshots, and the runbooks for backup and restore."""
+
+import gzip
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from members import COLLECTION, Members, ask, connect
+from plane import BIN, ControlPlane
+from production import write_encryption
+from runbook import Runbook, Shell
+from test_store_commands import configmaps, fail, martlet, put, succeed, verified, watch_status
+from waiting import eventually
+
+PAGE = "docs/backup.md"
+QUIET = "--disable=controllers,scheduler"
+
+
+def metric(plane, name):
+    return float(re.search(rf"(?m)^martlet_snapshot_{name} (\S+)", plane.curl("/metrics")[1])[1])
+
+
+def snapshots(folder, member="*"):
+    return sorted(folder.glob(f"2*Z-{member}-*.snap.gz"))
+
+
+def script(path, text):
+    path.write_text(text)
+    path.chmod(0o755)
+    return path
+
+
+def test_the_runbook_from_backup_to_restore(tmp_path):
+    write_encryption(tmp_path)
+    replace = {"martlet serve": f"martlet serve --listen 127.0.0.1:0 {QUIET}", "/var/backups/martlet": "scheduled"}
+    with Shell(tmp_path, replace, KUBECONFIG="martlet-data/admin.kubeconfig") as shell:
+        with Runbook(shell, PAGE, "Off-site copies") as book:
+            script(tmp_path / "upload", book.take({"rsync": "cp", "vault.example.com:martlet/": "uploaded"}))
+        with Runbook(shell, PAGE, "Scheduled snapshots") as book:
+            server = book.serve({" 48": " 48 --snapshot-hook upload --encryption-provider-config encryption.yaml"})
+        eventually((tmp_path / "uploaded").exists)
+        eventually(lambda: verified(tmp_path / "uploaded"))
+        shell.run("kubectl create secret generic db --from-literal password=x")
+        with Runbook(shell, PAGE, "Take a snapshot") as book:
+            assert "-: whole" in book.run()
+            book.run()
+            shell.run("kubectl --as backup get --raw /martlet/store/snapshot | martlet store verify -")
+        with Runbook(shell, PAGE, "Keys") as book:
+            book.run()
+            report = book.run()
+            assert "secretbox/key1" in report and re.search(rf"pki/sa.key +{book.run().split()[0]}", report)
+        server.stop()
+        with Runbook(shell, PAGE, "Restore a cluster") as book:
+            server = book.serve()
+        assert shell.run(f"kubectl -s {server.url} get secret db -o jsonpath={{.data.password}}") == "eA=="
+        assert "differs" not in (tmp_path / "server-1.txt").read_text()
+        shell.run("mkdir -p other/pki; cp saved/pki/ca.key other/pki/sa.key")
+        assert "sa.key differs" in shell.run("martlet store restore monday.snap.gz --data-dir other 2>&1")
+        with pytest.raises(AssertionError, match="--encryption-provider-config is missing"):
+            shell.serve("martlet serve --listen 127.0.0.1:0 --data-dir other")
+
+
+def test_a_second_restore_with_the_package_has_other_revisions(tmp_path):
+    plane = ControlPlane(tmp_path, QUIET).start()
+    succeed("snapshot", tmp_path / "monday.snap.gz", "--kubeconfig", plane.kubeconfig)
+    for _ in range(2):
+        seen = put(plane, "lost", "x")
+        plane.stop()
+        with Runbook(Shell(tmp_path), PAGE, "With the Debian package") as book:
+            book.run({"sudo systemctl": "true", "sudo ": "", "/var/lib/martlet": plane.data})
+        assert {path.stat().st_uid for path in plane.data.rglob("*")} == {plane.data.stat().st_uid}
+        shutil.rmtree(plane.data / "log.old")
+        plane.start()
+        assert watch_status(plane, seen) == 410
+    assert int(put(plane, "new", "x")) > int(seen) + 1000
+    assert watch_status(plane, int(seen) * 2) == 410
+
+
+def test_three_members_are_restored_twice_and_save_nothing_stale(tmp_path):
+    file, shared = tmp_path / "monday.snap.gz", tmp_path / "shared"
+    source = ControlPlane(tmp_path, QUIET).start()
+    succeed("snapshot", file, "--kubeconfig", source.kubeconfig)
+    source.stop()
+    members = Members(tmp_path, 3, QUIET, "--snapshot-interval=2s", f"--snapshot-dir={shared}", "--snapshot-retention=1")
+    initial = ",".join(f"n{number}=https://10.0.0.{number}:6480" for number in (1, 2, 3))
+
+    def restore():
+        for member in members.planes:
+            name = f"--name {member.folder.name}"
+            with Runbook(Shell(tmp_path), PAGE, "Several members") as book:
+                book.run({"restored-n1": member.data, "--name n1": name, initial: members.initial})
+        return int(put(members.start().planes[0], "new", "x"))
+
+    first = restore()
+    members.stop()
+    for member in members.planes:
+        shutil.rmtree(member.data / "log")
+    assert abs(restore() - first) > 1000
+    assert [watch_status(member, first) for member in members.planes] == [410] * 3
+    eventually(lambda: [len(snapshots(shared, name)) for name in ("n1", "n2", "n3")] == [1, 1, 1])
+
+    alone, *others = members.planes
+    for member in others:
+        member.kill()
+    good = file.read_bytes()
+    assert "may be stale" in fail("snapshot", tmp_path / "new.snap", "--kubeconfig", alone.kubeconfig)
+    eventually(lambda: metric(alone, "failing"))
+    kept = snapshots(shared)
+    assert "may be stale" in fail("snapshot", file, "--allow-stale", "--kubeconfig", alone.kubeconfig)
+    assert (file.read_bytes(), snapshots(shared), list(tmp_path.glob("*new*"))) == (good, kept, [])
+
+
+def test_retention_spares_foreign_files_and_the_last_snapshot_before_a_loss(tmp_path):
+    folder = tmp_path / "backups"
+    folder.write_text("no directory")
+    flags = ("--name=a", "--snapshot-interval=1s", "--snapshot-retention=2", f"--snapshot-dir={folder}")
+    plane = ControlPlane(tmp_path, QUIET, *flags).start()
+    # The smallest loss that counts, so that no snapshot from the middle of the deletion is held.
+    for number in range(10):
+        put(plane, f"c{number}", "x")
+    eventually(lambda: metric(plane, "failing"))
+    assert metric(plane, "last_success_timestamp_seconds") == 0
+    folder.unlink()
+    first = eventually(lambda: snapshots(folder))[0]
+    foreign = folder / "19990101T000000Z-a-1.snap.gz"
+    foreign.write_text("mine")
+    eventually(lambda: not first.exists())
+    ask(connect(plane), "DELETE", COLLECTION)
+    eventually(lambda: metric(plane, "held_files"))
+    held, second, *_ = snapshots(folder)
+    plane.kill()
+    plane.start()
+    eventually(lambda: not second.exists() and len(os.listdir(folder)) == 4)
+    assert foreign.exists() and held.stat().st_mode & 0o777 == 0o600 and not metric(plane, "failing")
+    succeed("undelete", "--from", held, "--namespace=default", "--kubeconfig", plane.kubeconfig)
+    assert len(configmaps(plane)) == 10
+
+
+def test_a_hanging_hook_is_killed_and_continued_after_a_restart(tmp_path):
+    hook = script(tmp_path / "hook", f"#!/bin/sh\nsleep 1000 &\necho $! >> {tmp_path}/children\nwait\n")
+    flags = (QUIET, "--snapshot-interval=1h", f"--snapshot-hook={hook}")
+    plane = ControlPlane(tmp_path, *flags, "--snapshot-hook-timeout=1s").start()
+    eventually(lambda: metric(plane, "hook_failing") and (tmp_path / "children").exists())
+    assert plane.stop() == 0
+    command = pathlib.Path("/proc", (tmp_path / "children").read_text().split()[0], "cmdline")
+    eventually(lambda: not command.exists() or not command.read_text())
+    [file] = snapshots(plane.data / "snapshots")
+
+    script(hook, f'#!/bin/sh\nln -s "$1" {tmp_path}/copy\n')
+    plane.flags = flags
+    plane.start()
+    eventually(lambda: (tmp_path / "copy").resolve() == file)
+    assert metric(plane, "last_success_timestamp_seconds") > 0 and snapshots(file.parent) == [file]
+
+
+def test_a_removed_encryption_key_is_reported(tmp_path):
+    keys = write_encryption(tmp_path)
+    template = keys.read_text().replace("secrets, configmaps", "secrets")
+    keys.write_text(template)
+    flag, secrets = f"--encryption-provider-config={keys}", "/api/v1/namespaces/default/secrets"
+    plane = ControlPlane(tmp_path, QUIET, flag, "--snapshot-interval=1s", "--snapshot-retention=999").start()
+    ask(connect(plane), "POST", secrets, {"metadata": {"name": "db"}, "data": {"a": "eA=="}})
+    folder = plane.data / "snapshots"
+    [file] = eventually(lambda: [one for one in snapshots(folder)[-1:] if verified(one)["encryptionKeys"]])
+    row = json.loads(succeed("dump", file, flag, "--values", "--json", "--prefix=/registry/default/core/secrets/"))
+    assert row["object"]["data"] == {"a": "eA=="} and metric(plane, "missing_keys") == 0
+    ask(connect(plane), "DELETE", f"{secrets}/db")
+    new = f"keys: [{{name: key2, secret: {'A' * 43}=}}"
+    for text in (template.replace("keys: [", f"{new}, "), re.sub("keys: .*", f"{new}]", template)):
+        plane.stop()
+        keys.write_text(text)
+        plane.start()
+    eventually(lambda: metric(plane, "missing_keys") == 1)
+    assert "cannot be decrypted: secretbox/key1" in fail("verify", file, flag)
+    done = martlet("undelete", "--from", file, "secret/db", "--kubeconfig", plane.kubeconfig)
+    assert done.returncode == 1 and 'key "key1"' in done.stdout
+
+
+def test_pipes_links_and_compressed_files(plane, tmp_path):
+    shell = Shell(tmp_path, KUBECONFIG=plane.kubeconfig)
+    shell.run("mkfifo pipe.gz; cat pipe.gz > a.snap.gz & martlet store snapshot pipe.gz; wait; test -p pipe.gz")
+    shell.run("touch b.snap; ln -s b.snap link; martlet store snapshot link; test -L link -a -s b.snap")
+    assert metric(plane, "last_download_timestamp_seconds") > 0
+    assert "3 nodes" in shell.run("martlet scheduler advise --from a.snap.gz")
+    assert shell.run("martlet dev --from a.snap.gz -- kubectl get nodes -o name").count("node/") == 3
+    whole = (tmp_path / "a.snap.gz").read_bytes()
+    for content, reason in (
+        (whole[:-3], "damaged or cut off"),
+        (whole[:-8] + bytes(8), "damaged or cut off"),
+        (whole + whole, "something follows"),
+        (gzip.compress(bytes(10**7)), "no snapshot"),
+    ):
+        (tmp_path / "broken").write_bytes(content)
+        assert reason in fail("verify", tmp_path / "broken")
+
+
+@pytest.mark.parametrize("flag", ["interval=1ms", "retention=0", "hook=rsync -a", "hook-timeout=1m", "dir=d/log"])
+def test_unusable_flags_are_rejected(flag, tmp_path):
+    words = [BIN / "martlet", "serve", "--data-dir=d", "--listen=127.0.0.1:0", "--snapshot-interval=1h"]
+    done = subprocess.run([*words, f"--snapshot-{flag}"], cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == 64 and f"--snapshot-{flag.split('=')[0]}" in done.stderr
