@@ -3,6 +3,7 @@ import base64
 import http.client
 import json
 import re
+import shutil
 import signal
 import subprocess
 import threading
@@ -76,6 +77,7 @@ def holder(plane, lease):
 def test_several_servers_share_a_cluster(tmp_path, etcd):
     etcd = etcd()
     one = serve(tmp_path / "one", etcd, "--name", "one", "--advertise-address", "192.0.2.1")
+    shutil.copytree(one.data / "pki", tmp_path / "two/data/pki")
     two = serve(tmp_path / "two", etcd, "--name", "two", "--advertise-address", "192.0.2.2")
     for number in range(20):
         # What one has acknowledged, the other has at once.

@@ -42,6 +42,13 @@ def refusal(plane):
     return log.splitlines()[-1]
 
 
+def create(plane, resource, name):
+    """Repeats the request during an election, and returns the name."""
+    body = ("-H", "Content-Type: application/json", "-d", json.dumps({"metadata": {"name": name}}))
+    eventually(lambda: plane.curl(f"{DEFAULT}/{resource}", *body)[0] in (201, 409))
+    return name
+
+
 def is_ready(plane):
     return plane.curl("/readyz")[0] == 200
 
@@ -121,7 +128,7 @@ def test_members_know_each_other(tmp_path):
     second.start()
     # Like a member of an older version, one that has never run has published nothing.
     eventually(lambda: "upgrade n3 first" in patch_policy(second, rebalance={"mode": "Plan"})[1])
-    assert patch_policy(second, strategy="bin-packing")[0] == 200
+    eventually(lambda: patch_policy(second, strategy="bin-packing")[0] == 200)
     assert third.start().stop() == 0
     eventually(lambda: patch_policy(second, rebalance={"mode": "Plan"})[0] == 200)
 
@@ -191,10 +198,9 @@ def test_after_one_slip_a_member_serves_correctly_or_not_at_all(tmp_path, count)
         shared += ("--service-account-issuer", "https://issuer.example", "--api-audiences", "api")
     planes = Members(tmp_path, count, *shared).start().planes
     witness, victim = planes[0], planes[-1]
-    post(witness, f"{DEFAULT}/serviceaccounts", {"metadata": {"name": "app"}})
-    token = post(witness, f"{DEFAULT}/serviceaccounts/app/token", {"spec": {}})["status"]["token"]
-    post(witness, f"{DEFAULT}/secrets", {"metadata": {"name": "first"}})
-    secrets, authority = {"first"}, (victim.data / "pki/ca.crt").read_text()
+    create(witness, "serviceaccounts", "app")
+    token = eventually(lambda: post(witness, f"{DEFAULT}/serviceaccounts/app/token", {"spec": {}}))["status"]["token"]
+    secrets, authority = {create(witness, "secrets", "first")}, (victim.data / "pki/ca.crt").read_text()
     assert victim.stop() == 0
 
     flags = dict(zip(victim.flags[::2], victim.flags[1::2]))
@@ -211,13 +217,14 @@ def test_after_one_slip_a_member_serves_correctly_or_not_at_all(tmp_path, count)
     random.Random(int(os.environ.get("MARTLET_SLIP_SEED", "1"))).shuffle(slips)
 
     def serves_correctly():
-        assert {item["metadata"]["name"] for item in victim.get(f"{DEFAULT}/secrets")["items"]} == secrets
+        listed = eventually(lambda: victim.get(f"{DEFAULT}/secrets"))
+        assert {item["metadata"]["name"] for item in listed["items"]} == secrets
         assert victim.curl("/api", token=token)[0] == 200
         assert (victim.data / "pki/ca.crt").read_text() == authority
 
     for number, (changed, name, content) in enumerate(slips[:int(os.environ.get("MARTLET_SLIPS", "3"))]):
         if count > 1:
-            secrets.add(post(witness, f"{DEFAULT}/secrets", {"metadata": {"name": f"s{number}"}})["metadata"]["name"])
+            secrets.add(create(witness, "secrets", f"s{number}"))
         victim.flags = [word for pair in {**flags, **changed}.items() if pair[1] for word in pair]
         if name:
             kept = (victim.data / name).rename(tmp_path / f"kept-{number}")
