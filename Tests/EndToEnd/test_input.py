@@ -142,6 +142,14 @@ def test_advise_and_submit_read_each_object_once(inputs, plane):
         b"1 link to a parent directory\n") in done.stderr
 
 
+def test_a_compressed_snapshot_is_not_taken_for_a_dump(inputs, tmp_path):
+    run("martlet", "dev", *inputs("--from"), "--", BIN / "martlet", "store", "snapshot", tmp_path / "plain")
+    path = save(tmp_path / "a.snap.gz", gzip.compress((tmp_path / "plain").read_bytes()))
+    assert json.loads(run("martlet", "scheduler", "advise", "--json", "--from", path).stdout)["runningPods"] == len(NAMES)
+    assert names(run("martlet", "dev", "--from", path, "--", KUBECTLS["new"], "get", "pods").stdout) == NAMES
+    assert b"is a snapshot" in run("martlet-wire", "decode", "-f", path, status=65).stderr
+
+
 ARCHIVE = tar({"a.json": json.dumps(NODE), "b.json": json.dumps(pod("a"))}, "w")
 DAMAGED = {
     "the file ends in the middle of a list": json.dumps(listed(NODE, pod("a")))[:-20],

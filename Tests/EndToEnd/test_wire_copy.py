@@ -119,6 +119,11 @@ def test_nothing_is_dropped_silently(server: Wire) -> None:
         for flag in ("--dry-run", "--apply"):
             assert ", line 4: ConfigMap: " in server.submit(MISSPELLED.replace("dta: {}", invalid), flag, status=1)
 
+    encoded = pathlib.Path(server.kubeconfig).with_name("encoded.pb")
+    source = MISSPELLED.replace("typo", "encoded").replace("dta", "data")
+    subprocess.run([BIN / "martlet-wire", "encode", "-o", encoded], input=source, text=True, check=True)
+    assert server.run("submit", "--dry-run", "-f", str(encoded)).stderr == "1 of 1 objects created (dry run)\n"
+
     assert "2 of 7 objects created (dry run); 5 not checked" in server.submit(SHOP, "--dry-run")
     assert "7 of 7 objects created" in server.submit(SHOP)
     assert "7 of 7 objects applied" in server.submit(SHOP, "--apply")
