@@ -15,12 +15,19 @@ from conftest import KUBECTLS
 from plane import BIN
 
 NODE = {
-    "apiVersion": "v1", "kind": "Node", "metadata": {"name": "n1"},
+    "apiVersion": "v1",
+    "kind": "Node",
+    "metadata": {"name": "n1"},
     "status": {"allocatable": {"cpu": "8", "pods": "110"}, "conditions": [{"type": "Ready", "status": "True"}]},
 }
 OTHERS = {
-    "version.json": '{"string": "v1.34.1"}', "drone.yml": "kind: pipeline\nname: a\nspec: {}\n", "broken.json": "{,",
-    ".github/ci.yml": "kind: Pod\nmetadata: {}\n", "model.pb": b"\0\1\2", "empty.yaml": "", "pod.log": "kind: Pod",
+    "version.json": '{"string": "v1.34.1"}',
+    "drone.yml": "kind: pipeline\nname: a\nspec: {}\n",
+    "broken.json": "{,",
+    ".github/ci.yml": "kind: Pod\nmetadata: {}\n",
+    "model.pb": b"\0\1\2",
+    "empty.yaml": "",
+    "pod.log": "kind: Pod",
     "patch.yaml": "- op: add\n  value: {apiVersion: v1, kind: Pod, metadata: {name: a}}\n",
 }
 
@@ -89,22 +96,39 @@ FORMS = {
     "sequence": lambda a, b: yaml.dump([a, b]),
     "server": lambda a, b: json.dumps(listed(untyped(a), untyped(b), kind="PodList")),
     "warning": lambda a, b: "Warning: v1 Endpoints is deprecated\n" + json.dumps(listed(a, b)),
-    "logs": lambda a, b: f"{json.dumps(listed(a))}\n{LOGS}{json.dumps(listed(b))}\nCluster info dumped to standard output\n",
+    "logs": lambda a, b: (
+        f"{json.dumps(listed(a))}\n{LOGS}{json.dumps(listed(b))}\nCluster info dumped to standard output\n"
+    ),
     "gzip": lambda a, b: gzip.compress(yaml.dump(listed(a, b)).encode()),
     "protobuf": lambda a, b: encoded(listed(a, b)),
     "protobuflist": lambda a, b: encoded(listed(a, b, kind="PodList")),
     "directory": lambda a, b: {"A.YAML": yaml.dump(a), "in/b.pb.gz": gzip.compress(encoded(b)), **OTHERS},
     "links": lambda a, b: {
-        "..data/a.yaml": yaml.dump(a), "a": ("..data",), "real/b.yaml": yaml.dump(b), "again": ("real",),
-        "up": ("..",), "lock.yaml": ("nowhere",)},
-    "troubleshoot": lambda a, b: tar({
-        f"./{DEEP}/pods/default.json": json.dumps({"items": [untyped(a), untyped(b)]}), **OTHERS}),
-    "sonobuoy": lambda a, b: tar({
-        f"{DEEP}/ns/default/Pods.json": json.dumps([untyped(a), untyped(b)]), "plugin.tar.gz": tar({"a.json": json.dumps(a)})},
-        format=tarfile.GNU_FORMAT),
-    "insights": lambda a, b: tar({
-        f"{DEEP[:99]}/pod/default/{a['metadata']['name']}.json": json.dumps(untyped(a)),
-        "b.json": json.dumps(untyped(b, selfLink="/api/v1/namespaces/default/pods/b"))}, "w", format=tarfile.USTAR_FORMAT),
+        "..data/a.yaml": yaml.dump(a),
+        "a": ("..data",),
+        "real/b.yaml": yaml.dump(b),
+        "again": ("real",),
+        "up": ("..",),
+        "lock.yaml": ("nowhere",),
+    },
+    "troubleshoot": lambda a, b: tar(
+        {f"./{DEEP}/pods/default.json": json.dumps({"items": [untyped(a), untyped(b)]}), **OTHERS}
+    ),
+    "sonobuoy": lambda a, b: tar(
+        {
+            f"{DEEP}/ns/default/Pods.json": json.dumps([untyped(a), untyped(b)]),
+            "plugin.tar.gz": tar({"a.json": json.dumps(a)}),
+        },
+        format=tarfile.GNU_FORMAT,
+    ),
+    "insights": lambda a, b: tar(
+        {
+            f"{DEEP[:99]}/pod/default/{a['metadata']['name']}.json": json.dumps(untyped(a)),
+            "b.json": json.dumps(untyped(b, selfLink="/api/v1/namespaces/default/pods/b")),
+        },
+        "w",
+        format=tarfile.USTAR_FORMAT,
+    ),
 }
 NAMES = sorted(f"pod-{form}-{letter}" for form in FORMS for letter in "ab")
 
@@ -122,30 +146,38 @@ def names(output):
     return sorted(set(re.findall(r"pod-[a-z]+-[ab]", output.decode(errors="replace"))))
 
 
-@pytest.mark.parametrize("command, flag, rest", [
-    ("martlet-wire decode", "-f", []),
-    ("martlet-wire encode --validate=strict", "-f", []),
-    ("martlet-wire validate -o junit", "-f", []),
-    ("martlet scheduler replay --strategy spread --json", "--from", []),
-    ("martlet dev", "--from", ["--", KUBECTLS["new"], "get", "pods"]),
-])
+@pytest.mark.parametrize(
+    "command, flag, rest",
+    [
+        ("martlet-wire decode", "-f", []),
+        ("martlet-wire encode --validate=strict", "-f", []),
+        ("martlet-wire validate -o junit", "-f", []),
+        ("martlet scheduler replay --strategy spread --json", "--from", []),
+        ("martlet dev", "--from", ["--", KUBECTLS["new"], "get", "pods"]),
+    ],
+)
 def test_every_form_is_read(inputs, command, flag, rest):
     assert names(run(*command.split(), *inputs(flag), *rest).stdout) == NAMES
 
 
 def test_advise_and_submit_read_each_object_once(inputs, plane):
-    assert json.loads(run("martlet", "scheduler", "advise", "--json", *inputs("--from")).stdout)["runningPods"] == len(NAMES)
+    assert json.loads(run("martlet", "scheduler", "advise", "--json", *inputs("--from")).stdout)["runningPods"] == len(
+        NAMES
+    )
     done = run("martlet-wire", "submit", "--dry-run", "--kubeconfig", plane.kubeconfig, *inputs("-f"))
     assert f"{len(NAMES) + 1} of {len(NAMES) + 1} objects created".encode() in done.stderr
     assert (
         b"skipped 14 files without Kubernetes objects, 3 hidden paths, 1 archive (name one to read it), 1 broken link, "
-        b"1 link to a parent directory\n") in done.stderr
+        b"1 link to a parent directory\n"
+    ) in done.stderr
 
 
 def test_a_compressed_snapshot_is_not_taken_for_a_dump(inputs, tmp_path):
     run("martlet", "dev", *inputs("--from"), "--", BIN / "martlet", "store", "snapshot", tmp_path / "plain")
     path = save(tmp_path / "a.snap.gz", gzip.compress((tmp_path / "plain").read_bytes()))
-    assert json.loads(run("martlet", "scheduler", "advise", "--json", "--from", path).stdout)["runningPods"] == len(NAMES)
+    assert json.loads(run("martlet", "scheduler", "advise", "--json", "--from", path).stdout)["runningPods"] == len(
+        NAMES
+    )
     assert names(run("martlet", "dev", "--from", path, "--", KUBECTLS["new"], "get", "pods").stdout) == NAMES
     assert b"is a snapshot" in run("martlet-wire", "decode", "-f", path, status=65).stderr
 
@@ -195,9 +227,13 @@ def test_validate_skips_what_git_ignores(tmp_path, version):
 
     paths = "a x/a x/y/a b.local x/b.local x/keep.local out/a out/tracked x/out/a top x/top deep/1/2/z deep/z x/c1 x/cc".split()
     save(tmp_path, {f"{path}.yaml": yaml.dump({**pod(f"p{index}"), "typo": 1}) for index, path in enumerate(paths)})
-    save(tmp_path, {
-        ".gitignore": "# a.yaml\n*.local.yaml \nout/\n/top.yaml\ndeep/**/z.yaml\n!out/a.yaml\n",
-        "x/.gitignore": "!keep.*\r\nc[0-9].yaml\r\n"})
+    save(
+        tmp_path,
+        {
+            ".gitignore": "# a.yaml\n*.local.yaml \nout/\n/top.yaml\ndeep/**/z.yaml\n!out/a.yaml\n",
+            "x/.gitignore": "!keep.*\r\nc[0-9].yaml\r\n",
+        },
+    )
     git("init")
     git("add", "-f", "a.yaml", "out/tracked.yaml")
     git("update-index", "--index-version", version)
@@ -211,9 +247,20 @@ def test_validate_skips_what_git_ignores(tmp_path, version):
     assert checked("out") == ["out/a.yaml", "out/tracked.yaml"]
 
 
-PAUSED = {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
-    "paused": True, "replicas": 0, "selector": {"matchLabels": {"a": "b"}},
-    "template": {"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "i", "args": []}]}}}}
+PAUSED = {
+    "apiVersion": "apps/v1",
+    "kind": "Deployment",
+    "metadata": {"name": "web"},
+    "spec": {
+        "paused": True,
+        "replicas": 0,
+        "selector": {"matchLabels": {"a": "b"}},
+        "template": {
+            "metadata": {"labels": {"a": "b"}},
+            "spec": {"containers": [{"name": "c", "image": "i", "args": []}]},
+        },
+    },
+}
 
 
 def test_converting_does_not_change_an_apply(plane):
@@ -222,7 +269,9 @@ def test_converting_does_not_change_an_apply(plane):
 
     resume = {**PAUSED, "spec": {"paused": False}}
     for document in (PAUSED, resume, {**PAUSED, "spec": {"strategy": None, "template": {"spec": {"containers": []}}}}):
-        assert yaml.safe_load(run("martlet-wire", "decode", input=encoded({**document, "unknown": 0})).stdout) == document
+        assert (
+            yaml.safe_load(run("martlet-wire", "decode", input=encoded({**document, "unknown": 0})).stdout) == document
+        )
     submit(encoded(PAUSED))
     assert b"warning" not in submit(encoded(resume), "--apply")
     stored = plane.get("/apis/apps/v1/namespaces/default/deployments/web")
@@ -232,7 +281,10 @@ def test_converting_does_not_change_an_apply(plane):
 
 
 def test_a_kustomization_is_rendered_or_rejected(tmp_path, plane):
-    save(tmp_path / "app", {"kustomization.yaml": "namePrefix: blue-\nresources: [a.yaml]\n", "a.yaml": yaml.dump(PAUSED)})
+    save(
+        tmp_path / "app",
+        {"kustomization.yaml": "namePrefix: blue-\nresources: [a.yaml]\n", "a.yaml": yaml.dump(PAUSED)},
+    )
     submit = ["martlet-wire", "submit", "--apply", "--kubeconfig", plane.kubeconfig, "-f"]
     assert b"app is a kustomization" in run(*submit, tmp_path, status=65).stderr
     assert b"unpack it first" in run(*submit, "-", input=tar({"app/kustomization.yaml": ""}), status=65).stderr
