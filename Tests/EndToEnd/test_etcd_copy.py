@@ -4,6 +4,7 @@ import base64
 import contextlib
 import http.client
 import json
+import shutil
 import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
@@ -105,6 +106,7 @@ def test_the_copy_continues_after_a_full_disk(tmp_path, etcd):
     other = serve(tmp_path / "other", etcd, *API_ONLY)
     (tmp_path / "a").mkdir()
     with small_disk(tmp_path / "a/data", 96) as data:
+        shutil.copytree(other.data / "pki", data / "pki")
         plane = serve(tmp_path / "a", etcd, *API_ONLY)
         ballast = fill(data)
         for number in range(100):
