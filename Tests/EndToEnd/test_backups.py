@@ -86,7 +86,8 @@ def test_three_members_are_restored_twice_and_save_nothing_stale(tmp_path):
     source = ControlPlane(tmp_path, QUIET).start()
     succeed("snapshot", file, "--kubeconfig", source.kubeconfig)
     source.stop()
-    members = Members(tmp_path, 3, QUIET, "--snapshot-interval=2s", f"--snapshot-dir={shared}", "--snapshot-retention=1")
+    flags = ("--snapshot-interval=2s", f"--snapshot-dir={shared}", "--snapshot-retention=1")
+    members = Members(tmp_path, 3, QUIET, *flags)
     initial = ",".join(f"n{number}=https://10.0.0.{number}:6480" for number in (1, 2, 3))
 
     def restore():
