@@ -19,10 +19,9 @@ struct ApplyCheck {
         self.resource = resource
     }
 
-    func findings(accepted response: ScratchCluster.Response) -> [Finding] {
-        let others: [Finding?] = [managedFields, generatedName, lastAppliedSize, response.object.flatMap(storedSize)]
-        // Unknown fields have their own findings.
-        return (response.hasUnknownFields ? [] : mergeFindings(.warning)) + others.compactMap { $0 }
+    /// Returns the warnings other than ``mergeFindings(_:)``.
+    func findings(accepted object: EncodedObject) -> [Finding] {
+        [managedFields, generatedName, lastAppliedSize, storedSize(object)].compactMap { $0 }
     }
 
     /// Returns why server-side apply cannot merge the object, such as two list items with the same key.
@@ -42,8 +41,10 @@ struct ApplyCheck {
     }
 
     private var generatedName: Finding? {
-        // Argo CD creates its hooks.
-        guard manifest.identity.name.isEmpty, content[at: "metadata", "annotations", "argocd.argoproj.io/hook"] == nil
+        // Argo CD and Helm create their hooks.
+        guard manifest.identity.name.isEmpty,
+            ["argocd.argoproj.io/hook", "helm.sh/hook"].allSatisfy({ content[at: "metadata", "annotations", $0] == nil }
+            )
         else { return nil }
         return manifest.finding(
             .clientSideApply, .warning, at: "metadata.generateName",

@@ -144,7 +144,11 @@ struct UnitCheck {
         let response = await write(index, resource, diagnosis, applying)
         add(diagnosis.findings(in: response), to: index)
         guard response.error == nil, let object = response.object else { return }
-        add(applying.findings(accepted: response), to: index)
+        // Unknown fields have their own findings.
+        if !response.hasUnknownFields {
+            add(await confirmed(applying.mergeFindings(.warning), manifest, resource), to: index)
+        }
+        add(applying.findings(accepted: object), to: index)
         add(await dependents.findings(of: object, diagnosis, known: verdicts[index].findings), to: index)
     }
 
@@ -165,7 +169,8 @@ struct UnitCheck {
         var response = await create(manifest, resource, isDryRun: isUpdate || !isKept || stage == .definitions)
         // An update may keep values that a new object cannot have, but only a create reports all decoding problems.
         if isUpdate, response.error?.code != 400 {
-            let conflicts: [Finding] = response.hasUnknownFields ? [] : applying.mergeFindings(.error)
+            let conflicts: [Finding] =
+                response.hasUnknownFields ? [] : await confirmed(applying.mergeFindings(.error), manifest, resource)
             add(conflicts, to: index)
             if conflicts.isEmpty, !response.hasUnknownFields || settings.fieldValidation != .strict {
                 let warnings: [Diagnostic] = response.warnings
@@ -177,6 +182,14 @@ struct UnitCheck {
         }
         if isKept, let object = response.object { response.error = await settle(object) }
         return response
+    }
+
+    /// Returns findings about server-side apply only if it does fail: the server repairs some bodies before it merges them.
+    private func confirmed(_ findings: [Finding], _ manifest: Manifest, _ resource: ResourceDefinition) async
+        -> [Finding]
+    {
+        guard !findings.isEmpty, await apply(manifest, resource, isDryRun: true).error != nil else { return [] }
+        return findings
     }
 
     /// Adds what policies say about an object that was stored before them.
