@@ -3,10 +3,11 @@
     with Shell(tmp_path) as shell, Runbook(shell, "docs/operations.md", "Back up") as book:
         book.run()
 
-A block is a paragraph that is indented by four spaces. If it begins with "$ ", only such lines and their continuations are
-commands, and the other lines show output. A section ends at the next heading. A test fails if it leaves a block of its section
-unused, or if the text of a block's replacement is not in that block.
+A block is a paragraph that is indented by four spaces. If it begins with "$ ", only such lines and their continuations
+are commands, and the other lines show output. A section ends at the next heading. A test fails if it leaves a block of
+its section unused, or if the text of a block's replacement is not in that block.
 """
+
 import contextlib
 import os
 import re
@@ -52,7 +53,7 @@ class Server:
 
 
 class Shell:
-    """An operator's terminal, with martlet and kubectl. `replace` maps the manual's paths and addresses to the test's."""
+    """A terminal with martlet and kubectl. `replace` maps the manual's paths and addresses to the test's."""
 
     def __init__(self, folder, replace=None, **environment):
         self.folder, self.replace, self.servers = folder, dict(replace or {}), []
@@ -69,8 +70,15 @@ class Shell:
 
     def run(self, script, stdin=""):
         """Returns the standard output. Every command must succeed."""
-        done = subprocess.run([*BASH, script], cwd=self.folder, env=self.environment, input=stdin, capture_output=True,
-                              text=True, check=False)
+        done = subprocess.run(
+            [*BASH, script],
+            cwd=self.folder,
+            env=self.environment,
+            input=stdin,
+            capture_output=True,
+            text=True,
+            check=False,
+        )
         assert done.returncode == 0, f"{script}\nexited with {done.returncode}:\n{done.stdout}{done.stderr}"
         return done.stdout
 
@@ -78,8 +86,18 @@ class Shell:
         """Returns when the script's server is ready."""
         log = self.folder / f"server-{len(self.servers)}.txt"
         with open_log(log) as errors:
-            server = Server(subprocess.Popen([*BASH, script], cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL,
-                                             stdout=subprocess.PIPE, stderr=errors, text=True, start_new_session=True))
+            server = Server(
+                subprocess.Popen(
+                    [*BASH, script],
+                    cwd=self.folder,
+                    env=self.environment,
+                    stdin=subprocess.DEVNULL,
+                    stdout=subprocess.PIPE,
+                    stderr=errors,
+                    text=True,
+                    start_new_session=True,
+                )
+            )
         self.servers.append(server)
         for line in server.process.stdout:
             if match := re.match(r"ready (\S+) kubeconfig=(\S+)", line):

@@ -1,4 +1,5 @@
 """One member grows to five and shrinks again. Joiners that fail and cloned machines do no harm."""
+
 import shutil
 import socket
 
@@ -29,8 +30,18 @@ def server(folder, *flags):
 def joiner(through, name, *flags):
     status, grant = ask(connect(through), "POST", f"{STORE}/members?name={name}")
     assert status == 200, grant
-    return server(through.folder.parent / name, "--name", name, "--peer-listen", address(), "--join", grant["join"],
-                  "--join-token", grant["token"], *flags)
+    return server(
+        through.folder.parent / name,
+        "--name",
+        name,
+        "--peer-listen",
+        address(),
+        "--join",
+        grant["join"],
+        "--join-token",
+        grant["token"],
+        *flags,
+    )
 
 
 def votes(plane):
@@ -96,7 +107,7 @@ def test_a_store_grows_and_shrinks(origin, tmp_path, etcd):
     if origin == "restored":
         run("rm -r n1/data/log; martlet store restore backup.snap --data-dir n1/data")
     elif origin == "imported":
-        run(f"martlet store import --etcd {source.urls} --data-dir n1/data --encryption-provider-config encryption.yaml")
+        run(f"martlet store import --etcd {source.urls} --data-dir n1/data {flags[0]} {flags[1]}")
     elif origin == "recovered":
         run("martlet store recover --yes --data-dir n1/data")
     elif origin == "salvaged":
@@ -146,7 +157,7 @@ def test_a_clone_never_votes_beside_its_original(tmp_path):
     assert "another copy of this directory is the member n3" in failure(early)
     assert "a copy that was refused" in failure(early)
 
-    # Only the first member and the original have this write. The second member and a clone would be a majority without it.
+    # Only n1 and the original have this write. n2 and a clone would be a majority without it.
     assert second.stop() == 0
     wait_for_write(first, "acknowledged")
     first.kill()

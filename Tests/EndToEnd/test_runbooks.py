@@ -1,4 +1,5 @@
 """The manual's runbooks for members, key rotation and import, as they are written."""
+
 import base64
 import contextlib
 import re
@@ -19,11 +20,13 @@ TOKEN = "kubectl create serviceaccount reader >&2; kubectl create token reader"
 
 
 def local(*addresses):
-    return {address: f"127.0.0.1:{port}" for address, port in zip(addresses, free_ports(len(addresses)))}
+    return {address: f"127.0.0.1:{free_ports(1)[0]}" for address in addresses}
 
 
 def accepts(shell, server, token):
-    status = shell.run(f"curl -sko /dev/null -w '%{{http_code}}' -H 'Authorization: Bearer {token.strip()}' {server.url}/api")
+    status = shell.run(
+        f"curl -sko /dev/null -w '%{{http_code}}' -H 'Authorization: Bearer {token.strip()}' {server.url}/api"
+    )
     return {"200": True, "401": False}[status]
 
 
@@ -59,9 +62,11 @@ class Pair:
     def __init__(self, shell, provider):
         self.shell, self.servers = shell, {}
         ports = local("n1", "n2")
-        self.flags = {name: f"--data-dir {name} --name {name} --listen 127.0.0.1:0 --peer-listen {peer} "
-                            f"--disable controllers,scheduler --encryption-provider-config {name}.yaml"
-                      for name, peer in ports.items()}
+        self.flags = {
+            name: f"--data-dir {name} --name {name} --listen 127.0.0.1:0 --peer-listen {peer} "
+            f"--disable controllers,scheduler --encryption-provider-config {name}.yaml"
+            for name, peer in ports.items()
+        }
         self.start("n1", "martlet serve", provider)
         token = re.search(r"--join-token (\S+)", shell.run("martlet store member add n2"))[1]
         self.start("n2", f"martlet serve --join https://{ports['n1']} --join-token {token}", provider)
@@ -70,30 +75,37 @@ class Pair:
     def start(self, name, script, provider):
         (self.shell.folder / f"{name}.yaml").write_text(
             "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\n"
-            f"resources:\n- resources: [secrets]\n  providers:\n  {provider}")
+            f"resources:\n- resources: [secrets]\n  providers:\n  {provider}"
+        )
         own = {"martlet-data": name, "martlet serve": f"martlet serve {self.flags[name]}"}
         self.servers[name] = self.shell.serve(replaced(script, own))
 
+    def ask(self, command):
+        """Allows for an election."""
+        return eventually(lambda: self.shell.run(command))
+
     def restart_in_turn(self, script, provider, kept):
-        """After each restart, both members are ready, decrypt the Secret, and accept the restarted member's credentials."""
+        """After each restart, both are ready, decrypt the Secret, and accept the restarted member's credentials."""
         for name in self.flags:
             self.servers[name].stop()
             self.start(name, script, provider)
             own = f"--kubeconfig {name}/admin.kubeconfig"
-            token = self.shell.run(f"kubectl create token reader {own}")
+            token = self.ask(f"kubectl create token reader {own}")
             for server in self.servers.values():
-                eventually(lambda url=server.url, own=own: self.shell.run(f"kubectl get --raw /readyz {own} -s {url}"))
-                assert self.shell.run(f"{READ} {own} -s {server.url}") == kept
+                self.ask(f"kubectl get --raw /readyz {own} -s {server.url}")
+                assert self.ask(f"{READ} {own} -s {server.url}") == kept
                 assert accepts(self.shell, server, token)
 
 
 def test_rotate_all_keys(tmp_path):
     """The three runbooks share their rounds of restarts."""
     old = base64.b64encode(b"o" * 32).decode()
-    with (Shell(tmp_path, {"OLD": old}, KUBECONFIG="n1/admin.kubeconfig") as shell,
-          Runbook(shell, OPERATIONS, "Rotate the service account key") as signing,
-          Runbook(shell, OPERATIONS, "Rotate the CA") as authority,
-          Runbook(shell, OPERATIONS, "Rotate an encryption key") as encryption):
+    with (
+        Shell(tmp_path, {"OLD": old}, KUBECONFIG="n1/admin.kubeconfig") as shell,
+        Runbook(shell, OPERATIONS, "Rotate the service account key") as signing,
+        Runbook(shell, OPERATIONS, "Rotate the CA") as authority,
+        Runbook(shell, OPERATIONS, "Rotate an encryption key") as encryption,
+    ):
         pair = Pair(shell, f"- aesgcm: {{keys: [{{name: key1, secret: {old}}}]}}")
         kept, token = shell.run(CREATE), shell.run(TOKEN)
         signing.run({"martlet-data": "n1"})
@@ -106,8 +118,10 @@ def test_rotate_all_keys(tmp_path):
         pair.restart_in_turn(authority.take() + "martlet serve", encryption.take(), kept)
         assert not any(accepts(shell, server, token) for server in pair.servers.values())
         authority.run()
-        published = eventually(lambda: shell.run(
-            "kubectl -n kube-system get configmap extension-apiserver-authentication -o jsonpath='{.data.client-ca-file}'"))
+        published = pair.ask(
+            "kubectl -n kube-system get configmap extension-apiserver-authentication "
+            "-o jsonpath='{.data.client-ca-file}'"
+        )
         assert published.strip() == (tmp_path / "new-ca.crt").read_text().strip()
 
 
@@ -117,8 +131,11 @@ def migrating(tmp_path):
     machine = Machine(tmp_path)
     for suffix in ("crt", "key"):
         shutil.copy(tmp_path / f"pki/etcd/client.{suffix}", tmp_path / f"pki/apiserver-etcd-client.{suffix}")
-    places = {"/var/lib/martlet": tmp_path / "data", "0.0.0.0:6443": f"127.0.0.1:{machine.port}",
-              "https://127.0.0.1:2379": machine.etcd.urls}
+    places = {
+        "/var/lib/martlet": tmp_path / "data",
+        "0.0.0.0:6443": f"127.0.0.1:{machine.port}",
+        "https://127.0.0.1:2379": machine.etcd.urls,
+    }
     with contextlib.ExitStack() as stack:
         stack.callback(machine.etcd.stop)
         shell = stack.enter_context(Shell(tmp_path, places, KUBECONFIG="admin.conf"))
@@ -151,9 +168,14 @@ def test_import_and_export(migrating, tmp_path):
 
 def test_import_with_the_files_of_k3s(migrating):
     shell, kept, token = migrating
-    for source, target in [("pki/ca.crt", "tls/server-ca.crt"), ("pki/ca.key", "tls/server-ca.key"),
-                           ("pki/ca.crt", "tls/client-ca.crt"), ("pki/sa.key", "tls/service.key"),
-                           ("pki/sa.key", "tls/service.current.key"), ("backup.db", "db/snapshots/martlet-1")]:
+    for source, target in [
+        ("pki/ca.crt", "tls/server-ca.crt"),
+        ("pki/ca.key", "tls/server-ca.key"),
+        ("pki/ca.crt", "tls/client-ca.crt"),
+        ("pki/sa.key", "tls/service.key"),
+        ("pki/sa.key", "tls/service.current.key"),
+        ("backup.db", "db/snapshots/martlet-1"),
+    ]:
         shell.run(f"install -D {source} k3s/{target}")
     shell.run("rm -r data")
     with Runbook(shell, MIGRATION, "From k3s") as book:
@@ -163,7 +185,9 @@ def test_import_with_the_files_of_k3s(migrating):
 
 def test_a_runbook_that_drifts_fails(tmp_path):
     page = tmp_path / "page.md"
-    page.write_text("# Steps\n\n    $ echo a |\n        tr a b\n    b\n\nThen:\n\n    false | cat\n    true\n\n## Other\n\n    ls\n")
+    page.write_text(
+        "# Steps\n\n    $ echo a |\n        tr a b\n    b\n\nThen:\n\n    false | cat\n    true\n\n## Other\n\n    ls\n"
+    )
     with Runbook(Shell(tmp_path), page, "Steps") as book:
         assert book.run() == "b\n"
         with pytest.raises(AssertionError, match="exited with 1"):
