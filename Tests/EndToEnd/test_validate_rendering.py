@@ -1,4 +1,5 @@
 """martlet-wire validate with charts and kustomizations, which the real helm, kustomize and kubectl render."""
+
 import json
 import subprocess
 
@@ -21,7 +22,10 @@ from repositories import (
 
 pytestmark = needs_renderers
 
-DEPLOYMENT = manifest("Deployment", "web", """\
+DEPLOYMENT = manifest(
+    "Deployment",
+    "web",
+    """\
 spec:
   selector: {matchLabels: {app: web}}
   template:
@@ -29,7 +33,9 @@ spec:
     spec:
       containers:
       - name: web
-        image: web:1""", "apps/v1")
+        image: web:1""",
+    "apps/v1",
+)
 OVERLAYS = {
     "base/kustomization.yaml": "resources: [web.yaml, service.yaml]",
     "base/web.yaml": DEPLOYMENT,
@@ -48,16 +54,23 @@ patches:
 CHART = {
     "chart/Chart.yaml": "apiVersion: v2\nname: web\nversion: 1.0.0\n",
     "chart/values.yaml": "kind: Service\nport: 80\n",
-    "chart/templates/service.yaml": "{{- if true }}\n" + service("{{ .Release.Name }}", "{{ .Values.port }}") + "{{- end }}",
+    "chart/templates/service.yaml": "{{- if true }}\n"
+    + service("{{ .Release.Name }}", "{{ .Values.port }}")
+    + "{{- end }}",
 }
 
 
-@pytest.mark.parametrize("path, is_windows", [(RENDERERS, False), (KUBECTLS["new"].parent, True)], ids=["kustomize", "kubectl"])
+@pytest.mark.parametrize(
+    "path, is_windows", [(RENDERERS, False), (KUBECTLS["new"].parent, True)], ids=["kustomize", "kubectl"]
+)
 def test_findings_are_reported_once_at_their_source(tmp_path, path, is_windows):
     files = {name: "\ufeff" + text.replace("\n", "\r\n") if is_windows else text for name, text in OVERLAYS.items()}
     assert Repository(tmp_path, files).findings(".", path=path) == [
-        "base/service.yaml:16 invalid-value", "live/more.yaml:6 invalid-value", "live/unused.yaml:1 not-rendered?",
-        "test/kustomization.yaml:5 unknown-field"]
+        "base/service.yaml:16 invalid-value",
+        "live/more.yaml:6 invalid-value",
+        "live/unused.yaml:1 not-rendered?",
+        "test/kustomization.yaml:5 unknown-field",
+    ]
 
 
 def test_a_chart_is_rendered_with_each_set_of_values(tmp_path):
@@ -69,23 +82,43 @@ def test_a_chart_is_rendered_with_each_set_of_values(tmp_path):
 
 
 def test_local_dependencies_and_their_definitions_need_no_build(tmp_path):
-    repository = Repository(tmp_path, {
-        **CHART, "chart/crds/boat.yaml": boat_definition(2),
-        "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies:\n"
-                           "- {name: web, alias: front, version: 1.0.0, repository: 'file://../chart'}",
-        "shop/values.yaml": "front: {port: 80000}", "shop/templates/boat.yaml": boat(rest="spec:\n  sails: 3")})
+    repository = Repository(
+        tmp_path,
+        {
+            **CHART,
+            "chart/crds/boat.yaml": boat_definition(2),
+            "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\ndependencies:\n"
+            "- {name: web, alias: front, version: 1.0.0, repository: 'file://../chart'}",
+            "shop/values.yaml": "front: {port: 80000}",
+            "shop/templates/boat.yaml": boat(rest="spec:\n  sails: 3"),
+        },
+    )
     assert repository.findings("shop") == [
-        "chart/templates/service.yaml:8 invalid-value", "shop/templates/boat.yaml:6 invalid-value"]
+        "chart/templates/service.yaml:8 invalid-value",
+        "shop/templates/boat.yaml:6 invalid-value",
+    ]
 
 
 def test_what_cannot_be_rendered_is_not_checked(tmp_path):
-    repository = Repository(tmp_path, {
-        **CHART, "chart/templates/map.yaml": '{{ required "set the host" .Values.host }}',
-        "a/kustomization.yaml": "resources: [../b]", "b/kustomization.yaml": "resources: [../a]",
-        "c/kustomization.yaml": "resources: [broken.yaml, service.yaml]", "c/broken.yaml": service() + " type: [",
-        "c/service.yaml": service(port=80000)})
-    expected = ["a/kustomization.yaml:1 not-rendered?", "c/broken.yaml:9 syntax", "c/kustomization.yaml:1 not-rendered?",
-                "c/service.yaml:7 invalid-value", "chart/Chart.yaml:1 not-rendered?"]
+    repository = Repository(
+        tmp_path,
+        {
+            **CHART,
+            "chart/templates/map.yaml": '{{ required "set the host" .Values.host }}',
+            "a/kustomization.yaml": "resources: [../b]",
+            "b/kustomization.yaml": "resources: [../a]",
+            "c/kustomization.yaml": "resources: [broken.yaml, service.yaml]",
+            "c/broken.yaml": service() + " type: [",
+            "c/service.yaml": service(port=80000),
+        },
+    )
+    expected = [
+        "a/kustomization.yaml:1 not-rendered?",
+        "c/broken.yaml:9 syntax",
+        "c/kustomization.yaml:1 not-rendered?",
+        "c/service.yaml:7 invalid-value",
+        "chart/Chart.yaml:1 not-rendered?",
+    ]
     assert repository.findings(".") == expected
     assert "set the host" in str(repository.report) and "martlet-render" not in str(repository.report)
     assert repository.findings(".", path="") == expected
@@ -99,28 +132,42 @@ def test_nothing_is_downloaded_unless_allowed(tmp_path):
     for words in (["package", "chart"], ["repo", "index", "."]):
         subprocess.run([RENDERERS / "helm", *words], cwd=site, check=True, env={"HOME": tmp_path})
     with serving(site) as (url, requests):
-        repository = Repository(tmp_path, {
-            "app/kustomization.yaml": f"resources:\n- local.yaml\n- {url}/remote.yaml\ntransformers: [patcher.yaml]\n"
-                                      f"helmCharts: [{{name: web, repo: '{url}', version: 1.0.0, releaseName: r}}]",
-            "app/local.yaml": service("local"),
-            "app/patcher.yaml": manifest("PatchTransformer", "p", f"path: {url}/patch.yaml", "builtin"),
-            "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n"
-                               f"dependencies: [{{name: web, version: 1.0.0, repository: '{url}'}}]",
-            "shop/values.yaml": "web: {port: 80000}", "shop/templates/own.yaml": service("own"),
-            "shop/values.schema.json": json.dumps({"$ref": f"{url}/schema.json"})})
+        repository = Repository(
+            tmp_path,
+            {
+                "app/kustomization.yaml": f"resources:\n- local.yaml\n- {url}/remote.yaml\ntransformers: [patcher.yaml]\n"
+                f"helmCharts: [{{name: web, repo: '{url}', version: 1.0.0, releaseName: r}}]",
+                "app/local.yaml": service("local"),
+                "app/patcher.yaml": manifest("PatchTransformer", "p", f"path: {url}/patch.yaml", "builtin"),
+                "shop/Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n"
+                f"dependencies: [{{name: web, version: 1.0.0, repository: '{url}'}}]",
+                "shop/values.yaml": "web: {port: 80000}",
+                "shop/templates/own.yaml": service("own"),
+                "shop/values.schema.json": json.dumps({"$ref": f"{url}/schema.json"}),
+            },
+        )
         assert repository.findings(".") == [
-            *(f"app/kustomization.yaml:{line} not-rendered?" for line in (3, 4, 5)), "shop/Chart.yaml:1 not-rendered?"]
+            *(f"app/kustomization.yaml:{line} not-rendered?" for line in (3, 4, 5)),
+            "shop/Chart.yaml:1 not-rendered?",
+        ]
         assert (repository.report["objects"], requests) == (2, [])
         assert repository.findings(".", "--allow-network") == [
-            "app/kustomization.yaml:1 invalid-value", "shop/Chart.yaml:1 invalid-value"]
+            "app/kustomization.yaml:1 invalid-value",
+            "shop/Chart.yaml:1 invalid-value",
+        ]
         assert repository.report["objects"] == 5
 
 
 def test_no_plugin_runs_unless_allowed(tmp_path):
-    repository = Repository(tmp_path, {
-        "kustomization.yaml": "resources: [web.yaml]\ngenerators: [generator.yaml]", "web.yaml": service(),
-        "generator.yaml": boat(rest="  annotations: {config.kubernetes.io/function: 'exec: {path: ./generate}'}"),
-        "generate": f"#!/bin/sh\n: > {tmp_path}/ran\necho '{service('generated')}'"})
+    repository = Repository(
+        tmp_path,
+        {
+            "kustomization.yaml": "resources: [web.yaml]\ngenerators: [generator.yaml]",
+            "web.yaml": service(),
+            "generator.yaml": boat(rest="  annotations: {config.kubernetes.io/function: 'exec: {path: ./generate}'}"),
+            "generate": f"#!/bin/sh\n: > {tmp_path}/ran\necho '{service('generated')}'",
+        },
+    )
     (repository.root / "generate").chmod(0o755)
     assert repository.findings(".") == ["kustomization.yaml:2 not-rendered?"] and not (tmp_path / "ran").exists()
     assert repository.findings(".", "--allow-plugins") == [] and repository.report["objects"] == 2
@@ -129,19 +176,31 @@ def test_no_plugin_runs_unless_allowed(tmp_path):
 def test_files_outside_the_repository_are_not_read(tmp_path):
     write(tmp_path, {"outside.env": "A=b", "outside.yaml": "port: 80000"})
     paths = ["../inside.env", "../../outside.env", tmp_path / "outside.env", "link.env", "../.git/HEAD"]
-    repository = Repository(tmp_path, {
-        **CHART, ".martlet.yaml": "charts: [{path: chart, values: ../outside.yaml}]", "inside.env": "A=b",
-        "app/kustomization.yaml": "configMapGenerator:\n" + "".join(
-            f"- {{name: m{number}, Envs: ['{path}']}}\n" for number, path in enumerate(paths))})
+    repository = Repository(
+        tmp_path,
+        {
+            **CHART,
+            ".martlet.yaml": "charts: [{path: chart, values: ../outside.yaml}]",
+            "inside.env": "A=b",
+            "app/kustomization.yaml": "configMapGenerator:\n"
+            + "".join(f"- {{name: m{number}, Envs: ['{path}']}}\n" for number, path in enumerate(paths)),
+        },
+    )
     (repository.root / "app/link.env").symlink_to(tmp_path / "outside.env")
     assert repository.findings("app", "chart") == [
-        *(f"app/kustomization.yaml:{line} not-rendered?" for line in (3, 4, 5, 6)), "chart/Chart.yaml:1 not-rendered?"]
+        *(f"app/kustomization.yaml:{line} not-rendered?" for line in (3, 4, 5, 6)),
+        "chart/Chart.yaml:1 not-rendered?",
+    ]
     assert repository.report["objects"] == 1
 
 
 def test_previous_renders_with_the_previous_values(tmp_path):
-    files = {**CHART, ".martlet.yaml": "charts: [{path: chart, values: live.yaml}]", "live.yaml": "text: old",
-             "chart/templates/map.yaml": manifest("ConfigMap", "a", "immutable: true\ndata:\n  a: {{ .Values.text }}")}
+    files = {
+        **CHART,
+        ".martlet.yaml": "charts: [{path: chart, values: live.yaml}]",
+        "live.yaml": "text: old",
+        "chart/templates/map.yaml": manifest("ConfigMap", "a", "immutable: true\ndata:\n  a: {{ .Values.text }}"),
+    }
     write(tmp_path / "old", files)
     repository = Repository(tmp_path, {**files, "live.yaml": "text: new"})
     assert repository.findings(".", "--previous", "../old") == ["chart/templates/map.yaml:6 forbidden-value"]
@@ -151,10 +210,20 @@ def test_the_hook_checks_what_depends_on_the_changed_files(tmp_path):
     hook = yaml.safe_load((ROOT / ".pre-commit-hooks.yaml").read_text())[0]
     program, command, *flags = hook["entry"].split()
     assert (program, command) == ("martlet-wire", "validate")
-    repository = Repository(tmp_path, {
-        **OVERLAYS, **CHART, "chart/crds/boat.yaml": boat_definition(2), "mkdocs.yml": "site_name: a",
-        "plain/boat.yaml": boat(rest="spec: {sails: 3}"), "plain/other.yaml": service(port=80000)})
+    repository = Repository(
+        tmp_path,
+        {
+            **OVERLAYS,
+            **CHART,
+            "chart/crds/boat.yaml": boat_definition(2),
+            "mkdocs.yml": "site_name: a",
+            "plain/boat.yaml": boat(rest="spec: {sails: 3}"),
+            "plain/other.yaml": service(port=80000),
+        },
+    )
     assert repository.findings(*flags, "mkdocs.yml", "chart/values.yaml") == []
     assert repository.findings(*flags, "plain/boat.yaml") == ["plain/boat.yaml:5 invalid-value"]
     assert repository.findings(*flags, "live/more.yaml") == [
-        "base/service.yaml:16 invalid-value", "live/more.yaml:6 invalid-value"]
+        "base/service.yaml:16 invalid-value",
+        "live/more.yaml:6 invalid-value",
+    ]

@@ -1,4 +1,5 @@
 """martlet-wire validate with directories: units, unknown values, settings and schemas."""
+
 import json
 import os
 
@@ -13,25 +14,45 @@ NAMESPACE = manifest("Namespace", "shop", "  labels: {pod-security.kubernetes.io
 
 
 def claim(storage_class):
-    return manifest("PersistentVolumeClaim", "web", f"spec: {{storageClassName: {storage_class}, "
-                    "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}")
+    return manifest(
+        "PersistentVolumeClaim",
+        "web",
+        f"spec: {{storageClassName: {storage_class}, "
+        "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}",
+    )
 
 
 def test_other_files_are_skipped_and_mistakes_are_not(tmp_path):
-    repository = Repository(tmp_path, {
-        ".hidden/a.yaml": service(port=0), ".gitignore": "out/", "out/a.yaml": service(port=0),
-        "skaffold.yaml": manifest("Config", "a", version="skaffold/v3"), "kubeconfig.yaml": "apiVersion: v1\nkind: Config",
-        "report.yaml": "apiVersion: example.com/v1\nkind: Report\nresult: fine", "values.yaml": "kind: Deployment\nimage: a",
-        "catalog-info.yaml": manifest("Component", "My_App", "spec: {}", "backstage.io/v1alpha1"),
-        "template.yaml": service("{{ name }}"), "other.yaml": "a: 1\n b: 2",
-        "ytt.yaml": '#@ load("@ytt:data", "data")\n' + service("#@ data.values.name"),
-        "key.yaml": service().replace("kind", "knd"), "group.yaml": manifest("Deployment", "a", version="app/v1"),
-        "rule.yaml": manifest("ConfigMap", "a", "data:\n  a: '{{ $labels.a }}'\n  b: c: d"),
-        "kustomization.yaml": manifest("Kustomization", "Flux_", "spec: {}", "kustomize.toolkit.fluxcd.io/v1")})
+    repository = Repository(
+        tmp_path,
+        {
+            ".hidden/a.yaml": service(port=0),
+            ".gitignore": "out/",
+            "out/a.yaml": service(port=0),
+            "skaffold.yaml": manifest("Config", "a", version="skaffold/v3"),
+            "kubeconfig.yaml": "apiVersion: v1\nkind: Config",
+            "report.yaml": "apiVersion: example.com/v1\nkind: Report\nresult: fine",
+            "values.yaml": "kind: Deployment\nimage: a",
+            "catalog-info.yaml": manifest("Component", "My_App", "spec: {}", "backstage.io/v1alpha1"),
+            "template.yaml": service("{{ name }}"),
+            "other.yaml": "a: 1\n b: 2",
+            "ytt.yaml": '#@ load("@ytt:data", "data")\n' + service("#@ data.values.name"),
+            "key.yaml": service().replace("kind", "knd"),
+            "group.yaml": manifest("Deployment", "a", version="app/v1"),
+            "rule.yaml": manifest("ConfigMap", "a", "data:\n  a: '{{ $labels.a }}'\n  b: c: d"),
+            "kustomization.yaml": manifest("Kustomization", "Flux_", "spec: {}", "kustomize.toolkit.fluxcd.io/v1"),
+        },
+    )
     assert repository.findings(".") == [
-        "group.yaml:1 unknown-kind", "key.yaml:2 not-a-manifest", "kustomization.yaml:2 missing-schema?",
-        "kustomization.yaml:4 invalid-value", "other.yaml:2 syntax?", "rule.yaml:7 syntax", "template.yaml:4 not-rendered?",
-        "ytt.yaml:2 not-rendered?"]
+        "group.yaml:1 unknown-kind",
+        "key.yaml:2 not-a-manifest",
+        "kustomization.yaml:2 missing-schema?",
+        "kustomization.yaml:4 invalid-value",
+        "other.yaml:2 syntax?",
+        "rule.yaml:7 syntax",
+        "template.yaml:4 not-rendered?",
+        "ytt.yaml:2 not-rendered?",
+    ]
 
 
 @pytest.mark.parametrize("name, text", [("-", ""), ("-", "---\n# nothing\n"), ("/dev/stdin", "Error: no chart")])
@@ -41,14 +62,24 @@ def test_a_pipe_without_objects_fails(tmp_path, name, text):
 
 
 def test_unknown_values_hide_no_other_mistake(tmp_path):
-    repository = Repository(tmp_path, {
-        "crd.yaml": boat_definition(2), "boat.yaml": boat("${APP}", "spec:\n  sails: ${SAILS}\n  sale: 1"),
-        "guess.yaml": service("guess", "<your port>"),
-        "secret.yaml": manifest("Secret", "Bad_", f"data: {{a: {ENCRYPTED}}}\nsops: {{mac: {ENCRYPTED}}}"),
-        "pull.yaml": manifest("Secret", "pull", "type: kubernetes.io/dockerconfigjson\n"
-                              f"stringData: {{.dockerconfigjson: {ENCRYPTED}}}\nsops: {{mac: {ENCRYPTED}}}"),
-        "service.yaml": service("${APP}", "${PORT}") + "  type: ${TYPE}\n  externalTrafficPolicy: Local",
-        "web.yaml": manifest("Deployment", "${APP}", """\
+    repository = Repository(
+        tmp_path,
+        {
+            "crd.yaml": boat_definition(2),
+            "boat.yaml": boat("${APP}", "spec:\n  sails: ${SAILS}\n  sale: 1"),
+            "guess.yaml": service("guess", "<your port>"),
+            "secret.yaml": manifest("Secret", "Bad_", f"data: {{a: {ENCRYPTED}}}\nsops: {{mac: {ENCRYPTED}}}"),
+            "pull.yaml": manifest(
+                "Secret",
+                "pull",
+                "type: kubernetes.io/dockerconfigjson\n"
+                f"stringData: {{.dockerconfigjson: {ENCRYPTED}}}\nsops: {{mac: {ENCRYPTED}}}",
+            ),
+            "service.yaml": service("${APP}", "${PORT}") + "  type: ${TYPE}\n  externalTrafficPolicy: Local",
+            "web.yaml": manifest(
+                "Deployment",
+                "${APP}",
+                """\
   namespace: ${NAMESPACE}
 spec:
   replicas: ${COUNT:=2}
@@ -62,8 +93,17 @@ spec:
       - name: web
         image: ${IMAGE}
         env: [{name: A, value: "${COUNT}"}]
-        resources: {requests: {memory: 1Gi}, limits: {memory: "${SIZE}Gi"}}""", "apps/v1")})
-    expected = ["boat.yaml:7 unknown-field", "guess.yaml:7 placeholder?", "secret.yaml:4 invalid-value", "web.yaml:9 invalid-value"]
+        resources: {requests: {memory: 1Gi}, limits: {memory: "${SIZE}Gi"}}""",
+                "apps/v1",
+            ),
+        },
+    )
+    expected = [
+        "boat.yaml:7 unknown-field",
+        "guess.yaml:7 placeholder?",
+        "secret.yaml:4 invalid-value",
+        "web.yaml:9 invalid-value",
+    ]
     assert repository.findings(".") == expected
     write(repository.root, {".martlet.yaml": "variables: {COUNT: -1, SAILS: 3, APP: web, SIZE: 2}"})
     assert repository.findings(".") == sorted([*expected, "boat.yaml:6 invalid-value", "web.yaml:7 invalid-value"])
@@ -71,16 +111,27 @@ spec:
 
 def test_a_patch_of_flux_may_set_a_required_field(tmp_path):
     patch = {"target": {"kind": "Service", "name": "a"}, "patch": service("_")}
-    repository = Repository(tmp_path, {
-        "flux.yaml": manifest("Kustomization", "all", f"spec: {json.dumps({'patches': [patch]})}",
-                              "kustomize.toolkit.fluxcd.io/v1"),
-        "apps/a.yaml": manifest("Service", "a", "spec: {}"), "apps/b.yaml": manifest("Service", "b", "spec: {}")})
+    repository = Repository(
+        tmp_path,
+        {
+            "flux.yaml": manifest(
+                "Kustomization", "all", f"spec: {json.dumps({'patches': [patch]})}", "kustomize.toolkit.fluxcd.io/v1"
+            ),
+            "apps/a.yaml": manifest("Service", "a", "spec: {}"),
+            "apps/b.yaml": manifest("Service", "b", "spec: {}"),
+        },
+    )
     assert repository.findings(".") == ["apps/b.yaml:5 required-value", "flux.yaml:2 missing-schema?"]
 
 
 def test_environments_are_separate_clusters(tmp_path):
-    files = {"live/claim.yaml": claim("fast"), "live/crd.yaml": boat_definition(2), "live/namespace.yaml": NAMESPACE,
-             "test/claim.yaml": claim("slow"), "test/crd.yaml": boat_definition(5)}
+    files = {
+        "live/claim.yaml": claim("fast"),
+        "live/crd.yaml": boat_definition(2),
+        "live/namespace.yaml": NAMESPACE,
+        "test/claim.yaml": claim("slow"),
+        "test/crd.yaml": boat_definition(5),
+    }
     for name in ("live", "test"):
         files |= {f"{name}/apps/boat.yaml": boat(rest="spec: {sails: 3}"), f"{name}/apps/pod.yaml": POD}
     repository = Repository(tmp_path, files)
@@ -95,55 +146,96 @@ def test_a_directory_that_only_sets_up_a_cluster_applies_to_its_siblings(tmp_pat
 
 def test_previous_compares_each_unit_with_itself(tmp_path):
     write(tmp_path / "old", {"live/a.yaml": claim("fast"), "test/a.yaml": claim("slow")})
-    repository = Repository(tmp_path, {"live/a.yaml": claim("fast"), "test/a.yaml": claim("fast"), "new/a.yaml": claim("b")})
+    repository = Repository(
+        tmp_path, {"live/a.yaml": claim("fast"), "test/a.yaml": claim("fast"), "new/a.yaml": claim("b")}
+    )
     for paths in (["."], ["test/a.yaml"], ["test"]):
         assert repository.findings(*paths, "--previous", "../old") == ["test/a.yaml:5 forbidden-value"]
 
 
 def test_exclusions_and_the_target_version(tmp_path):
     broken = service(port=80000)
-    repository = Repository(tmp_path, {
-        ".martlet.yaml": "kubernetesVersion: 1.33\nexclude:\n- testdata/\n- path: a/**/old-*.yaml\n- kind: Boat.example.com\n"
-                         "- {kind: Service, name: 'x*', rule: [unknown-field]}",
-        "a/testdata/b/a.yaml": broken, "a/old-1.yaml": broken, "b/a/old-1.yaml": broken, "boat.yaml": boat("B_"),
-        "x.yaml": service("x1", 80000) + "dta: 1", "digit.yaml": service("3d")})
-    assert repository.findings(".") == ["b/a/old-1.yaml:7 invalid-value", "digit.yaml:4 invalid-value", "x.yaml:7 invalid-value"]
+    repository = Repository(
+        tmp_path,
+        {
+            ".martlet.yaml": "kubernetesVersion: 1.33\nexclude:\n- testdata/\n- path: a/**/old-*.yaml\n- kind: Boat.example.com\n"
+            "- {kind: Service, name: 'x*', rule: [unknown-field]}",
+            "a/testdata/b/a.yaml": broken,
+            "a/old-1.yaml": broken,
+            "b/a/old-1.yaml": broken,
+            "boat.yaml": boat("B_"),
+            "x.yaml": service("x1", 80000) + "dta: 1",
+            "digit.yaml": service("3d"),
+        },
+    )
+    assert repository.findings(".") == [
+        "b/a/old-1.yaml:7 invalid-value",
+        "digit.yaml:4 invalid-value",
+        "x.yaml:7 invalid-value",
+    ]
     assert "the settings exclude 2 files, 1 object, 1 finding" in repository.run(".").stderr
     assert repository.findings("a", "digit.yaml", "--kubernetes-version", "1.36") == []
 
 
-@pytest.mark.parametrize("text, message", [
-    ("\nexlude: []", ':2: unknown key "exlude": did you mean "exclude"?'),
-    ("exclude: [{rule: unknown-feld}]", 'did you mean "unknown-field"?'),
-    ("exclude: [{path: []}]", "set path, kind, name or rule"),
-    ("charts: [{path: gone}]", "gone does not exist"),
-    ("variables: [A]", "expected a map"),
-    ("kubernetesVersion: 1.12", "1.33"),
-])
+@pytest.mark.parametrize(
+    "text, message",
+    [
+        ("\nexlude: []", ':2: unknown key "exlude": did you mean "exclude"?'),
+        ("exclude: [{rule: unknown-feld}]", 'did you mean "unknown-field"?'),
+        ("exclude: [{path: []}]", "set path, kind, name or rule"),
+        ("charts: [{path: gone}]", "gone does not exist"),
+        ("variables: [A]", "expected a map"),
+        ("kubernetesVersion: 1.12", "1.33"),
+    ],
+)
 def test_invalid_settings_are_rejected(tmp_path, text, message):
     done = Repository(tmp_path, {".martlet.yaml": text, "a.yaml": service()}).run(".")
     assert done.returncode == 64 and ".martlet.yaml" in done.stderr and message in done.stderr
 
 
 def test_a_kind_without_a_schema_has_one_line_and_its_metadata_is_checked(tmp_path):
-    repository = Repository(tmp_path, {
-        "a.yaml": boat("My_Coat", kind="Coat"), "b.yaml": boat(rest="  labels: {version: 1.2}", kind="Coat"),
-        "c/a.yaml": boat(rest="spec: {any: thing}", kind="Coat"), "crd.yaml": boat_definition(2)})
+    repository = Repository(
+        tmp_path,
+        {
+            "a.yaml": boat("My_Coat", kind="Coat"),
+            "b.yaml": boat(rest="  labels: {version: 1.2}", kind="Coat"),
+            "c/a.yaml": boat(rest="spec: {any: thing}", kind="Coat"),
+            "crd.yaml": boat_definition(2),
+        },
+    )
     assert repository.findings(".") == ["a.yaml:2 missing-schema?", "a.yaml:4 invalid-value", "b.yaml:5 wrong-type"]
     assert repository.report["skipped"] == 3 and '"Boat"' in repository.report["findings"][0]["suggestion"]
     assert repository.findings("c", "--fail-on-unchecked") == ["c/a.yaml:2 missing-schema"]
 
 
 def test_json_schemas_become_definitions(tmp_path):
-    spec = {"additionalProperties": False, "required": ["sails"], "oneOf": [{"required": ["port"]}, {"required": ["tree"]}],
-            "x-kubernetes-validations": [{"rule": "self.sails != 7"}],
-            "properties": {"sails": {"type": ["integer", "null"], "exclusiveMinimum": 0}, "tree": {"$ref": "#/$defs/tree"},
-                           "port": {"oneOf": [{"type": "string"}, {"type": "integer"}]}, "free": {"type": "object"}}}
+    spec = {
+        "additionalProperties": False,
+        "required": ["sails"],
+        "oneOf": [{"required": ["port"]}, {"required": ["tree"]}],
+        "x-kubernetes-validations": [{"rule": "self.sails != 7"}],
+        "properties": {
+            "sails": {"type": ["integer", "null"], "exclusiveMinimum": 0},
+            "tree": {"$ref": "#/$defs/tree"},
+            "port": {"oneOf": [{"type": "string"}, {"type": "integer"}]},
+            "free": {"type": "object"},
+        },
+    }
     tree = {"properties": {"name": {"const": "oak"}, "child": {"$ref": "#/$defs/tree"}}}
-    write(tmp_path, {"catalog/example.com/boat_v1.json": json.dumps({"properties": {"spec": spec}, "$defs": {"tree": tree}})})
-    specs = {"good1": "sails: 1, port: 1, free: {a: b}", "good2": "sails: 1, tree: {child: {child: {}}}",
-             "bad1": "sails: 0, port: a", "bad2": "sails: 7, port: a", "bad3": "sails: 1", "bad4": "sails: 1, port: []",
-             "bad5": "sails: 1, tree: {name: elm}", "bad6": "sails: 1, port: a, other: 1"}
+    write(
+        tmp_path,
+        {"catalog/example.com/boat_v1.json": json.dumps({"properties": {"spec": spec}, "$defs": {"tree": tree}})},
+    )
+    specs = {
+        "good1": "sails: 1, port: 1, free: {a: b}",
+        "good2": "sails: 1, tree: {child: {child: {}}}",
+        "bad1": "sails: 0, port: a",
+        "bad2": "sails: 7, port: a",
+        "bad3": "sails: 1",
+        "bad4": "sails: 1, port: []",
+        "bad5": "sails: 1, tree: {name: elm}",
+        "bad6": "sails: 1, port: a, other: 1",
+    }
     repository = Repository(tmp_path, {f"{name}.yaml": boat(name, f"spec: {{{text}}}") for name, text in specs.items()})
     found = {line.split(".")[0] for line in repository.findings(".", "--schemas", "../catalog")}
     assert found == {name for name in specs if name.startswith("bad")}
@@ -181,4 +273,5 @@ def test_sarif(tmp_path):
     assert (log["version"], result["ruleId"], result["level"]) == ("2.1.0", "invalid-value", "error")
     assert [rule["id"] for rule in run["tool"]["driver"]["rules"]] == ["invalid-value"]
     assert result["locations"] == [
-        {"physicalLocation": {"artifactLocation": {"uri": "my%20app/a.yaml"}, "region": {"startLine": 7}}}]
+        {"physicalLocation": {"artifactLocation": {"uri": "my%20app/a.yaml"}, "region": {"startLine": 7}}}
+    ]
