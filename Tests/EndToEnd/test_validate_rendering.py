@@ -135,7 +135,8 @@ def test_nothing_is_downloaded_unless_allowed(tmp_path):
         repository = Repository(
             tmp_path,
             {
-                "app/kustomization.yaml": f"resources:\n- local.yaml\n- {url}/remote.yaml\ntransformers: [patcher.yaml]\n"
+                "app/kustomization.yaml": f"resources:\n- local.yaml\n- {url}/remote.yaml\n"
+                "transformers: [patcher.yaml]\n"
                 f"helmCharts: [{{name: web, repo: '{url}', version: 1.0.0, releaseName: r}}]",
                 "app/local.yaml": service("local"),
                 "app/patcher.yaml": manifest("PatchTransformer", "p", f"path: {url}/patch.yaml", "builtin"),

@@ -158,7 +158,8 @@ def test_exclusions_and_the_target_version(tmp_path):
     repository = Repository(
         tmp_path,
         {
-            ".martlet.yaml": "kubernetesVersion: 1.33\nexclude:\n- testdata/\n- path: a/**/old-*.yaml\n- kind: Boat.example.com\n"
+            ".martlet.yaml": "kubernetesVersion: 1.33\nexclude:\n- testdata/\n- path: a/**/old-*.yaml\n"
+            "- kind: Boat.example.com\n"
             "- {kind: Service, name: 'x*', rule: [unknown-field]}",
             "a/testdata/b/a.yaml": broken,
             "a/old-1.yaml": broken,
