@@ -225,7 +225,8 @@ def test_validate_skips_what_git_ignores(tmp_path, version):
     def git(*words):
         return subprocess.run(["git", *words], cwd=tmp_path, check=True, capture_output=True, text=True).stdout
 
-    paths = "a x/a x/y/a b.local x/b.local x/keep.local out/a out/tracked x/out/a top x/top deep/1/2/z deep/z x/c1 x/cc".split()
+    paths = "a x/a x/y/a b.local x/b.local x/keep.local out/a out/tracked x/out/a".split()
+    paths += "top x/top deep/1/2/z deep/z x/c1 x/cc".split()
     save(tmp_path, {f"{path}.yaml": yaml.dump({**pod(f"p{index}"), "typo": 1}) for index, path in enumerate(paths)})
     save(
         tmp_path,
