@@ -54,11 +54,13 @@ def is_ready(plane):
 
 
 def patch_policy(plane, **spec):
-    return plane.curl(POLICY, "-XPATCH", "-H", "Content-Type: application/merge-patch+json", "-d", json.dumps({"spec": spec}))
+    body = json.dumps({"spec": spec})
+    return plane.curl(POLICY, "-XPATCH", "-H", "Content-Type: application/merge-patch+json", "-d", body)
 
 
 def endpoints(plane):
-    return {address["ip"] for subset in plane.get(f"{DEFAULT}/endpoints/kubernetes")["subsets"] for address in subset["addresses"]}
+    subsets = plane.get(f"{DEFAULT}/endpoints/kubernetes")["subsets"]
+    return {address["ip"] for subset in subsets for address in subset["addresses"]}
 
 
 def test_the_commit_is_shown_everywhere(plane):
@@ -203,14 +205,14 @@ def test_after_one_slip_a_member_serves_correctly_or_not_at_all(tmp_path, count)
     secrets, authority = {create(witness, "secrets", "first")}, (victim.data / "pki/ca.crt").read_text()
     assert victim.stop() == 0
 
-    flags = dict(zip(victim.flags[::2], victim.flags[1::2]))
+    flags = dict(zip(victim.flags[::2], victim.flags[1::2], strict=True))
     files = ["log", "log/member", "log/0000000001.log", "pki", "served.json", "admin.kubeconfig"]
     files += sorted(f"pki/{file.name}" for file in (victim.data / "pki").iterdir())
     slips = [({flag: None}, None, None) for flag in flags]
     slips += [({"--initial-cluster": None, "--join-token": None}, None, None), ({"--name": "n2"}, None, None)]
     slips += [({}, file, None) for file in files] + [({}, file, b"") for file in files if "." in file]
     if count > 1:  # A single member has nobody to compare with, and its operator may replace a key.
-        slips += [({flag: "https://other.example"}, None, None) for flag in ("--service-account-issuer", "--api-audiences")]
+        slips += [({flag: "https://b.example"}, None, None) for flag in ("--service-account-issuer", "--api-audiences")]
         slips += [({"--encryption-provider-config": tmp_path / "other.json"}, None, None)]
         key = make_key_and_certificate(tmp_path, "other")[0].read_bytes()
         slips += [({}, file, key) for file in files if file.endswith(".key")]

@@ -4,6 +4,8 @@ import ArgumentParser
 enum FlagValues {
     /// Flags whose values are secrets.
     private static let classified: Set = ["join-token"]
+    /// Flags that are not named after their properties.
+    private static let customNames: [String: String] = ["_controllerNames": "controllers"]
 
     /// Returns the values by the names of the flags, without dashes.
     static func all(of command: any ParsableArguments) -> [String: String] {
@@ -17,7 +19,9 @@ enum FlagValues {
                 flags.merge(all(of: group)) { $1 }
                 continue
             }
-            let name = label.dropFirst().map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
+            let name =
+                customNames[label]
+                ?? label.dropFirst().map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
             flags[name] = classified.contains(name) && !text(value).isEmpty ? "CLASSIFIED" : text(value)
         }
         return flags
