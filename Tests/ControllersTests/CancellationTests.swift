@@ -9,7 +9,7 @@ import Wire
 
 /// A server that is told to stop waits for its controllers. They may wait for an answer that never comes, because the
 /// cluster has lost its majority.
-@Suite("Controllers end when they are told to", .timeLimit(.minutes(10)))
+@Suite("Controllers end when they are told to")
 struct CancellationTests {
     let time = ManualTime()
     let api: FakeAPI

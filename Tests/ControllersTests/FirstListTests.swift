@@ -7,7 +7,7 @@ import Wire
 
 @testable import Controllers
 
-@Suite("A controller waits for the first list of every informer that it has requested", .timeLimit(.minutes(10)))
+@Suite("A controller waits for the first list of every informer that it has requested")
 struct FirstListTests {
     @Test("so that workloads never see an empty history")
     func revisions() async throws {

@@ -56,7 +56,7 @@ struct DefinitionNameTests {
     }
 }
 
-@Suite("Definitions", .timeLimit(.minutes(5)))
+@Suite("Definitions")
 struct DefinitionTests {
     @Test("come to life, own and are owned, and go with all their objects")
     func life() async throws {

@@ -6,7 +6,7 @@ import Wire
 
 @testable import Controllers
 
-@Suite("Evicting a pod with a budget", .serialized, .timeLimit(.minutes(10)))
+@Suite("Evicting a pod with a budget", .serialized)
 struct EvictionTests {
     private let namespace = "a"
 

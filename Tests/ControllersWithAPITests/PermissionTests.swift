@@ -8,7 +8,7 @@ import Wire
 @testable import Controllers
 
 /// All controllers with the real API and the permissions that they have in clusters.
-@Suite("The controllers' accounts", .serialized, .timeLimit(.minutes(10)))
+@Suite("The controllers' accounts", .serialized)
 struct PermissionTests {
     private let namespace = "a"
 

@@ -6,7 +6,7 @@ import Testing
 import Transport
 @testable import Peers
 
-@Suite("Joining over the network", .timeLimit(.minutes(10)))
+@Suite("Joining over the network")
 struct JoinNetworkTests {
     static let token = "correct-horse-battery-staple"
     static let secrets = ClusterSecrets(

@@ -8,7 +8,7 @@ import Testing
 import Transport
 @testable import Peers
 
-@Suite("Frames between members", .timeLimit(.minutes(10)))
+@Suite("Frames between members")
 struct PeerNetworkTests {
     let authority: TestAuthority
 

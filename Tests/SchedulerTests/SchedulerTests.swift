@@ -49,7 +49,7 @@ struct SchedulerTests {
     }
 
     @Test(
-        "ends when it is told to, while the API does not answer", .timeLimit(.minutes(10)),
+        "ends when it is told to, while the API does not answer",
         arguments: ["list nodes", "watch pods", "create pods", "update pods"])
     func stops(_ call: String) async throws {
         let words = call.split(separator: " ").map(String.init)

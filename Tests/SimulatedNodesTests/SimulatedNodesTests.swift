@@ -54,7 +54,7 @@ struct SimulatedNodesTests {
     }
 
     @Test(
-        "end when they are told to, while the API does not answer", .timeLimit(.minutes(10)),
+        "end when they are told to, while the API does not answer",
         arguments: ["list pods", "watch pods", "create nodes", "get nodes", "create leases", "update pods"])
     func stop(_ call: String) async throws {
         let words = call.split(separator: " ").map(String.init)

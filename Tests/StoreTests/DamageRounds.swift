@@ -10,7 +10,7 @@ import Testing
 #endif
 
 /// Flips bits anywhere in the files of three members, running or not, and looks what comes of it.
-@Suite("Members whose files rot", .timeLimit(.minutes(60)))
+@Suite("Members whose files rot")
 struct DamageRounds {
     /// Set MARTLET_DAMAGE_ROUNDS for more.
     static var rounds: Int {

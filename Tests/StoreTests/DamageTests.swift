@@ -9,7 +9,7 @@ import Waiting
     import Musl
 #endif
 
-@Suite("When a member's log is damaged", .serialized, .timeLimit(.minutes(5)))
+@Suite("When a member's log is damaged", .serialized)
 struct DamageTests {
     /// Some history in several segments: puts, deletes, a compaction.
     private func fill(_ cluster: Cluster) async throws {

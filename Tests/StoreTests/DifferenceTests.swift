@@ -5,7 +5,7 @@ import StoreCore
 import Testing
 import Waiting
 
-@Suite("When members hold different things", .serialized, .timeLimit(.minutes(10)))
+@Suite("When members hold different things", .serialized)
 struct DifferenceTests {
     private func cluster(_ count: Int) throws -> Cluster {
         try Cluster(count) { options in

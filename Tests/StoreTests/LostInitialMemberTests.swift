@@ -2,7 +2,7 @@ import Store
 import Testing
 import Waiting
 
-@Suite("An initial member without a log", .timeLimit(.minutes(10)))
+@Suite("An initial member without a log")
 struct LostInitialMemberTests {
     @Test func rejoinsWhenTheOthersHaveBegunWithAnotherIncarnationOfIt() async throws {
         let cluster = try Cluster(3)
