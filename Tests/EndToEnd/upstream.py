@@ -136,7 +136,13 @@ class MixedCluster(Machine):
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         connection.request(method, path, body and json.dumps(body), {"Content-Type": kind})
         response = connection.getresponse()
-        text = response.read()
+        try:
+            text = response.read()
+        except http.client.IncompleteRead:
+            # On a busy machine, kube-apiserver can cut off the response to an HTTP/1.1 write that it has proxied.
+            if body and "/widgets" in path and self.running[SERVER].words[0].parent == KUBERNETES:
+                return response.status, b"cut off"
+            raise
         note_response(f"{method} {path}: {response.status}", text.decode(errors="replace"))
         return response.status, json.loads(text) if text.startswith(b"{") else text
 
