@@ -19,6 +19,11 @@ struct Help {
         ],
     ]
 
+    /// The commands' own flags that only `--help-all` shows.
+    private static let advancedOwnFlags: [String: Set<String>] = [
+        "serve": ["--snapshot-dir", "--snapshot-retention", "--snapshot-hook", "--snapshot-hook-timeout"]
+    ]
+
     init(_ given: [String]) {
         // The words after `--` are another program's.
         let own: ArraySlice<String> = given.prefix { $0 != "--" }
@@ -36,7 +41,8 @@ struct Help {
         else { return text }
         page.overview = HelpPage.reflowed(unwrapped.overview)
         for (command, common) in Self.commonServerFlags where page.usage.hasPrefix("USAGE: martlet \(command) ") {
-            page.sections = arranged(page.sections, of: command, advanced: Self.serverFlags.subtracting(common))
+            let advanced = Self.serverFlags.subtracting(common).union(Self.advancedOwnFlags[command] ?? [])
+            page.sections = arranged(page.sections, of: command, advanced: advanced)
         }
         page.usage = HelpPage.wrapped(usage: page.usage)
         return page.description
