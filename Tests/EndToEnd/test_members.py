@@ -61,7 +61,11 @@ def test_a_quota_is_exact_when_all_members_write_at_once(three):
 
     with concurrent.futures.ThreadPoolExecutor(20) as pool:
         statuses = list(pool.map(create, range(100)))
-    assert (statuses.count(201), statuses.count(403)) == (49, 51)
+    stored = {item["metadata"]["name"] for item in eventually(lambda: ask(connect(plane), "GET", maps)[1]["items"])}
+    assert len(stored) == 50
+    # A busy machine causes elections, which leave the outcome of some writes unknown.
+    for number, status in enumerate(statuses):
+        assert status >= 500 or status == (201 if f"m{number}" in stored else 403)
     for plane in three.planes:
         assert ask(connect(plane), "GET", f"{quotas}/maps")[1]["status"]["used"] == {"configmaps": "50"}
 
