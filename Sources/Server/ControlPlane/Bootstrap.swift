@@ -75,7 +75,7 @@ struct Bootstrap {
         builtIn.runsControllers = settings.runsControllers
         builtIn.runsScheduler = settings.runsScheduler
         builtIn.optionalAPIs = settings.optionalAPIs
-        builtIn.isOnEtcd = settings.etcd != nil
+        builtIn.isOnForeignEtcd = settings.etcd != nil && settings.certificates.clientCAs != nil
         return builtIn
     }
 

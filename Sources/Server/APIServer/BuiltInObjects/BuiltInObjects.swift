@@ -28,8 +28,8 @@ public struct BuiltInObjects: Sendable {
         public var podRange: String?
         /// The parts of the API that are switched on.
         public var optionalAPIs = OptionalAPIs()
-        /// Whether the objects are in an etcd, which Kubernetes' own components may use too.
-        public var isOnEtcd: Bool = false
+        /// Whether the objects are in the etcd of a cluster that another tool has set up.
+        public var isOnForeignEtcd: Bool = false
 
         public init() {}
     }
@@ -63,7 +63,7 @@ public struct BuiltInObjects: Sendable {
 
     /// None for a cluster that another tool has set up: there, a missing binding was removed on purpose or never wanted.
     private func joinRoles() async throws(APIError) -> [BuiltInObject] {
-        guard !settings.isOnEtcd else { return [] }
+        guard !settings.isOnForeignEtcd else { return [] }
         do throws(APIError) {
             let configuration = try await client.get(
                 CoreV1.ConfigMap.self, namespace: KubeadmConfiguration.namespace, name: "kubeadm-config")

@@ -15,7 +15,7 @@ package struct CertificateFiles: Equatable, Sendable {
 
     private var serving: Serving?
     private var named: [Serving] = []
-    private let clientCAs: String?
+    let clientCAs: String?
     private let proxyCAs: String?
 
     private struct Serving: Equatable {
