@@ -42,7 +42,7 @@ struct ManifestReaderTests {
         ("a: b\n---\n\(pod)", ["1 problem", "3 Pod"]),
         ("\(list)Warning: old\n\(list)", ["3 Pod", "8 Pod duplicate"]),
         ("# Pods\n[\n\(pod),\n\n\(pod)]", ["3 Pod", "5 Pod"]),
-        ("- &a \(pod)\n- *a\n- 7\n", ["1 Pod", "1 Pod", "3 problem"]),
+        ("- &a \(pod)\n- *a\n- 7\n", ["1 Pod", "2 Pod", "3 problem"]),
         ("apiVersion: example.com/v1\nkind: Cart\nitems:\n- \(pod)", ["1 Cart"]),
         ("apiVersion: v1\nkind: Secret\nstringData:\n  a: ENC[AES256_GCM,data:AA==]", ["1 Secret encrypted"]),
     ]

@@ -71,6 +71,8 @@ extension DocumentSplitter {
         while index < count {
             let byte = bytes[index]
             if byte == 0x22 {  // "
+                // Any other string at the top follows a missing comma.
+                guard depth > 0 || index == start else { throw .notJSON }
                 index = try endOfString(at: index) - 1
             } else if byte == 0x7b || byte == 0x5b {  // { [
                 depth += 1
