@@ -19,6 +19,10 @@ struct DataDirectory: Sendable {
         let path = settings.dataDirectory
         self.settings = settings
         if case .ownAuthority = settings.trust { keepsRecord = true } else { keepsRecord = false }
+        // First, because no other remedy applies while a server runs.
+        for store in [path + "/log", path + "/etcd"] where Files.isFile(store + "/lock") {
+            try StoreLock.checkIsFree(directory: store)
+        }
         let contents = try DirectoryContents(path)
         let record =
             keepsRecord ? try ServedRecord.read(in: path) ?? ServedRecord(inferredFrom: contents) : ServedRecord()
