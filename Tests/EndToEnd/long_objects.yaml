@@ -73,7 +73,7 @@ bases:
 # Exist during the whole run.
 surroundings:
 - - /api/v1/namespaces/default/resourcequotas
-  - {metadata: {name: all}, spec: {hard: {pods: 20, persistentvolumeclaims: 10, count/resourceclaims.resource.k8s.io: 10, count/endpointslices.discovery.k8s.io: 10}}}
+  - {metadata: {name: all}, spec: {hard: {pods: 20, persistentvolumeclaims: 10, count/resourceclaims.resource.k8s.io: 20, count/endpointslices.discovery.k8s.io: 10}}}
 - [/apis/resource.k8s.io/v1/deviceclasses, {metadata: {name: gpu}, spec: {extendedResourceName: example.com/gpu}}]
 - - /apis/apps/v1/namespaces/default/deployments
   - {metadata: {name: first}, spec: {selector: {matchLabels: {app: first}}, template: {metadata: {labels: {app: first}}, spec: *pod}}}

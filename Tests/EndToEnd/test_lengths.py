@@ -41,7 +41,7 @@ def create(run):
         paths.append(f"{path}/{name}")
 
     yield create
-    for path in reversed(paths):
+    for path in paths:
         assert run.server.ask("DELETE", path, NOW)[0] == 200
         assert run.server.ask("GET", path)[0] == 404
 
