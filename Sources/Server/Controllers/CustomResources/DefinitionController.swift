@@ -109,7 +109,9 @@ public struct DefinitionController: Sendable {
         var changed = definition
         changed.status = status
         var written = try await client.updateStatus(changed)
-        for index in written.spec.versions.indices { written.spec.versions[index].schema = nil }
+        var versions = written.spec.versions
+        for index in versions.indices { versions[index].schema = nil }
+        written.spec.versions = versions
         definitions.record(written)
     }
 
