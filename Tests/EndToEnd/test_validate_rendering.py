@@ -228,3 +228,10 @@ def test_the_hook_checks_what_depends_on_the_changed_files(tmp_path):
         "base/service.yaml:16 invalid-value",
         "live/more.yaml:6 invalid-value",
     ]
+
+
+def test_the_documents_that_kustomize_drops_from_utf_16_are_checked(tmp_path):
+    repository = Repository(tmp_path, {name: text for name, text in OVERLAYS.items() if name.startswith("base/")})
+    [file] = tmp_path.rglob("service.yaml")
+    file.write_text(file.read_text(), "utf-16")
+    assert repository.findings(".") == ["base/kustomization.yaml:1 not-rendered?", "base/service.yaml:16 invalid-value"]

@@ -1,5 +1,6 @@
 import Manifests
 import OfflineValidation
+import Posix
 import Wire
 
 extension Renderer {
@@ -19,6 +20,7 @@ extension Renderer {
             unit.notes.append(.syntax(file: file, problem))
             throw Failure(reason: "\(file) is invalid")
         }
+        try rejectUTF16(all.flatMap(\.resources))
         let output: [UInt8]
         do { output = try await build(all, on: stage) } catch var failure as Failure {
             for patch in all.flatMap(\.patches) {
@@ -35,6 +37,19 @@ extension Renderer {
         }
         unit.entries = ManifestReader.read(output, file: names[all[0].file])
             .filter { $0.manifest.map(OtherTools.owns) != true }.map { $0.map { located($0, in: all[0].directory) } }
+    }
+
+    /// kustomize silently drops all documents of such a file but the first.
+    private func rejectUTF16(_ resources: [Path]) throws {
+        for resource in resources {
+            let bytes = try Files.read(resource.description)
+            guard bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]),
+                try ToolFile(at: resource).documents.count > 1
+            else { continue }
+            throw Failure(
+                reason: "kustomize reads only the first document of \(names[resource]), which is in UTF-16",
+                remedy: "save the file as UTF-8")
+        }
     }
 
     private func build(_ all: [Kustomization], on stage: Stage) async throws -> [UInt8] {
