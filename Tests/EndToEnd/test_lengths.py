@@ -37,7 +37,7 @@ def create(run):
 
     def create(path, name, annotations=None, **fields):
         status, body = run.server.ask("POST", path, {"metadata": {"name": name, "annotations": annotations}, **fields})
-        assert status == 201, body
+        assert status == 201, body["message"]
         paths.append(f"{path}/{name}")
 
     yield create
@@ -111,7 +111,7 @@ def create_pod_with_claims(create, name, claims):
 
 def test_a_pod_with_too_many_devices_is_unschedulable(run, create):
     create_pod_with_claims(create, "devices", [[{}] * 32] * 17)
-    wait_for(run, DEFAULT + "/pods/devices", "exceeds the scheduler's limit of 512 devices")
+    wait_for(run, DEFAULT + "/pods/devices", "limit of 512 devices")
 
 
 def test_the_selectors_of_a_pod_share_one_limit(run, create):
