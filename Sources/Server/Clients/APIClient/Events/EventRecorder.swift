@@ -140,6 +140,8 @@ public final class EventRecorder: Sendable {
             // one.
             if entry.isRepeated, error.isNotFound || error.isConflict { return await write(note) }
             if error.reason == .forbidden || error.isNotFound { return }
+            // A component that stops drops its pending events.
+            if Task.isCancelled { return }
             failures.warn("event \(note.reason)", error, logger)
         }
     }
