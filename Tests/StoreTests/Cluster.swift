@@ -160,7 +160,7 @@ final class Cluster: Sendable {
                 let there = members.filter { member in
                     !missing.contains { initialMembers[$0].name == member.name }
                 }
-                return members.allSatisfy(\.isVoter) && Set(there.map(\.number)) == present
+                return members.allSatisfy(\.isEstablishedVoter) && Set(there.map(\.number)) == present
                     && store.revision == leader.revision
             }
             if isWhole, !state.withLock({ !$0.toReopen.isEmpty }) { return }
