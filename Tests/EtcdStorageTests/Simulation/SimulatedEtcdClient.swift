@@ -97,7 +97,8 @@ final class SimulatedEtcdClient {
         let etcd = connection.etcd
         guard current === connection, isAlive(connection), !world.has(.noQuorum) else {
             retire(connection.number)
-            return world.soon { deliver(.end) }
+            // A call on the next connection can overtake the end of the watch.
+            return world.after(world.random.below(world.random.pick([4, 300]))) { deliver(.end) }
         }
         guard position + 1 >= etcd.compacted else { return world.soon { deliver(.end) } }
         let newest = connection.isSilent ? position : max(position, etcd.revision)
