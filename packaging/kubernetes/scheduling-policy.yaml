@@ -40,6 +40,31 @@ spec:
                   mode: {type: string, enum: ["Off", Plan, Apply]}
                   maxEvictionsPerHour: {type: integer, format: int32, minimum: 0}
                   maxEvictionsPerNode: {type: integer, format: int32, minimum: 0}
+                  options:
+                    type: object
+                    description: The scope and the margin of plans.
+                    properties:
+                      nodeSelector: &selector
+                        type: object
+                        x-kubernetes-map-type: atomic
+                        properties:
+                          matchLabels: {type: object, additionalProperties: {type: string}}
+                          matchExpressions:
+                            type: array
+                            items:
+                              type: object
+                              required: [key, operator]
+                              properties:
+                                key: {type: string}
+                                operator: {type: string, enum: [In, NotIn, Exists, DoesNotExist]}
+                                values: {type: array, items: {type: string}}
+                      namespaceSelector: *selector
+                      podSelector: *selector
+                      minAge: {type: string, pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'}
+                      headroomPercent: {type: integer, format: int32, minimum: 0, maximum: 99}
+                      allow:
+                        type: array
+                        items: {type: string, enum: [CriticalPods, EmptyDir, Jobs, SingleReplicas, SoftRules]}
           status: {type: object, x-kubernetes-preserve-unknown-fields: true}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -50,6 +75,7 @@ rules:
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [update, patch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
+- {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [list]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

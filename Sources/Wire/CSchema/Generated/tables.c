@@ -4952,6 +4952,7 @@ static const martlet_field martlet__scheduling__v1__rebalance_spec_fields[] = {
   {"mode", 0, 0, 1, 0, 0, 0, "Off, Plan to only report the moves in the status, or Apply to evict the pods. Defaults to Off. In YAML, Off needs quotes."},
   {"maxEvictionsPerHour", 0, 0, 2, 1, 0, 0, "Maximum number of evictions in any hour. Defaults to 60."},
   {"maxEvictionsPerNode", 0, 0, 3, 1, 0, 0, "Maximum number of evictions that freeing one node may take. If absent, there is no limit."},
+  {"options", 0, 0, 4, 1, 0, 0, "The scope and the margin of plans."},
 };
 
 static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fields[] = {
@@ -4975,6 +4976,9 @@ static const martlet_field martlet__scheduling__v1__rebalance_status_fields[] = 
   {"freedNodes", 0, 0, 10, 2, 0, 0, "Total number of nodes that were freed."},
   {"evictionsLastHour", 0, 0, 11, 2, 0, 0, "Number of evictions that count against maxEvictionsPerHour."},
   {"recentEvictions", 0, 0, 12, 0, 1, 0, "Those evictions, by minute."},
+  {"risks", 0, 0, 13, 0, 1, 0, "The risks of the current plan. At most 100."},
+  {"nodeLoss", 0, 0, 14, 1, 0, 0, "Whether the result of the current plan survives the loss of any one node."},
+  {"zoneLoss", 0, 0, 15, 1, 0, 0, "Whether it survives the loss of any one zone. Absent unless the cluster has several zones."},
 };
 
 static const martlet_field martlet__scheduling__v1__eviction_count_fields[] = {
@@ -4993,6 +4997,8 @@ static const martlet_field martlet__scheduling__v1__pod_move_fields[] = {
   {"startTime", 0, 0, 8, 0, 0, 0, "Time at which the move began."},
   {"controllerUID", 0, 0, 9, 0, 0, 0, "UID of the pod's controller, once the move has begun."},
   {"replacement", 0, 0, 10, 0, 0, 0, "Name of the replacement, once it has a node."},
+  {"surge", 0, 0, 11, 0, 0, 0, "Whether the replacement starts before the pod is removed."},
+  {"opensNode", 0, 0, 20, 0, 0, 0, "Whether the target had no workload when the plan was made."},
 };
 
 static const martlet_field martlet__scheduling__v1__active_strategy_fields[] = {
@@ -5076,6 +5082,16 @@ static const martlet_field martlet__scheduling__v1__scheduling_simulation_spec_f
 static const martlet_field martlet__scheduling__v1__consolidation_spec_fields[] = {
   {"maxEvictions", 0, 0, 1, 1, 0, 0, "Maximum number of moves. If absent, there is no limit."},
   {"maxEvictionsPerNode", 0, 0, 2, 1, 0, 0, "Maximum number of moves that freeing one node may take. If absent, there is no limit."},
+  {"options", 0, 0, 3, 1, 0, 0, "The scope and the margin of the plan."},
+};
+
+static const martlet_field martlet__scheduling__v1__plan_options_fields[] = {
+  {"nodeSelector", 0, 0, 1, 1, 0, 0, "Pods move only from and to nodes with these labels. If absent, all nodes are selected."},
+  {"namespaceSelector", 0, 0, 2, 1, 0, 0, "Only pods in namespaces with these labels move. If absent, all namespaces are selected."},
+  {"podSelector", 0, 0, 3, 1, 0, 0, "Only pods with these labels move. If absent, all pods are selected."},
+  {"minAge", 0, 0, 4, 1, 0, 0, "Pods that are younger than this, such as 30m, are not moved, and younger nodes are not emptied."},
+  {"headroomPercent", 0, 0, 5, 1, 0, 0, "Part of the CPU and memory of each target that moves leave free, from 0 to 99 percent. Defaults to 0."},
+  {"allow", 0, 0, 6, 0, 1, 0, "Moves that are not planned by default: CriticalPods, EmptyDir, Jobs, SingleReplicas or SoftRules."},
 };
 
 static const martlet_field martlet__scheduling__v1__simulated_pods_fields[] = {
@@ -5097,6 +5113,36 @@ static const martlet_field martlet__scheduling__v1__scheduling_simulation_status
   {"freedNodes", 0, 0, 4, 0, 1, 0, "Names of the nodes that these moves free, in order."},
   {"keptNodes", 0, 0, 5, 0, 1, 0, "The nodes that stay in use after these moves, and why."},
   {"lostRedundancy", 0, 0, 6, 0, 1, 0, "Workloads that ran on several nodes or in several zones, and end on one node or in one zone."},
+  {"openedNodes", 0, 0, 7, 0, 1, 0, "Names of the nodes without a workload that the plan starts to use."},
+  {"risks", 0, 0, 8, 0, 1, 0, "What the moves of the plan put at risk, the most serious first."},
+  {"nodeLoss", 0, 0, 9, 1, 0, 0, "Whether the result of the plan survives the loss of any one node."},
+  {"zoneLoss", 0, 0, 10, 1, 0, 0, "Whether it survives the loss of any one zone. Absent unless the cluster has several zones."},
+  {"obstacles", 0, 0, 11, 0, 1, 0, "The workloads that keep nodes in use, in descending order of what removing the obstacle would save."},
+};
+
+static const martlet_field martlet__scheduling__v1__plan_risk_fields[] = {
+  {"reason", 0, 0, 1, 2, 0, 0, "Downtime, JobRestart, DataLoss, CriticalPod, SoftRule, UnknownUsage, Concentration or ReducedCapacity."},
+  {"workload", 0, 0, 2, 2, 0, 0, "Kind, namespace and name of the workload, such as \"Deployment shop/web\"."},
+  {"message", 0, 0, 3, 2, 0, 0, "The risk as text."},
+};
+
+static const martlet_field martlet__scheduling__v1__loss_check_fields[] = {
+  {"survives", 0, 0, 1, 2, 0, 0, "Whether they would fit after the plan, whichever node or zone is lost."},
+  {"survivesBefore", 0, 0, 2, 2, 0, 0, "Whether they would fit without the plan."},
+  {"worst", 0, 0, 3, 0, 0, 0, "The node or zone whose loss leaves the most pods pending after the plan. Empty if none does."},
+  {"pendingPods", 0, 0, 4, 2, 0, 0, "Number of those pods."},
+  {"message", 0, 0, 5, 2, 0, 0, "The result as text."},
+};
+
+static const martlet_field martlet__scheduling__v1__plan_obstacle_fields[] = {
+  {"workload", 0, 0, 1, 2, 0, 0, "Kind, namespace and name of the workload, such as \"Deployment shop/web\"."},
+  {"reason", 0, 0, 2, 2, 0, 0, "The reason as one word, as in keptNodes."},
+  {"message", 0, 0, 3, 2, 0, 0, "The reason as text."},
+  {"remedy", 0, 0, 4, 0, 0, 0, "The change that removes the obstacle."},
+  {"allow", 0, 0, 5, 0, 0, 0, "The value of options.allow that removes the obstacle, if there is one."},
+  {"nodes", 0, 0, 6, 2, 0, 0, "Number of nodes that have this obstacle."},
+  {"soleNodes", 0, 0, 7, 2, 0, 0, "Number of those nodes that could be freed if only this obstacle were removed."},
+  {"cost", 0, 0, 8, 0, 0, 0, "Sum of the prices of the nodes that could be freed, as a decimal number. Absent if no node has a price."},
 };
 
 static const martlet_field martlet__scheduling__v1__kept_node_fields[] = {
@@ -5143,6 +5189,8 @@ static const martlet_field martlet__scheduling__v1__cluster_use_fields[] = {
   {"cost", 0, 0, 8, 0, 0, 0, "Sum of the prices of the nodes in use, as a decimal number. Absent if no node has a price."},
   {"workloadsOnOneNode", 0, 0, 9, 2, 0, 0, "Number of workloads with several replicas, all on one node."},
   {"workloadsInOneZone", 0, 0, 10, 2, 0, 0, "Number of workloads with several replicas, all in one zone. 0 if the cluster has only one zone."},
+  {"maxNodeSharePercent", 0, 0, 11, 0, 0, 0, "Largest part of a workload with several replicas that is on one node, in percent."},
+  {"maxZoneSharePercent", 0, 0, 12, 0, 0, 0, "Largest part of such a workload that is in one zone, in percent. Absent if the cluster has only one zone."},
 };
 
 const martlet_message martlet_messages[] = {
@@ -6524,15 +6572,15 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_policy_fields, 0, &martlet__scheduling__v1__scheduling_policy_resource, "SchedulingPolicy selects the scheduling strategy of the cluster. Only the object named default has an effect."},
   {&martlet__scheduling__v1__scheduling_policy_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
    martlet__scheduling__v1__scheduling_policy_spec_fields, 0, 0, "SchedulingPolicySpec selects the strategy and its configuration."},
-  {&martlet__scheduling__v1__rebalance_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
+  {&martlet__scheduling__v1__rebalance_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__rebalance_spec_fields, 0, 0, "RebalanceSpec configures the moving of running pods."},
   {&martlet__scheduling__v1__scheduling_policy_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
    martlet__scheduling__v1__scheduling_policy_status_fields, 0, 0, "SchedulingPolicyStatus describes the strategy in use."},
-  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 12, 0,
+  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 15, 0,
    martlet__scheduling__v1__rebalance_status_fields, 0, 0, "RebalanceStatus is the progress of rebalancing. A new leader continues from it."},
   {&martlet__scheduling__v1__eviction_count__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 2, 0,
    martlet__scheduling__v1__eviction_count_fields, 0, 0, "EvictionCount is the number of evictions in one minute."},
-  {&martlet__scheduling__v1__pod_move__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 10, 0,
+  {&martlet__scheduling__v1__pod_move__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 12, 0,
    martlet__scheduling__v1__pod_move_fields, 0, 0, "PodMove is the eviction of a pod, and the node for its replacement."},
   {&martlet__scheduling__v1__active_strategy__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__active_strategy_fields, 0, 0, "ActiveStrategy is the strategy that scores nodes."},
@@ -6554,14 +6602,22 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_simulation_fields, 0, &martlet__scheduling__v1__scheduling_simulation_resource, "SchedulingSimulation computes the effect of new pods, drained or additional nodes, or another strategy, or plans a consolidation. It is not stored, and changes nothing."},
   {&martlet__scheduling__v1__scheduling_simulation_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
    martlet__scheduling__v1__scheduling_simulation_spec_fields, 0, 0, "SchedulingSimulationSpec describes the changes to simulate."},
-  {&martlet__scheduling__v1__consolidation_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 2, 0,
+  {&martlet__scheduling__v1__consolidation_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__consolidation_spec_fields, 0, 0, "ConsolidationSpec limits a consolidation plan."},
+  {&martlet__scheduling__v1__plan_options__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
+   martlet__scheduling__v1__plan_options_fields, 0, 0, "PlanOptions select the pods that a plan may move, and the room that it leaves."},
   {&martlet__scheduling__v1__simulated_pods__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__simulated_pods_fields, 0, 0, "SimulatedPods are pods to create in a simulation."},
   {&martlet__scheduling__v1__simulated_nodes__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__simulated_nodes_fields, 0, 0, "SimulatedNodes are nodes to add in a simulation."},
-  {&martlet__scheduling__v1__scheduling_simulation_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
+  {&martlet__scheduling__v1__scheduling_simulation_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 11, 0,
    martlet__scheduling__v1__scheduling_simulation_status_fields, 0, 0, "SchedulingSimulationStatus is the result of a simulation."},
+  {&martlet__scheduling__v1__plan_risk__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
+   martlet__scheduling__v1__plan_risk_fields, 0, 0, "PlanRisk is an effect of a plan on a workload that an operator should know before it runs."},
+  {&martlet__scheduling__v1__loss_check__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
+   martlet__scheduling__v1__loss_check_fields, 0, 0, "LossCheck says whether the pods of a lost node or zone would fit on the other nodes in use."},
+  {&martlet__scheduling__v1__plan_obstacle__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 8, 0,
+   martlet__scheduling__v1__plan_obstacle_fields, 0, 0, "PlanObstacle is one reason why the pods of a workload keep nodes in use."},
   {&martlet__scheduling__v1__kept_node__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__kept_node_fields, 0, 0, "KeptNode is a node that a consolidation plan does not free."},
   {&martlet__scheduling__v1__concentrated_workload__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
@@ -6570,8 +6626,8 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__simulated_placement_fields, 0, 0, "SimulatedPlacement is the result for one pod."},
   {&martlet__scheduling__v1__simulation_summary__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
    martlet__scheduling__v1__simulation_summary_fields, 0, 0, "SimulationSummary has the totals of a simulation."},
-  {&martlet__scheduling__v1__cluster_use__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 10, 0,
+  {&martlet__scheduling__v1__cluster_use__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 12, 0,
    martlet__scheduling__v1__cluster_use_fields, 0, 0, "ClusterUse is the utilization of the cluster."},
 };
 
-const uint16_t martlet_message_count = 713;
+const uint16_t martlet_message_count = 717;

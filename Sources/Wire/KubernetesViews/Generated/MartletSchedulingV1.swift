@@ -68,6 +68,10 @@ extension MartletSchedulingV1 {
             get { tree.optional(3) }
             set { tree.set(3, optional: newValue) }
         }
+        @_alwaysEmitIntoClient public var options: MartletSchedulingV1.PlanOptions? {
+            get { tree.optionalView(4) }
+            set { tree.set(4, optionalView: newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.SchedulingPolicyStatus`, by the names of its fields.
@@ -150,6 +154,18 @@ extension MartletSchedulingV1 {
             get { tree.views(12) }
             set { tree.set(12, views: newValue) }
         }
+        @_alwaysEmitIntoClient public var risks: [MartletSchedulingV1.PlanRisk] {
+            get { tree.views(13) }
+            set { tree.set(13, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var nodeLoss: MartletSchedulingV1.LossCheck? {
+            get { tree.optionalView(14) }
+            set { tree.set(14, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var zoneLoss: MartletSchedulingV1.LossCheck? {
+            get { tree.optionalView(15) }
+            set { tree.set(15, optionalView: newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.EvictionCount`, by the names of its fields.
@@ -211,6 +227,14 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var replacement: String {
             get { tree.get(10) }
             set { tree.set(10, newValue) }
+        }
+        @_alwaysEmitIntoClient public var surge: Bool {
+            get { tree.get(11) }
+            set { tree.set(11, newValue) }
+        }
+        @_alwaysEmitIntoClient public var opensNode: Bool {
+            get { tree.get(20) }
+            set { tree.set(20, newValue) }
         }
     }
 
@@ -465,6 +489,41 @@ extension MartletSchedulingV1 {
             get { tree.optional(2) }
             set { tree.set(2, optional: newValue) }
         }
+        @_alwaysEmitIntoClient public var options: MartletSchedulingV1.PlanOptions? {
+            get { tree.optionalView(3) }
+            set { tree.set(3, optionalView: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.PlanOptions`, by the names of its fields.
+    public struct PlanOptions: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.PlanOptions")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var nodeSelector: MetaV1.LabelSelector? {
+            get { tree.optionalView(1) }
+            set { tree.set(1, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var namespaceSelector: MetaV1.LabelSelector? {
+            get { tree.optionalView(2) }
+            set { tree.set(2, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var podSelector: MetaV1.LabelSelector? {
+            get { tree.optionalView(3) }
+            set { tree.set(3, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var minAge: String? {
+            get { tree.optional(4) }
+            set { tree.set(4, optional: newValue) }
+        }
+        @_alwaysEmitIntoClient public var headroomPercent: Int? {
+            get { tree.optional(5) }
+            set { tree.set(5, optional: newValue) }
+        }
+        @_alwaysEmitIntoClient public var allow: [String] {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.SimulatedPods`, by the names of its fields.
@@ -533,6 +592,111 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var lostRedundancy: [MartletSchedulingV1.ConcentratedWorkload] {
             get { tree.views(6) }
             set { tree.set(6, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var openedNodes: [String] {
+            get { tree.get(7) }
+            set { tree.set(7, newValue) }
+        }
+        @_alwaysEmitIntoClient public var risks: [MartletSchedulingV1.PlanRisk] {
+            get { tree.views(8) }
+            set { tree.set(8, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var nodeLoss: MartletSchedulingV1.LossCheck? {
+            get { tree.optionalView(9) }
+            set { tree.set(9, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var zoneLoss: MartletSchedulingV1.LossCheck? {
+            get { tree.optionalView(10) }
+            set { tree.set(10, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var obstacles: [MartletSchedulingV1.PlanObstacle] {
+            get { tree.views(11) }
+            set { tree.set(11, views: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.PlanRisk`, by the names of its fields.
+    public struct PlanRisk: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.PlanRisk")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var reason: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var workload: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var message: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.LossCheck`, by the names of its fields.
+    public struct LossCheck: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.LossCheck")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var survives: Bool {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var survivesBefore: Bool {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var worst: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+        @_alwaysEmitIntoClient public var pendingPods: Int {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
+        }
+        @_alwaysEmitIntoClient public var message: String {
+            get { tree.get(5) }
+            set { tree.set(5, newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.PlanObstacle`, by the names of its fields.
+    public struct PlanObstacle: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.PlanObstacle")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var workload: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var reason: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var message: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+        @_alwaysEmitIntoClient public var remedy: String {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
+        }
+        @_alwaysEmitIntoClient public var allow: String {
+            get { tree.get(5) }
+            set { tree.set(5, newValue) }
+        }
+        @_alwaysEmitIntoClient public var nodes: Int {
+            get { tree.get(6) }
+            set { tree.set(6, newValue) }
+        }
+        @_alwaysEmitIntoClient public var soleNodes: Int {
+            get { tree.get(7) }
+            set { tree.set(7, newValue) }
+        }
+        @_alwaysEmitIntoClient public var cost: String {
+            get { tree.get(8) }
+            set { tree.set(8, newValue) }
         }
     }
 
@@ -692,6 +856,14 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var workloadsInOneZone: Int {
             get { tree.get(10) }
             set { tree.set(10, newValue) }
+        }
+        @_alwaysEmitIntoClient public var maxNodeSharePercent: Int {
+            get { tree.get(11) }
+            set { tree.set(11, newValue) }
+        }
+        @_alwaysEmitIntoClient public var maxZoneSharePercent: Int {
+            get { tree.get(12) }
+            set { tree.set(12, newValue) }
         }
     }
 }

@@ -161,7 +161,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__field_descriptors[3] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__field_descriptors[4] =
 {
   {
     "mode",
@@ -199,16 +199,29 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "options",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, options),
+    &martlet__scheduling__v1__plan_options__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__rebalance_spec__field_indices_by_name[] = {
   1,   /* field[1] = maxEvictionsPerHour */
   2,   /* field[2] = maxEvictionsPerNode */
   0,   /* field[0] = mode */
+  3,   /* field[3] = options */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__rebalance_spec__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 3 }
+  { 0, 4 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descriptor =
 {
@@ -218,7 +231,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descri
   "Martlet__Scheduling__V1__RebalanceSpec",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__RebalanceSpec),
-  3,
+  4,
   martlet__scheduling__v1__rebalance_spec__field_descriptors,
   martlet__scheduling__v1__rebalance_spec__field_indices_by_name,
   1,  martlet__scheduling__v1__rebalance_spec__number_ranges,
@@ -315,7 +328,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_stat
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[12] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[15] =
 {
   {
     "phase",
@@ -461,6 +474,42 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "risks",
+    13,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, n_risks),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, risks),
+    &martlet__scheduling__v1__plan_risk__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "nodeLoss",
+    14,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, nodeloss),
+    &martlet__scheduling__v1__loss_check__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "zoneLoss",
+    15,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, zoneloss),
+    &martlet__scheduling__v1__loss_check__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_by_name[] = {
   6,   /* field[6] = completedMoves */
@@ -469,17 +518,20 @@ static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_b
   9,   /* field[9] = freedNodes */
   1,   /* field[1] = message */
   7,   /* field[7] = moves */
+  13,   /* field[13] = nodeLoss */
   3,   /* field[3] = nodesInUse */
   4,   /* field[4] = nodesToFree */
   0,   /* field[0] = phase */
   2,   /* field[2] = planTime */
   5,   /* field[5] = plannedMoves */
   11,   /* field[11] = recentEvictions */
+  12,   /* field[12] = risks */
+  14,   /* field[14] = zoneLoss */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__rebalance_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 12 }
+  { 0, 15 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__descriptor =
 {
@@ -489,7 +541,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__desc
   "Martlet__Scheduling__V1__RebalanceStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__RebalanceStatus),
-  12,
+  15,
   martlet__scheduling__v1__rebalance_status__field_descriptors,
   martlet__scheduling__v1__rebalance_status__field_indices_by_name,
   1,  martlet__scheduling__v1__rebalance_status__number_ranges,
@@ -547,7 +599,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__eviction_count__descri
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_move__field_descriptors[10] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_move__field_descriptors[12] =
 {
   {
     "namespace",
@@ -669,6 +721,30 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__pod_move__field_d
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "surge",
+    11,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__PodMove, has_surge),
+    offsetof(Martlet__Scheduling__V1__PodMove, surge),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "opensNode",
+    20,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__PodMove, has_opensnode),
+    offsetof(Martlet__Scheduling__V1__PodMove, opensnode),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__pod_move__field_indices_by_name[] = {
   8,   /* field[8] = controllerUID */
@@ -676,16 +752,19 @@ static const unsigned martlet__scheduling__v1__pod_move__field_indices_by_name[]
   5,   /* field[5] = makesRoomFor */
   1,   /* field[1] = name */
   0,   /* field[0] = namespace */
+  11,   /* field[11] = opensNode */
   6,   /* field[6] = phase */
   9,   /* field[9] = replacement */
   7,   /* field[7] = startTime */
+  10,   /* field[10] = surge */
   4,   /* field[4] = to */
   2,   /* field[2] = uid */
 };
-static const ProtobufCIntRange martlet__scheduling__v1__pod_move__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__scheduling__v1__pod_move__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 10 }
+  { 20, 11 },
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_move__descriptor =
 {
@@ -695,10 +774,10 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_move__descriptor =
   "Martlet__Scheduling__V1__PodMove",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__PodMove),
-  10,
+  12,
   martlet__scheduling__v1__pod_move__field_descriptors,
   martlet__scheduling__v1__pod_move__field_indices_by_name,
-  1,  martlet__scheduling__v1__pod_move__number_ranges,
+  2,  martlet__scheduling__v1__pod_move__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -1600,7 +1679,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__consolidation_spec__field_descriptors[2] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__consolidation_spec__field_descriptors[3] =
 {
   {
     "maxEvictions",
@@ -1626,15 +1705,28 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__consolidation_spe
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "options",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__ConsolidationSpec, options),
+    &martlet__scheduling__v1__plan_options__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__consolidation_spec__field_indices_by_name[] = {
   0,   /* field[0] = maxEvictions */
   1,   /* field[1] = maxEvictionsPerNode */
+  2,   /* field[2] = options */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__consolidation_spec__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 2 }
+  { 0, 3 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__consolidation_spec__descriptor =
 {
@@ -1644,10 +1736,113 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__consolidation_spec__de
   "Martlet__Scheduling__V1__ConsolidationSpec",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__ConsolidationSpec),
-  2,
+  3,
   martlet__scheduling__v1__consolidation_spec__field_descriptors,
   martlet__scheduling__v1__consolidation_spec__field_indices_by_name,
   1,  martlet__scheduling__v1__consolidation_spec__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_options__field_descriptors[6] =
+{
+  {
+    "nodeSelector",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanOptions, nodeselector),
+    &kubernetes__meta__v1__label_selector__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "namespaceSelector",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanOptions, namespaceselector),
+    &kubernetes__meta__v1__label_selector__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "podSelector",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanOptions, podselector),
+    &kubernetes__meta__v1__label_selector__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "minAge",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanOptions, minage),
+    &kubernetes__meta__v1__duration__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "headroomPercent",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT32,
+    offsetof(Martlet__Scheduling__V1__PlanOptions, has_headroompercent),
+    offsetof(Martlet__Scheduling__V1__PlanOptions, headroompercent),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "allow",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Scheduling__V1__PlanOptions, n_allow),
+    offsetof(Martlet__Scheduling__V1__PlanOptions, allow),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__plan_options__field_indices_by_name[] = {
+  5,   /* field[5] = allow */
+  4,   /* field[4] = headroomPercent */
+  3,   /* field[3] = minAge */
+  1,   /* field[1] = namespaceSelector */
+  0,   /* field[0] = nodeSelector */
+  2,   /* field[2] = podSelector */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__plan_options__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 6 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_options__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.PlanOptions",
+  "PlanOptions",
+  "Martlet__Scheduling__V1__PlanOptions",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__PlanOptions),
+  6,
+  martlet__scheduling__v1__plan_options__field_descriptors,
+  martlet__scheduling__v1__plan_options__field_indices_by_name,
+  1,  martlet__scheduling__v1__plan_options__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -1830,7 +2025,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__descr
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simulation_status__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simulation_status__field_descriptors[11] =
 {
   {
     "pods",
@@ -1904,19 +2099,84 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_simula
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "openedNodes",
+    7,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_STRING,
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, n_openednodes),
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, openednodes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "risks",
+    8,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, n_risks),
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, risks),
+    &martlet__scheduling__v1__plan_risk__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "nodeLoss",
+    9,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, nodeloss),
+    &martlet__scheduling__v1__loss_check__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "zoneLoss",
+    10,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, zoneloss),
+    &martlet__scheduling__v1__loss_check__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "obstacles",
+    11,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, n_obstacles),
+    offsetof(Martlet__Scheduling__V1__SchedulingSimulationStatus, obstacles),
+    &martlet__scheduling__v1__plan_obstacle__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__scheduling_simulation_status__field_indices_by_name[] = {
   3,   /* field[3] = freedNodes */
   4,   /* field[4] = keptNodes */
   5,   /* field[5] = lostRedundancy */
   2,   /* field[2] = moves */
+  8,   /* field[8] = nodeLoss */
+  10,   /* field[10] = obstacles */
+  6,   /* field[6] = openedNodes */
   0,   /* field[0] = pods */
+  7,   /* field[7] = risks */
   1,   /* field[1] = summary */
+  9,   /* field[9] = zoneLoss */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__scheduling_simulation_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 11 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_status__descriptor =
 {
@@ -1926,10 +2186,293 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_
   "Martlet__Scheduling__V1__SchedulingSimulationStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingSimulationStatus),
-  6,
+  11,
   martlet__scheduling__v1__scheduling_simulation_status__field_descriptors,
   martlet__scheduling__v1__scheduling_simulation_status__field_indices_by_name,
   1,  martlet__scheduling__v1__scheduling_simulation_status__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_risk__field_descriptors[3] =
+{
+  {
+    "reason",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanRisk, reason),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "workload",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanRisk, workload),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "message",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanRisk, message),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__plan_risk__field_indices_by_name[] = {
+  2,   /* field[2] = message */
+  0,   /* field[0] = reason */
+  1,   /* field[1] = workload */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__plan_risk__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_risk__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.PlanRisk",
+  "PlanRisk",
+  "Martlet__Scheduling__V1__PlanRisk",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__PlanRisk),
+  3,
+  martlet__scheduling__v1__plan_risk__field_descriptors,
+  martlet__scheduling__v1__plan_risk__field_indices_by_name,
+  1,  martlet__scheduling__v1__plan_risk__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__loss_check__field_descriptors[5] =
+{
+  {
+    "survives",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__LossCheck, has_survives),
+    offsetof(Martlet__Scheduling__V1__LossCheck, survives),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "survivesBefore",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__LossCheck, has_survivesbefore),
+    offsetof(Martlet__Scheduling__V1__LossCheck, survivesbefore),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "worst",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__LossCheck, worst),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "pendingPods",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__LossCheck, has_pendingpods),
+    offsetof(Martlet__Scheduling__V1__LossCheck, pendingpods),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "message",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__LossCheck, message),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__loss_check__field_indices_by_name[] = {
+  4,   /* field[4] = message */
+  3,   /* field[3] = pendingPods */
+  0,   /* field[0] = survives */
+  1,   /* field[1] = survivesBefore */
+  2,   /* field[2] = worst */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__loss_check__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 5 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__loss_check__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.LossCheck",
+  "LossCheck",
+  "Martlet__Scheduling__V1__LossCheck",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__LossCheck),
+  5,
+  martlet__scheduling__v1__loss_check__field_descriptors,
+  martlet__scheduling__v1__loss_check__field_indices_by_name,
+  1,  martlet__scheduling__v1__loss_check__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_obstacle__field_descriptors[8] =
+{
+  {
+    "workload",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, workload),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reason",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, reason),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "message",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, message),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "remedy",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, remedy),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "allow",
+    5,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, allow),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "nodes",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, has_nodes),
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, nodes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "soleNodes",
+    7,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, has_solenodes),
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, solenodes),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "cost",
+    8,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__PlanObstacle, cost),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__plan_obstacle__field_indices_by_name[] = {
+  4,   /* field[4] = allow */
+  7,   /* field[7] = cost */
+  2,   /* field[2] = message */
+  5,   /* field[5] = nodes */
+  1,   /* field[1] = reason */
+  3,   /* field[3] = remedy */
+  6,   /* field[6] = soleNodes */
+  0,   /* field[0] = workload */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__plan_obstacle__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 8 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_obstacle__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.PlanObstacle",
+  "PlanObstacle",
+  "Martlet__Scheduling__V1__PlanObstacle",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__PlanObstacle),
+  8,
+  martlet__scheduling__v1__plan_obstacle__field_descriptors,
+  martlet__scheduling__v1__plan_obstacle__field_indices_by_name,
+  1,  martlet__scheduling__v1__plan_obstacle__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
@@ -2306,7 +2849,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__simulation_summary__de
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__cluster_use__field_descriptors[10] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__cluster_use__field_descriptors[12] =
 {
   {
     "nodes",
@@ -2428,6 +2971,30 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__cluster_use__fiel
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "maxNodeSharePercent",
+    11,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ClusterUse, has_maxnodesharepercent),
+    offsetof(Martlet__Scheduling__V1__ClusterUse, maxnodesharepercent),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "maxZoneSharePercent",
+    12,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_INT64,
+    offsetof(Martlet__Scheduling__V1__ClusterUse, has_maxzonesharepercent),
+    offsetof(Martlet__Scheduling__V1__ClusterUse, maxzonesharepercent),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__cluster_use__field_indices_by_name[] = {
   7,   /* field[7] = cost */
@@ -2435,6 +3002,8 @@ static const unsigned martlet__scheduling__v1__cluster_use__field_indices_by_nam
   4,   /* field[4] = gpus */
   5,   /* field[5] = gpusOfNodesInUse */
   6,   /* field[6] = gpusRequested */
+  10,   /* field[10] = maxNodeSharePercent */
+  11,   /* field[11] = maxZoneSharePercent */
   3,   /* field[3] = memoryUtilization */
   0,   /* field[0] = nodes */
   1,   /* field[1] = nodesInUse */
@@ -2444,7 +3013,7 @@ static const unsigned martlet__scheduling__v1__cluster_use__field_indices_by_nam
 static const ProtobufCIntRange martlet__scheduling__v1__cluster_use__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 10 }
+  { 0, 12 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__cluster_use__descriptor =
 {
@@ -2454,7 +3023,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__cluster_use__descripto
   "Martlet__Scheduling__V1__ClusterUse",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__ClusterUse),
-  10,
+  12,
   martlet__scheduling__v1__cluster_use__field_descriptors,
   martlet__scheduling__v1__cluster_use__field_indices_by_name,
   1,  martlet__scheduling__v1__cluster_use__number_ranges,

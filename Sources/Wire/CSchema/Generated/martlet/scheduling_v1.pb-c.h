@@ -41,10 +41,14 @@ typedef struct Martlet__Scheduling__V1__FailedFilter__MissingEntry Martlet__Sche
 typedef struct Martlet__Scheduling__V1__SchedulingSimulation Martlet__Scheduling__V1__SchedulingSimulation;
 typedef struct Martlet__Scheduling__V1__SchedulingSimulationSpec Martlet__Scheduling__V1__SchedulingSimulationSpec;
 typedef struct Martlet__Scheduling__V1__ConsolidationSpec Martlet__Scheduling__V1__ConsolidationSpec;
+typedef struct Martlet__Scheduling__V1__PlanOptions Martlet__Scheduling__V1__PlanOptions;
 typedef struct Martlet__Scheduling__V1__SimulatedPods Martlet__Scheduling__V1__SimulatedPods;
 typedef struct Martlet__Scheduling__V1__SimulatedNodes Martlet__Scheduling__V1__SimulatedNodes;
 typedef struct Martlet__Scheduling__V1__SimulatedNodes__LabelsEntry Martlet__Scheduling__V1__SimulatedNodes__LabelsEntry;
 typedef struct Martlet__Scheduling__V1__SchedulingSimulationStatus Martlet__Scheduling__V1__SchedulingSimulationStatus;
+typedef struct Martlet__Scheduling__V1__PlanRisk Martlet__Scheduling__V1__PlanRisk;
+typedef struct Martlet__Scheduling__V1__LossCheck Martlet__Scheduling__V1__LossCheck;
+typedef struct Martlet__Scheduling__V1__PlanObstacle Martlet__Scheduling__V1__PlanObstacle;
 typedef struct Martlet__Scheduling__V1__KeptNode Martlet__Scheduling__V1__KeptNode;
 typedef struct Martlet__Scheduling__V1__ConcentratedWorkload Martlet__Scheduling__V1__ConcentratedWorkload;
 typedef struct Martlet__Scheduling__V1__SimulatedPlacement Martlet__Scheduling__V1__SimulatedPlacement;
@@ -91,10 +95,11 @@ struct  Martlet__Scheduling__V1__RebalanceSpec
   int32_t maxevictionsperhour;
   protobuf_c_boolean has_maxevictionspernode;
   int32_t maxevictionspernode;
+  Martlet__Scheduling__V1__PlanOptions *options;
 };
 #define MARTLET__SCHEDULING__V1__REBALANCE_SPEC__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_spec__descriptor) \
-    , NULL, 0, 0, 0, 0 }
+    , NULL, 0, 0, 0, 0, NULL }
 
 
 struct  Martlet__Scheduling__V1__SchedulingPolicyStatus
@@ -137,10 +142,14 @@ struct  Martlet__Scheduling__V1__RebalanceStatus
   int64_t evictionslasthour;
   size_t n_recentevictions;
   Martlet__Scheduling__V1__EvictionCount **recentevictions;
+  size_t n_risks;
+  Martlet__Scheduling__V1__PlanRisk **risks;
+  Martlet__Scheduling__V1__LossCheck *nodeloss;
+  Martlet__Scheduling__V1__LossCheck *zoneloss;
 };
 #define MARTLET__SCHEDULING__V1__REBALANCE_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_status__descriptor) \
-    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL }
+    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, NULL, NULL }
 
 
 struct  Martlet__Scheduling__V1__EvictionCount
@@ -168,10 +177,14 @@ struct  Martlet__Scheduling__V1__PodMove
   Kubernetes__Meta__V1__Time *starttime;
   char *controlleruid;
   char *replacement;
+  protobuf_c_boolean has_surge;
+  protobuf_c_boolean surge;
+  protobuf_c_boolean has_opensnode;
+  protobuf_c_boolean opensnode;
 };
 #define MARTLET__SCHEDULING__V1__POD_MOVE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__pod_move__descriptor) \
-    , NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL }
+    , NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 0, 0, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__ActiveStrategy
@@ -350,10 +363,28 @@ struct  Martlet__Scheduling__V1__ConsolidationSpec
   int32_t maxevictions;
   protobuf_c_boolean has_maxevictionspernode;
   int32_t maxevictionspernode;
+  Martlet__Scheduling__V1__PlanOptions *options;
 };
 #define MARTLET__SCHEDULING__V1__CONSOLIDATION_SPEC__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__consolidation_spec__descriptor) \
-    , 0, 0, 0, 0 }
+    , 0, 0, 0, 0, NULL }
+
+
+struct  Martlet__Scheduling__V1__PlanOptions
+{
+  ProtobufCMessage base;
+  Kubernetes__Meta__V1__LabelSelector *nodeselector;
+  Kubernetes__Meta__V1__LabelSelector *namespaceselector;
+  Kubernetes__Meta__V1__LabelSelector *podselector;
+  Kubernetes__Meta__V1__Duration *minage;
+  protobuf_c_boolean has_headroompercent;
+  int32_t headroompercent;
+  size_t n_allow;
+  char **allow;
+};
+#define MARTLET__SCHEDULING__V1__PLAN_OPTIONS__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__plan_options__descriptor) \
+    , NULL, NULL, NULL, NULL, 0, 0, 0,NULL }
 
 
 struct  Martlet__Scheduling__V1__SimulatedPods
@@ -408,10 +439,66 @@ struct  Martlet__Scheduling__V1__SchedulingSimulationStatus
   Martlet__Scheduling__V1__KeptNode **keptnodes;
   size_t n_lostredundancy;
   Martlet__Scheduling__V1__ConcentratedWorkload **lostredundancy;
+  size_t n_openednodes;
+  char **openednodes;
+  size_t n_risks;
+  Martlet__Scheduling__V1__PlanRisk **risks;
+  Martlet__Scheduling__V1__LossCheck *nodeloss;
+  Martlet__Scheduling__V1__LossCheck *zoneloss;
+  size_t n_obstacles;
+  Martlet__Scheduling__V1__PlanObstacle **obstacles;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_SIMULATION_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_simulation_status__descriptor) \
-    , 0,NULL, NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL }
+    , 0,NULL, NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, 0,NULL, NULL, NULL, 0,NULL }
+
+
+struct  Martlet__Scheduling__V1__PlanRisk
+{
+  ProtobufCMessage base;
+  char *reason;
+  char *workload;
+  char *message;
+};
+#define MARTLET__SCHEDULING__V1__PLAN_RISK__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__plan_risk__descriptor) \
+    , NULL, NULL, NULL }
+
+
+struct  Martlet__Scheduling__V1__LossCheck
+{
+  ProtobufCMessage base;
+  protobuf_c_boolean has_survives;
+  protobuf_c_boolean survives;
+  protobuf_c_boolean has_survivesbefore;
+  protobuf_c_boolean survivesbefore;
+  char *worst;
+  protobuf_c_boolean has_pendingpods;
+  int64_t pendingpods;
+  char *message;
+};
+#define MARTLET__SCHEDULING__V1__LOSS_CHECK__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__loss_check__descriptor) \
+    , 0, 0, 0, 0, NULL, 0, 0, NULL }
+
+
+struct  Martlet__Scheduling__V1__PlanObstacle
+{
+  ProtobufCMessage base;
+  char *workload;
+  char *reason;
+  char *message;
+  char *remedy;
+  char *allow;
+  protobuf_c_boolean has_nodes;
+  int64_t nodes;
+  protobuf_c_boolean has_solenodes;
+  int64_t solenodes;
+  char *cost;
+};
+#define MARTLET__SCHEDULING__V1__PLAN_OBSTACLE__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__plan_obstacle__descriptor) \
+    , NULL, NULL, NULL, NULL, NULL, 0, 0, 0, 0, NULL }
 
 
 struct  Martlet__Scheduling__V1__KeptNode
@@ -498,10 +585,14 @@ struct  Martlet__Scheduling__V1__ClusterUse
   int64_t workloadsononenode;
   protobuf_c_boolean has_workloadsinonezone;
   int64_t workloadsinonezone;
+  protobuf_c_boolean has_maxnodesharepercent;
+  int64_t maxnodesharepercent;
+  protobuf_c_boolean has_maxzonesharepercent;
+  int64_t maxzonesharepercent;
 };
 #define MARTLET__SCHEDULING__V1__CLUSTER_USE__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__cluster_use__descriptor) \
-    , 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, NULL, 0, 0, 0, 0 }
+    , 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, NULL, 0, 0, 0, 0, 0, 0, 0, 0 }
 
 
 /* --- per-message closures --- */
@@ -566,6 +657,9 @@ typedef void (*Martlet__Scheduling__V1__SchedulingSimulationSpec_Closure)
 typedef void (*Martlet__Scheduling__V1__ConsolidationSpec_Closure)
                  (const Martlet__Scheduling__V1__ConsolidationSpec *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduling__V1__PlanOptions_Closure)
+                 (const Martlet__Scheduling__V1__PlanOptions *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduling__V1__SimulatedPods_Closure)
                  (const Martlet__Scheduling__V1__SimulatedPods *message,
                   void *closure_data);
@@ -577,6 +671,15 @@ typedef void (*Martlet__Scheduling__V1__SimulatedNodes_Closure)
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__SchedulingSimulationStatus_Closure)
                  (const Martlet__Scheduling__V1__SchedulingSimulationStatus *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__PlanRisk_Closure)
+                 (const Martlet__Scheduling__V1__PlanRisk *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__LossCheck_Closure)
+                 (const Martlet__Scheduling__V1__LossCheck *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__PlanObstacle_Closure)
+                 (const Martlet__Scheduling__V1__PlanObstacle *message,
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__KeptNode_Closure)
                  (const Martlet__Scheduling__V1__KeptNode *message,
@@ -619,10 +722,14 @@ extern const ProtobufCMessageDescriptor martlet__scheduling__v1__failed_filter__
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_spec__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__consolidation_spec__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_options__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_pods__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_nodes__labels_entry__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_simulation_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_risk__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__loss_check__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_obstacle__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__kept_node__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__concentrated_workload__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__simulated_placement__descriptor;
