@@ -4949,10 +4949,23 @@ static const martlet_field martlet__scheduling__v1__scheduling_policy_spec_field
 };
 
 static const martlet_field martlet__scheduling__v1__rebalance_spec_fields[] = {
-  {"mode", 0, 0, 1, 0, 0, 0, "Off, Plan to only report the moves in the status, or Apply to evict the pods. Defaults to Off. In YAML, Off needs quotes."},
+  {"mode", 0, 0, 1, 0, 0, 0, "Off, Plan to only report the moves in the status, or Apply to move the pods. Defaults to Off. In YAML, Off needs quotes."},
   {"maxEvictionsPerHour", 0, 0, 2, 1, 0, 0, "Maximum number of evictions in any hour. Defaults to 60."},
   {"maxEvictionsPerNode", 0, 0, 3, 1, 0, 0, "Maximum number of evictions that freeing one node may take. If absent, there is no limit."},
   {"options", 0, 0, 4, 1, 0, 0, "The scope and the margin of plans."},
+  {"windows", 0, 0, 5, 0, 1, 0, "Times at which moves may begin. If empty, they may begin at any time."},
+  {"plan", 0, 0, 6, 1, 0, 0, "The only moves that may run. If absent, plans are made continuously."},
+  {"surgeOnCordon", 0, 0, 7, 0, 0, 0, "Whether pods that can surge are moved off cordoned nodes. Applies in every mode."},
+};
+
+static const martlet_field martlet__scheduling__v1__rebalance_window_fields[] = {
+  {"schedule", 0, 0, 1, 0, 0, 0, "When the window opens, in cron format."},
+  {"duration", 0, 0, 2, 1, 0, 0, "How long it stays open, such as 4h."},
+  {"timeZone", 0, 0, 3, 0, 0, 0, "Time zone of the schedule, such as Europe/Berlin. Defaults to UTC."},
+};
+
+static const martlet_field martlet__scheduling__v1__reviewed_plan_fields[] = {
+  {"moves", 0, 0, 1, 0, 1, 0, "Moves from the status of a SchedulingSimulation or of this policy, in their order."},
 };
 
 static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fields[] = {
@@ -4961,10 +4974,11 @@ static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fie
   {"shadow", 0, 0, 3, 1, 0, 0, "Comparison of the strategy with the shadow."},
   {"observedGeneration", 0, 0, 4, 0, 0, 0, "The generation of the spec that this status describes."},
   {"rebalance", 0, 0, 5, 1, 0, 0, "Progress of rebalancing. Absent until it is switched on."},
+  {"surgeSupported", 0, 0, 10, 0, 0, 0, "Whether the ReplicaSet controller can start a replacement before a pod is evicted. Martlet's controller sets it."},
 };
 
 static const martlet_field martlet__scheduling__v1__rebalance_status_fields[] = {
-  {"phase", 0, 0, 1, 0, 0, 0, "Off, Balanced if there is nothing to move, Planned in mode Plan, Moving, or Waiting."},
+  {"phase", 0, 0, 1, 0, 0, 0, "Off, Balanced if there is nothing to move, Planned in mode Plan, Moving, Waiting, Paused after a failure, or Completed after a reviewed plan."},
   {"message", 0, 0, 2, 0, 0, 0, "What is happening, or what rebalancing waits for."},
   {"planTime", 0, 0, 3, 0, 0, 0, "Time at which the current plan was made."},
   {"nodesInUse", 0, 0, 4, 2, 0, 0, "Number of nodes in use at that time."},
@@ -4979,6 +4993,14 @@ static const martlet_field martlet__scheduling__v1__rebalance_status_fields[] = 
   {"risks", 0, 0, 13, 0, 1, 0, "The risks of the current plan. At most 100."},
   {"nodeLoss", 0, 0, 14, 1, 0, 0, "Whether the result of the current plan survives the loss of any one node."},
   {"zoneLoss", 0, 0, 15, 1, 0, 0, "Whether it survives the loss of any one zone. Absent unless the cluster has several zones."},
+  {"skipped", 0, 0, 16, 0, 1, 0, "Workloads whose pods stay for a while, because a move has failed or was rejected. At most 100."},
+};
+
+static const martlet_field martlet__scheduling__v1__skipped_workload_fields[] = {
+  {"controllerUID", 0, 0, 1, 0, 0, 0, "UID of the controller of its pods."},
+  {"reason", 0, 0, 2, 0, 0, 0, "MoveFailed, or MoveRejected if no pod was evicted and rebalancing continued."},
+  {"message", 0, 0, 3, 0, 0, 0, "The pod, and what went wrong."},
+  {"until", 0, 0, 4, 0, 0, 0, "Time from which its pods may move again."},
 };
 
 static const martlet_field martlet__scheduling__v1__eviction_count_fields[] = {
@@ -4993,7 +5015,7 @@ static const martlet_field martlet__scheduling__v1__pod_move_fields[] = {
   {"from", 0, 0, 4, 2, 0, 0, "The node that the pod runs on."},
   {"to", 0, 0, 5, 2, 0, 0, "The node for its replacement."},
   {"makesRoomFor", 0, 0, 6, 0, 0, 0, "Namespace and name of the pending pod that the move makes room for. Empty if the move helps to free a node."},
-  {"phase", 0, 0, 7, 0, 0, 0, "In a SchedulingPolicy: Planned, Evicting, or Starting if the replacement has a node and is not ready yet."},
+  {"phase", 0, 0, 7, 0, 0, 0, "In a SchedulingPolicy: Planned; then Evicting and Starting, or for a surge, Surging and Retiring."},
   {"startTime", 0, 0, 8, 0, 0, 0, "Time at which the move began."},
   {"controllerUID", 0, 0, 9, 0, 0, 0, "UID of the pod's controller, once the move has begun."},
   {"replacement", 0, 0, 10, 0, 0, 0, "Name of the replacement, once it has a node."},
@@ -6572,12 +6594,18 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_policy_fields, 0, &martlet__scheduling__v1__scheduling_policy_resource, "SchedulingPolicy selects the scheduling strategy of the cluster. Only the object named default has an effect."},
   {&martlet__scheduling__v1__scheduling_policy_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
    martlet__scheduling__v1__scheduling_policy_spec_fields, 0, 0, "SchedulingPolicySpec selects the strategy and its configuration."},
-  {&martlet__scheduling__v1__rebalance_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+  {&martlet__scheduling__v1__rebalance_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
    martlet__scheduling__v1__rebalance_spec_fields, 0, 0, "RebalanceSpec configures the moving of running pods."},
-  {&martlet__scheduling__v1__scheduling_policy_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
+  {&martlet__scheduling__v1__rebalance_window__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
+   martlet__scheduling__v1__rebalance_window_fields, 0, 0, "RebalanceWindow is a recurring period in which moves may begin."},
+  {&martlet__scheduling__v1__reviewed_plan__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 1, 0,
+   martlet__scheduling__v1__reviewed_plan_fields, 0, 0, "ReviewedPlan has the moves that an operator has approved."},
+  {&martlet__scheduling__v1__scheduling_policy_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
    martlet__scheduling__v1__scheduling_policy_status_fields, 0, 0, "SchedulingPolicyStatus describes the strategy in use."},
-  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 15, 0,
+  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 16, 0,
    martlet__scheduling__v1__rebalance_status_fields, 0, 0, "RebalanceStatus is the progress of rebalancing. A new leader continues from it."},
+  {&martlet__scheduling__v1__skipped_workload__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+   martlet__scheduling__v1__skipped_workload_fields, 0, 0, "SkippedWorkload is a workload that rebalancing does not move for a while."},
   {&martlet__scheduling__v1__eviction_count__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 2, 0,
    martlet__scheduling__v1__eviction_count_fields, 0, 0, "EvictionCount is the number of evictions in one minute."},
   {&martlet__scheduling__v1__pod_move__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 12, 0,
@@ -6630,4 +6658,4 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__cluster_use_fields, 0, 0, "ClusterUse is the utilization of the cluster."},
 };
 
-const uint16_t martlet_message_count = 717;
+const uint16_t martlet_message_count = 720;

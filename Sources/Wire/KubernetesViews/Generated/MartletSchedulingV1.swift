@@ -72,6 +72,48 @@ extension MartletSchedulingV1 {
             get { tree.optionalView(4) }
             set { tree.set(4, optionalView: newValue) }
         }
+        @_alwaysEmitIntoClient public var windows: [MartletSchedulingV1.RebalanceWindow] {
+            get { tree.views(5) }
+            set { tree.set(5, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var plan: MartletSchedulingV1.ReviewedPlan? {
+            get { tree.optionalView(6) }
+            set { tree.set(6, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var surgeOnCordon: Bool {
+            get { tree.get(7) }
+            set { tree.set(7, newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.RebalanceWindow`, by the names of its fields.
+    public struct RebalanceWindow: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.RebalanceWindow")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var schedule: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var duration: String? {
+            get { tree.optional(2) }
+            set { tree.set(2, optional: newValue) }
+        }
+        @_alwaysEmitIntoClient public var timeZone: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.ReviewedPlan`, by the names of its fields.
+    public struct ReviewedPlan: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.ReviewedPlan")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var moves: [MartletSchedulingV1.PodMove] {
+            get { tree.views(1) }
+            set { tree.set(1, views: newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.SchedulingPolicyStatus`, by the names of its fields.
@@ -98,6 +140,10 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var rebalance: MartletSchedulingV1.RebalanceStatus? {
             get { tree.optionalView(5) }
             set { tree.set(5, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var surgeSupported: Bool {
+            get { tree.get(10) }
+            set { tree.set(10, newValue) }
         }
     }
 
@@ -165,6 +211,33 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var zoneLoss: MartletSchedulingV1.LossCheck? {
             get { tree.optionalView(15) }
             set { tree.set(15, optionalView: newValue) }
+        }
+        @_alwaysEmitIntoClient public var skipped: [MartletSchedulingV1.SkippedWorkload] {
+            get { tree.views(16) }
+            set { tree.set(16, views: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.SkippedWorkload`, by the names of its fields.
+    public struct SkippedWorkload: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.SkippedWorkload")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var controllerUID: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var reason: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var message: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+        @_alwaysEmitIntoClient public var until: Wire.Timestamp? {
+            get { tree.optional(4) }
+            set { tree.set(4, optional: newValue) }
         }
     }
 

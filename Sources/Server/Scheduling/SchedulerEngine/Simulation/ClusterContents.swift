@@ -9,6 +9,8 @@ public struct ClusterContents: Sendable {
     public var budgets: [PodName: DisruptionBudget] = [:]
     public var devices = DeviceContents()
     public var pods: [PodDescription] = []
+    /// The controllers of pods, by UID. Jobs and custom kinds are missing.
+    public var owners: [String: OwnerDescription] = [:]
     /// By scheduler name.
     public var profiles: [String: SchedulerProfile] = [SchedulerProfile.defaultName: SchedulerProfile()]
 

@@ -161,7 +161,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__field_descriptors[4] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__field_descriptors[7] =
 {
   {
     "mode",
@@ -211,17 +211,56 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "windows",
+    5,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, n_windows),
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, windows),
+    &martlet__scheduling__v1__rebalance_window__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "plan",
+    6,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, plan),
+    &martlet__scheduling__v1__reviewed_plan__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "surgeOnCordon",
+    7,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, has_surgeoncordon),
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, surgeoncordon),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__rebalance_spec__field_indices_by_name[] = {
   1,   /* field[1] = maxEvictionsPerHour */
   2,   /* field[2] = maxEvictionsPerNode */
   0,   /* field[0] = mode */
   3,   /* field[3] = options */
+  5,   /* field[5] = plan */
+  6,   /* field[6] = surgeOnCordon */
+  4,   /* field[4] = windows */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__rebalance_spec__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 4 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descriptor =
 {
@@ -231,14 +270,116 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descri
   "Martlet__Scheduling__V1__RebalanceSpec",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__RebalanceSpec),
-  4,
+  7,
   martlet__scheduling__v1__rebalance_spec__field_descriptors,
   martlet__scheduling__v1__rebalance_spec__field_indices_by_name,
   1,  martlet__scheduling__v1__rebalance_spec__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_status__field_descriptors[5] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_window__field_descriptors[3] =
+{
+  {
+    "schedule",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceWindow, schedule),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "duration",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceWindow, duration),
+    &kubernetes__meta__v1__duration__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "timeZone",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceWindow, timezone),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__rebalance_window__field_indices_by_name[] = {
+  1,   /* field[1] = duration */
+  0,   /* field[0] = schedule */
+  2,   /* field[2] = timeZone */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__rebalance_window__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 3 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_window__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.RebalanceWindow",
+  "RebalanceWindow",
+  "Martlet__Scheduling__V1__RebalanceWindow",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__RebalanceWindow),
+  3,
+  martlet__scheduling__v1__rebalance_window__field_descriptors,
+  martlet__scheduling__v1__rebalance_window__field_indices_by_name,
+  1,  martlet__scheduling__v1__rebalance_window__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__reviewed_plan__field_descriptors[1] =
+{
+  {
+    "moves",
+    1,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__ReviewedPlan, n_moves),
+    offsetof(Martlet__Scheduling__V1__ReviewedPlan, moves),
+    &martlet__scheduling__v1__pod_move__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__reviewed_plan__field_indices_by_name[] = {
+  0,   /* field[0] = moves */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__reviewed_plan__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 1 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__reviewed_plan__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.ReviewedPlan",
+  "ReviewedPlan",
+  "Martlet__Scheduling__V1__ReviewedPlan",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__ReviewedPlan),
+  1,
+  martlet__scheduling__v1__reviewed_plan__field_descriptors,
+  martlet__scheduling__v1__reviewed_plan__field_indices_by_name,
+  1,  martlet__scheduling__v1__reviewed_plan__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_status__field_descriptors[6] =
 {
   {
     "active",
@@ -300,6 +441,18 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "surgeSupported",
+    10,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__SchedulingPolicyStatus, has_surgesupported),
+    offsetof(Martlet__Scheduling__V1__SchedulingPolicyStatus, surgesupported),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__scheduling_policy_status__field_indices_by_name[] = {
   0,   /* field[0] = active */
@@ -307,11 +460,13 @@ static const unsigned martlet__scheduling__v1__scheduling_policy_status__field_i
   3,   /* field[3] = observedGeneration */
   4,   /* field[4] = rebalance */
   2,   /* field[2] = shadow */
+  5,   /* field[5] = surgeSupported */
 };
-static const ProtobufCIntRange martlet__scheduling__v1__scheduling_policy_status__number_ranges[1 + 1] =
+static const ProtobufCIntRange martlet__scheduling__v1__scheduling_policy_status__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 0, 5 }
+  { 10, 5 },
+  { 0, 6 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_status__descriptor =
 {
@@ -321,14 +476,14 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_stat
   "Martlet__Scheduling__V1__SchedulingPolicyStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingPolicyStatus),
-  5,
+  6,
   martlet__scheduling__v1__scheduling_policy_status__field_descriptors,
   martlet__scheduling__v1__scheduling_policy_status__field_indices_by_name,
-  1,  martlet__scheduling__v1__scheduling_policy_status__number_ranges,
+  2,  martlet__scheduling__v1__scheduling_policy_status__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[15] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[16] =
 {
   {
     "phase",
@@ -510,6 +665,18 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "skipped",
+    16,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, n_skipped),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, skipped),
+    &martlet__scheduling__v1__skipped_workload__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_by_name[] = {
   6,   /* field[6] = completedMoves */
@@ -526,12 +693,13 @@ static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_b
   5,   /* field[5] = plannedMoves */
   11,   /* field[11] = recentEvictions */
   12,   /* field[12] = risks */
+  15,   /* field[15] = skipped */
   14,   /* field[14] = zoneLoss */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__rebalance_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 15 }
+  { 0, 16 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__descriptor =
 {
@@ -541,10 +709,87 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__desc
   "Martlet__Scheduling__V1__RebalanceStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__RebalanceStatus),
-  15,
+  16,
   martlet__scheduling__v1__rebalance_status__field_descriptors,
   martlet__scheduling__v1__rebalance_status__field_indices_by_name,
   1,  martlet__scheduling__v1__rebalance_status__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__skipped_workload__field_descriptors[4] =
+{
+  {
+    "controllerUID",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SkippedWorkload, controlleruid),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "reason",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SkippedWorkload, reason),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "message",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SkippedWorkload, message),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "until",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__SkippedWorkload, until),
+    &kubernetes__meta__v1__time__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__skipped_workload__field_indices_by_name[] = {
+  0,   /* field[0] = controllerUID */
+  2,   /* field[2] = message */
+  1,   /* field[1] = reason */
+  3,   /* field[3] = until */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__skipped_workload__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__skipped_workload__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.SkippedWorkload",
+  "SkippedWorkload",
+  "Martlet__Scheduling__V1__SkippedWorkload",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__SkippedWorkload),
+  4,
+  martlet__scheduling__v1__skipped_workload__field_descriptors,
+  martlet__scheduling__v1__skipped_workload__field_indices_by_name,
+  1,  martlet__scheduling__v1__skipped_workload__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };

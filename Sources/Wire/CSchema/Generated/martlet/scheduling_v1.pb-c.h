@@ -24,8 +24,11 @@ PROTOBUF_C__BEGIN_DECLS
 typedef struct Martlet__Scheduling__V1__SchedulingPolicy Martlet__Scheduling__V1__SchedulingPolicy;
 typedef struct Martlet__Scheduling__V1__SchedulingPolicySpec Martlet__Scheduling__V1__SchedulingPolicySpec;
 typedef struct Martlet__Scheduling__V1__RebalanceSpec Martlet__Scheduling__V1__RebalanceSpec;
+typedef struct Martlet__Scheduling__V1__RebalanceWindow Martlet__Scheduling__V1__RebalanceWindow;
+typedef struct Martlet__Scheduling__V1__ReviewedPlan Martlet__Scheduling__V1__ReviewedPlan;
 typedef struct Martlet__Scheduling__V1__SchedulingPolicyStatus Martlet__Scheduling__V1__SchedulingPolicyStatus;
 typedef struct Martlet__Scheduling__V1__RebalanceStatus Martlet__Scheduling__V1__RebalanceStatus;
+typedef struct Martlet__Scheduling__V1__SkippedWorkload Martlet__Scheduling__V1__SkippedWorkload;
 typedef struct Martlet__Scheduling__V1__EvictionCount Martlet__Scheduling__V1__EvictionCount;
 typedef struct Martlet__Scheduling__V1__PodMove Martlet__Scheduling__V1__PodMove;
 typedef struct Martlet__Scheduling__V1__ActiveStrategy Martlet__Scheduling__V1__ActiveStrategy;
@@ -96,10 +99,38 @@ struct  Martlet__Scheduling__V1__RebalanceSpec
   protobuf_c_boolean has_maxevictionspernode;
   int32_t maxevictionspernode;
   Martlet__Scheduling__V1__PlanOptions *options;
+  size_t n_windows;
+  Martlet__Scheduling__V1__RebalanceWindow **windows;
+  Martlet__Scheduling__V1__ReviewedPlan *plan;
+  protobuf_c_boolean has_surgeoncordon;
+  protobuf_c_boolean surgeoncordon;
 };
 #define MARTLET__SCHEDULING__V1__REBALANCE_SPEC__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_spec__descriptor) \
-    , NULL, 0, 0, 0, 0, NULL }
+    , NULL, 0, 0, 0, 0, NULL, 0,NULL, NULL, 0, 0 }
+
+
+struct  Martlet__Scheduling__V1__RebalanceWindow
+{
+  ProtobufCMessage base;
+  char *schedule;
+  Kubernetes__Meta__V1__Duration *duration;
+  char *timezone;
+};
+#define MARTLET__SCHEDULING__V1__REBALANCE_WINDOW__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_window__descriptor) \
+    , NULL, NULL, NULL }
+
+
+struct  Martlet__Scheduling__V1__ReviewedPlan
+{
+  ProtobufCMessage base;
+  size_t n_moves;
+  Martlet__Scheduling__V1__PodMove **moves;
+};
+#define MARTLET__SCHEDULING__V1__REVIEWED_PLAN__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__reviewed_plan__descriptor) \
+    , 0,NULL }
 
 
 struct  Martlet__Scheduling__V1__SchedulingPolicyStatus
@@ -112,10 +143,12 @@ struct  Martlet__Scheduling__V1__SchedulingPolicyStatus
   protobuf_c_boolean has_observedgeneration;
   int64_t observedgeneration;
   Martlet__Scheduling__V1__RebalanceStatus *rebalance;
+  protobuf_c_boolean has_surgesupported;
+  protobuf_c_boolean surgesupported;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_POLICY_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_policy_status__descriptor) \
-    , NULL, 0,NULL, NULL, 0, 0, NULL }
+    , NULL, 0,NULL, NULL, 0, 0, NULL, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__RebalanceStatus
@@ -146,10 +179,25 @@ struct  Martlet__Scheduling__V1__RebalanceStatus
   Martlet__Scheduling__V1__PlanRisk **risks;
   Martlet__Scheduling__V1__LossCheck *nodeloss;
   Martlet__Scheduling__V1__LossCheck *zoneloss;
+  size_t n_skipped;
+  Martlet__Scheduling__V1__SkippedWorkload **skipped;
 };
 #define MARTLET__SCHEDULING__V1__REBALANCE_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_status__descriptor) \
-    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, NULL, NULL }
+    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, NULL, NULL, 0,NULL }
+
+
+struct  Martlet__Scheduling__V1__SkippedWorkload
+{
+  ProtobufCMessage base;
+  char *controlleruid;
+  char *reason;
+  char *message;
+  Kubernetes__Meta__V1__Time *until;
+};
+#define MARTLET__SCHEDULING__V1__SKIPPED_WORKLOAD__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__skipped_workload__descriptor) \
+    , NULL, NULL, NULL, NULL }
 
 
 struct  Martlet__Scheduling__V1__EvictionCount
@@ -606,11 +654,20 @@ typedef void (*Martlet__Scheduling__V1__SchedulingPolicySpec_Closure)
 typedef void (*Martlet__Scheduling__V1__RebalanceSpec_Closure)
                  (const Martlet__Scheduling__V1__RebalanceSpec *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduling__V1__RebalanceWindow_Closure)
+                 (const Martlet__Scheduling__V1__RebalanceWindow *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__ReviewedPlan_Closure)
+                 (const Martlet__Scheduling__V1__ReviewedPlan *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduling__V1__SchedulingPolicyStatus_Closure)
                  (const Martlet__Scheduling__V1__SchedulingPolicyStatus *message,
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__RebalanceStatus_Closure)
                  (const Martlet__Scheduling__V1__RebalanceStatus *message,
+                  void *closure_data);
+typedef void (*Martlet__Scheduling__V1__SkippedWorkload_Closure)
+                 (const Martlet__Scheduling__V1__SkippedWorkload *message,
                   void *closure_data);
 typedef void (*Martlet__Scheduling__V1__EvictionCount_Closure)
                  (const Martlet__Scheduling__V1__EvictionCount *message,
@@ -705,8 +762,11 @@ typedef void (*Martlet__Scheduling__V1__ClusterUse_Closure)
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_window__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__reviewed_plan__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_status__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__skipped_workload__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__eviction_count__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__pod_move__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__active_strategy__descriptor;
