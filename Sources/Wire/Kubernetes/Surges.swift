@@ -1,0 +1,12 @@
+/// How the scheduler asks the ReplicaSet controller to start a pod's replacement before the pod is evicted.
+///
+/// While the SchedulingPolicy's status has a move in one of these phases, the ReplicaSet keeps one extra pod for as long
+/// as the moved pod is active. The request is stored nowhere else, so it cannot outlive the move.
+public enum Surge {
+    /// The replacement is starting.
+    public static let startingPhase = "Surging"
+    /// The old pod is being evicted.
+    public static let retiringPhase = "Retiring"
+    /// On the replacement: the UID of the old pod.
+    public static let annotation = "scheduling.martlet.dev/replaces"
+}
