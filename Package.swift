@@ -297,7 +297,8 @@ targets += group(
     "Sources/Server/Scheduling",
     [
         module("SchedulerEngine", uses: "Crashes CSchedulerABI"),
-        module("StrategyHost", uses: "Crashes CSchedulerABI PKI SchedulerEngine"),
+        cModule("CSandbox", [.define("_GNU_SOURCE")]),
+        module("StrategyHost", uses: "Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
         module(
             "Scheduler",
             uses: """

@@ -1,0 +1,40 @@
+// Confines the process of a strategy. Needs neither privileges nor namespaces. Each function returns -1 and sets errno
+// if it fails.
+#pragma once
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/// Creates a file in memory whose size no process can change. Returns its descriptor.
+int sandbox_create_memory(int64_t bytes);
+
+/// Closes all descriptors except the standard streams.
+void sandbox_close_inherited(void);
+
+/// Limits private memory, turns off core dumps, and makes this process the first victim if the machine runs out of memory.
+int sandbox_limit_resources(uint64_t memory_bytes);
+
+/// Gives up all capabilities for good.
+int sandbox_drop_privileges(void);
+
+/// Starts a thread that ends this process when the other end of the socket is closed.
+int sandbox_exit_on_hangup(int socket);
+
+/// Returns the descriptor of an empty set of accessible paths. Fails if the kernel has no Landlock.
+int sandbox_create_paths(void);
+
+/// Adds a file, or a directory with all its contents.
+int sandbox_add_path(int paths, const char *path, bool is_writable);
+
+/// Denies all other paths to the calling thread and to the threads that it starts.
+int sandbox_restrict_paths(int paths);
+
+/// What a process may do besides computing, starting threads, and using its open descriptors.
+struct sandbox_calls {
+    bool opens_files;
+    bool changes_files;
+    bool uses_sockets;
+};
+
+/// Makes all other system calls fail with EPERM, in all threads. A second call can only restrict further.
+int sandbox_restrict_calls(struct sandbox_calls allowed);
