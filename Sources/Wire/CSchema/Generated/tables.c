@@ -4975,6 +4975,14 @@ static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fie
   {"observedGeneration", 0, 0, 4, 0, 0, 0, "The generation of the spec that this status describes."},
   {"rebalance", 0, 0, 5, 1, 0, 0, "Progress of rebalancing. Absent until it is switched on."},
   {"surgeSupported", 0, 0, 10, 0, 0, 0, "Whether the ReplicaSet controller can start a replacement before a pod is evicted. Martlet's controller sets it."},
+  {"libraries", 0, 0, 6, 0, 1, 0, "Each member's library of the strategy and of the shadow. The default strategy needs none."},
+};
+
+static const martlet_field martlet__scheduling__v1__member_library_fields[] = {
+  {"member", 0, 0, 1, 0, 0, 0, "Name of the member."},
+  {"strategy", 0, 0, 2, 0, 0, 0, "Name of the strategy."},
+  {"sha256", 0, 0, 3, 0, 0, 0, "SHA-256 checksum of the library file, in hexadecimal."},
+  {"state", 0, 0, 4, 0, 0, 0, "Matches, Differs, Missing if there is no usable file, or Unknown if the member does not report its libraries."},
 };
 
 static const martlet_field martlet__scheduling__v1__rebalance_status_fields[] = {
@@ -6600,8 +6608,10 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__rebalance_window_fields, 0, 0, "RebalanceWindow is a recurring period in which moves may begin."},
   {&martlet__scheduling__v1__reviewed_plan__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 1, 0,
    martlet__scheduling__v1__reviewed_plan_fields, 0, 0, "ReviewedPlan has the moves that an operator has approved."},
-  {&martlet__scheduling__v1__scheduling_policy_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
+  {&martlet__scheduling__v1__scheduling_policy_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
    martlet__scheduling__v1__scheduling_policy_status_fields, 0, 0, "SchedulingPolicyStatus describes the strategy in use."},
+  {&martlet__scheduling__v1__member_library__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
+   martlet__scheduling__v1__member_library_fields, 0, 0, "MemberLibrary is the library of a strategy in one member's plugin directory."},
   {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 16, 0,
    martlet__scheduling__v1__rebalance_status_fields, 0, 0, "RebalanceStatus is the progress of rebalancing. A new leader continues from it."},
   {&martlet__scheduling__v1__skipped_workload__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
@@ -6658,4 +6668,4 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__cluster_use_fields, 0, 0, "ClusterUse is the utilization of the cluster."},
 };
 
-const uint16_t martlet_message_count = 720;
+const uint16_t martlet_message_count = 721;

@@ -145,6 +145,33 @@ extension MartletSchedulingV1 {
             get { tree.get(10) }
             set { tree.set(10, newValue) }
         }
+        @_alwaysEmitIntoClient public var libraries: [MartletSchedulingV1.MemberLibrary] {
+            get { tree.views(6) }
+            set { tree.set(6, views: newValue) }
+        }
+    }
+
+    /// The tree of a `martlet.scheduling.v1.MemberLibrary`, by the names of its fields.
+    public struct MemberLibrary: MessageView {
+        public static let messageType = Schema.messageType("martlet.scheduling.v1.MemberLibrary")
+        public var tree: Message
+        @_alwaysEmitIntoClient public init(unchecked tree: Message) { self.tree = tree }
+        @_alwaysEmitIntoClient public var member: String {
+            get { tree.get(1) }
+            set { tree.set(1, newValue) }
+        }
+        @_alwaysEmitIntoClient public var strategy: String {
+            get { tree.get(2) }
+            set { tree.set(2, newValue) }
+        }
+        @_alwaysEmitIntoClient public var sha256: String {
+            get { tree.get(3) }
+            set { tree.set(3, newValue) }
+        }
+        @_alwaysEmitIntoClient public var state: String {
+            get { tree.get(4) }
+            set { tree.set(4, newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.RebalanceStatus`, by the names of its fields.

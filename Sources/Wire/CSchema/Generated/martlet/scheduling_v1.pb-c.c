@@ -379,7 +379,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__reviewed_plan__descrip
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_status__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy_status__field_descriptors[7] =
 {
   {
     "active",
@@ -442,6 +442,18 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
   {
+    "libraries",
+    6,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__SchedulingPolicyStatus, n_libraries),
+    offsetof(Martlet__Scheduling__V1__SchedulingPolicyStatus, libraries),
+    &martlet__scheduling__v1__member_library__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
     "surgeSupported",
     10,
     PROTOBUF_C_LABEL_OPTIONAL,
@@ -457,16 +469,17 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__scheduling_policy
 static const unsigned martlet__scheduling__v1__scheduling_policy_status__field_indices_by_name[] = {
   0,   /* field[0] = active */
   1,   /* field[1] = conditions */
+  5,   /* field[5] = libraries */
   3,   /* field[3] = observedGeneration */
   4,   /* field[4] = rebalance */
   2,   /* field[2] = shadow */
-  5,   /* field[5] = surgeSupported */
+  6,   /* field[6] = surgeSupported */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__scheduling_policy_status__number_ranges[2 + 1] =
 {
   { 1, 0 },
-  { 10, 5 },
-  { 0, 6 }
+  { 10, 6 },
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_status__descriptor =
 {
@@ -476,10 +489,87 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_stat
   "Martlet__Scheduling__V1__SchedulingPolicyStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__SchedulingPolicyStatus),
-  6,
+  7,
   martlet__scheduling__v1__scheduling_policy_status__field_descriptors,
   martlet__scheduling__v1__scheduling_policy_status__field_indices_by_name,
   2,  martlet__scheduling__v1__scheduling_policy_status__number_ranges,
+  NULL, /* gen_init_helpers = false */
+  NULL,NULL,NULL    /* reserved[123] */
+};
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__member_library__field_descriptors[4] =
+{
+  {
+    "member",
+    1,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__MemberLibrary, member),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "strategy",
+    2,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__MemberLibrary, strategy),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "sha256",
+    3,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__MemberLibrary, sha256),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+  {
+    "state",
+    4,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_STRING,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__MemberLibrary, state),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
+};
+static const unsigned martlet__scheduling__v1__member_library__field_indices_by_name[] = {
+  0,   /* field[0] = member */
+  2,   /* field[2] = sha256 */
+  3,   /* field[3] = state */
+  1,   /* field[1] = strategy */
+};
+static const ProtobufCIntRange martlet__scheduling__v1__member_library__number_ranges[1 + 1] =
+{
+  { 1, 0 },
+  { 0, 4 }
+};
+const ProtobufCMessageDescriptor martlet__scheduling__v1__member_library__descriptor =
+{
+  PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC,
+  "martlet.scheduling.v1.MemberLibrary",
+  "MemberLibrary",
+  "Martlet__Scheduling__V1__MemberLibrary",
+  "martlet.scheduling.v1",
+  sizeof(Martlet__Scheduling__V1__MemberLibrary),
+  4,
+  martlet__scheduling__v1__member_library__field_descriptors,
+  martlet__scheduling__v1__member_library__field_indices_by_name,
+  1,  martlet__scheduling__v1__member_library__number_ranges,
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };

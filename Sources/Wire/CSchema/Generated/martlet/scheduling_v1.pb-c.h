@@ -27,6 +27,7 @@ typedef struct Martlet__Scheduling__V1__RebalanceSpec Martlet__Scheduling__V1__R
 typedef struct Martlet__Scheduling__V1__RebalanceWindow Martlet__Scheduling__V1__RebalanceWindow;
 typedef struct Martlet__Scheduling__V1__ReviewedPlan Martlet__Scheduling__V1__ReviewedPlan;
 typedef struct Martlet__Scheduling__V1__SchedulingPolicyStatus Martlet__Scheduling__V1__SchedulingPolicyStatus;
+typedef struct Martlet__Scheduling__V1__MemberLibrary Martlet__Scheduling__V1__MemberLibrary;
 typedef struct Martlet__Scheduling__V1__RebalanceStatus Martlet__Scheduling__V1__RebalanceStatus;
 typedef struct Martlet__Scheduling__V1__SkippedWorkload Martlet__Scheduling__V1__SkippedWorkload;
 typedef struct Martlet__Scheduling__V1__EvictionCount Martlet__Scheduling__V1__EvictionCount;
@@ -145,10 +146,25 @@ struct  Martlet__Scheduling__V1__SchedulingPolicyStatus
   Martlet__Scheduling__V1__RebalanceStatus *rebalance;
   protobuf_c_boolean has_surgesupported;
   protobuf_c_boolean surgesupported;
+  size_t n_libraries;
+  Martlet__Scheduling__V1__MemberLibrary **libraries;
 };
 #define MARTLET__SCHEDULING__V1__SCHEDULING_POLICY_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__scheduling_policy_status__descriptor) \
-    , NULL, 0,NULL, NULL, 0, 0, NULL, 0, 0 }
+    , NULL, 0,NULL, NULL, 0, 0, NULL, 0, 0, 0,NULL }
+
+
+struct  Martlet__Scheduling__V1__MemberLibrary
+{
+  ProtobufCMessage base;
+  char *member;
+  char *strategy;
+  char *sha256;
+  char *state;
+};
+#define MARTLET__SCHEDULING__V1__MEMBER_LIBRARY__INIT \
+ { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__member_library__descriptor) \
+    , NULL, NULL, NULL, NULL }
 
 
 struct  Martlet__Scheduling__V1__RebalanceStatus
@@ -663,6 +679,9 @@ typedef void (*Martlet__Scheduling__V1__ReviewedPlan_Closure)
 typedef void (*Martlet__Scheduling__V1__SchedulingPolicyStatus_Closure)
                  (const Martlet__Scheduling__V1__SchedulingPolicyStatus *message,
                   void *closure_data);
+typedef void (*Martlet__Scheduling__V1__MemberLibrary_Closure)
+                 (const Martlet__Scheduling__V1__MemberLibrary *message,
+                  void *closure_data);
 typedef void (*Martlet__Scheduling__V1__RebalanceStatus_Closure)
                  (const Martlet__Scheduling__V1__RebalanceStatus *message,
                   void *closure_data);
@@ -765,6 +784,7 @@ extern const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec_
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_window__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__reviewed_plan__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_status__descriptor;
+extern const ProtobufCMessageDescriptor martlet__scheduling__v1__member_library__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__skipped_workload__descriptor;
 extern const ProtobufCMessageDescriptor martlet__scheduling__v1__eviction_count__descriptor;
