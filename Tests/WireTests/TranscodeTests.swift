@@ -159,8 +159,15 @@ struct TranscodeTests {
         let header = try ObjectHeader(ObjectCodec.bytes(object))
         #expect(header.name == "a" && header.namespace == "b" && header.uid == "u")
         #expect(header.generation == 3 && header.isBeingDeleted)
-        #expect(header.label("x") == "1" && header.label("w") == "2" && header.label("v") == nil)
-        #expect(header.ownerUIDs == ["o"])
+        #expect(header.deletionTimestamp == Timestamp(seconds: 1_577_836_800))
+        let bytes = ObjectCodec.bytes(object)
+        let labels = ["x", "w", "v"].map { key in bytes.withRawSpan { ObjectHeader.label(key, in: $0) } }
+        #expect(labels == ["1", "2", nil])
+        for text in ["x=1", "x=2", "x,w>1", "!x", "!v", "v!=1", "w in (1,2),x notin (1)"] {
+            let selector = try LabelSelector(parsing: text)
+            let matches = bytes.withRawSpan { selector.matches(object: $0) }
+            #expect(matches == selector.matches(object), "\(text)")
+        }
     }
 
     private func decode(_ json: String) throws -> Message {

@@ -72,17 +72,12 @@ extension Registry {
     ) throws(APIError) -> ServiceAccountTokens.Found? {
         switch what {
         case .serviceAccount:
-            let account: CoreV1.ServiceAccount? = try find(namespace: namespace, name: name)
-            return account.map { .init($0.metadata) }
+            return try header(CoreV1.ServiceAccount.messageType, namespace: namespace, name: name).map { .init($0) }
+        case .pod: return try header(CoreV1.Pod.messageType, namespace: namespace, name: name).map { .init($0) }
+        case .node: return try header(CoreV1.Node.messageType, namespace: nil, name: name).map { .init($0) }
         case .secret:
             let secret: CoreV1.Secret? = try find(namespace: namespace, name: name)
-            return secret.map { .init($0.metadata, token: $0.data["token"] ?? [], labels: $0.metadata.labels) }
-        case .pod:
-            let pod: CoreV1.Pod? = try find(namespace: namespace, name: name)
-            return pod.map { .init($0.metadata) }
-        case .node:
-            let node: CoreV1.Node? = try find(namespace: nil, name: name)
-            return node.map { .init($0.metadata) }
+            return secret.map { .init($0) }
         }
     }
 
@@ -93,10 +88,11 @@ extension Registry {
 }
 
 extension ServiceAccountTokens.Found {
-    fileprivate init(
-        _ metadata: MetaV1.ObjectMeta, token: [UInt8] = [], labels: [String: String] = [:]
-    ) {
-        self.init(uid: metadata.uid, deletedAt: metadata.deletionTimestamp, token: token, labels: labels)
+    fileprivate init(_ header: ObjectHeader) { self.init(uid: header.uid, deletedAt: header.deletionTimestamp) }
+
+    fileprivate init(_ secret: CoreV1.Secret) {
+        let metadata: MetaV1.ObjectMeta = secret.metadata
+        self.init(uid: metadata.uid, deletedAt: metadata.deletionTimestamp, token: secret.data["token"] ?? [], labels: metadata.labels)
         revokedThrough = Int64(metadata.generation)
     }
 }

@@ -102,7 +102,7 @@ public final class Registry: Sendable {
         let start = store.memberStatus?.me ?? (store.isClustered ? .random(in: 0 ... .max) : 0)
         addresses = ServiceAddresses(serviceRange, nodePorts, startingAt: start)
         hub = try WatchHub(store: store, layout: layout, resources: resources)
-        nodes = NodePodIndex(storage, layout)
+        nodes = NodePodIndex(storage, hub)
         self.authorizer = authorizer.withNodeRelations(nodes)
         self.tokens = tokens
         self.admission = AdmissionChain(admission)
@@ -218,14 +218,7 @@ public final class Registry: Sendable {
         let known = hub.readability
         do throws(StoreError) {
             guard let entry = try storage.get(key) else { return nil }
-            var object = EncodedObject(type: type, bytes: entry.value, revision: entry.revision)
-            // A batch reads at the revision of its beginning, and its own writes.
-            if case .store = storage {
-                object.isCanonical = object.bytes.withRawSpan {
-                    known.isCanonical($0, as: type, entry.revision, readAt: nil)
-                }
-            }
-            return object
+            return storage.object(entry, as: type, known)
         } catch {
             throw APIError(store: error)
         }
@@ -236,10 +229,30 @@ public final class Registry: Sendable {
         guard let resource = Kind.messageType.resource else { return nil }
         rehearsal?.read(Kind.messageType)
         let key = layout.key(Kind.messageType, resource, namespace: namespace, name: name)
+        let known = hub.readability
         let entry: ObjectStorage.Entry?
         do throws(StoreError) { entry = try storage.get(key) } catch { throw APIError(store: error) }
         guard let entry else { return nil }
-        return Kind(try decodedObjects.tree(key, entry, as: Kind.messageType))
+        let tree = try decodedObjects.tree(key, entry) { () throws(APIError) in
+            try storage.object(entry, as: Kind.messageType, known).tree()
+        }
+        return Kind(tree)
+    }
+
+    /// Returns the identity and state of an object without copying or decoding it; nil if it does not exist.
+    func header(_ type: MessageType, namespace: String?, name: String) throws(APIError) -> ObjectHeader? {
+        guard let resource = type.resource else { return nil }
+        rehearsal?.read(type)
+        let key = layout.key(type, resource, namespace: namespace, name: name)
+        let entry: ObjectStorage.Entry?
+        do throws(StoreError) { entry = try storage.get(key) } catch { throw APIError(store: error) }
+        guard let entry else { return nil }
+        return try entry.withValue { (bytes) throws(APIError) in
+            if let problem = hub.readability.problem(of: bytes, as: type, entry.revision) {
+                throw .internalError("a stored \(type.kind) cannot be read: \(problem)")
+            }
+            do throws(ProtobufError) { return try ObjectHeader(bytes) } catch { throw .damaged(type, error) }
+        }
     }
 
     /// Waits before a lookup is repeated for an object that another component is about to create.

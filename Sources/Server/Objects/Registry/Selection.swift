@@ -4,7 +4,7 @@ import Wire
 
 /// The name, namespace and selectors of a list or watch.
 public struct Selection: Sendable {
-    private let labels: LabelSelector
+    let labels: LabelSelector
     private let fields: FieldSelector
     private let selectable: SelectableFields
     private let conversion: Conversion?
@@ -57,18 +57,20 @@ public struct Selection: Sendable {
     /// labels are checked, and the caller checks the converted object again.
     func matches(_ bytes: RawSpan, type: MessageType) -> Bool {
         if isEverything { return true }
-        let hasFields: Bool? = matchesFields(bytes)
-        if hasFields == false || labels.isEverything, let hasFields { return hasFields }
-        guard let header = try? ObjectHeader(bytes), matches(header) else { return false }
-        if hasFields == true { return true }
-        guard needsTree, !takesWebhook(bytes) else { return true }
+        if let matches = matchesUndecoded(bytes) { return matches }
+        guard !takesWebhook(bytes) else { return true }
         guard let tree = self.tree(of: bytes, as: type) else { return false }
         return selectable.matches(fields, conversion?.served(tree) ?? tree)
     }
 
-    /// Whether the fields match; nil if the object has to be decoded or converted for that.
-    private func matchesFields(_ bytes: RawSpan) -> Bool? {
-        conversion == nil && kind == nil ? selectable.matches(fields, bytes: bytes) : nil
+    /// Whether an object is selected; nil if its labels are, and it has to be decoded or converted for its fields.
+    private func matchesUndecoded(_ bytes: RawSpan) -> Bool? {
+        guard labels.matches(object: bytes) else { return false }
+        if fields.isEverything { return true }
+        if conversion == nil, kind == nil, let matches = selectable.matches(fields, bytes: bytes) { return matches }
+        guard !needsTree else { return nil }
+        guard let header = try? ObjectHeader(bytes) else { return false }
+        return fields.matches { $0 == "metadata.name" ? header.name : header.namespace }
     }
 
     private func takesWebhook(_ bytes: RawSpan) -> Bool {
@@ -86,7 +88,6 @@ public struct Selection: Sendable {
     /// Data that was read from an object for one selection and can be used by others. Thousands of watches may read the
     /// same object. A few hundred bytes.
     struct Reading: Sendable {
-        fileprivate var header: ObjectHeader?
         /// The fields of the stored type.
         fileprivate var fields: [String: String]?
     }
@@ -94,24 +95,13 @@ public struct Selection: Sendable {
     /// As ``matches(_:type:)``, but reads only data that `reading` does not contain.
     func matches(_ bytes: [UInt8], type: MessageType, _ reading: inout Reading) -> Bool {
         if isEverything { return true }
-        let hasFields: Bool? = bytes.withRawSpan(matchesFields)
-        if hasFields == false || labels.isEverything, let hasFields { return hasFields }
-        if reading.header == nil { reading.header = try? ObjectHeader(bytes) }
-        guard let header = reading.header, matches(header) else { return false }
-        guard needsTree, hasFields == nil else { return true }
+        if let matches = bytes.withRawSpan(matchesUndecoded) { return matches }
         guard conversion == nil, kind?.webhook == nil else { return unsafe matches(bytes.span.bytes, type: type) }
         if reading.fields == nil, let tree = try? ObjectCodec.message(bytes, as: type) {
             reading.fields = selectable.texts(in: tree)
         }
         guard let texts = reading.fields else { return false }
         return fields.matches { texts[$0] ?? "" }
-    }
-
-    /// Whether the header's fields match.
-    private func matches(_ header: ObjectHeader) -> Bool {
-        guard labels.isEverything || labels.matches(header) else { return false }
-        return needsTree
-            || fields.matches { $0 == "metadata.name" ? header.name : header.namespace }
     }
 
     private static let known = Mutex<[MessageType: SelectableFields]>([:])
@@ -126,8 +116,4 @@ public struct Selection: Sendable {
             return fields
         }
     }
-}
-
-extension ObjectHeader: LabelSource {
-    public func value(ofLabel key: String) -> String.UTF8View? { label(key)?.utf8 }
 }

@@ -1,19 +1,17 @@
-/// The metadata that selectors, watches and the garbage collector need, read from an object's bytes without decoding
-/// all of it.
+/// The identity and state of an object, read from its bytes without copying or decoding the rest.
 public struct ObjectHeader: Equatable, Sendable {
     public var name = ""
     public var namespace = ""
     public var uid = ""
     public var generation: Int64 = 0
-    public var isBeingDeleted = false
-    /// Sorted by key, as in the object's bytes.
-    public var labels: [(key: String, value: String)] = []
-    public var ownerUIDs: [String] = []
+    public var deletionTimestamp: Timestamp?
+
+    public var isBeingDeleted: Bool { deletionTimestamp != nil }
 
     /// Reads stored bytes of an object whose field 1 is its metadata.
     ///
     /// - Throws: ``ProtobufError`` if the bytes are damaged before the end of the metadata.
-    /// - Complexity: O(size of the metadata).
+    /// - Complexity: O(fields of the metadata).
     public init(_ bytes: RawSpan) throws(ProtobufError) {
         self = try bytes.withCursor { (cursor) throws(ProtobufError) in
             var header = ObjectHeader()
@@ -28,7 +26,12 @@ public struct ObjectHeader: Equatable, Sendable {
 
     private init() {}
 
-    public func label(_ key: String) -> String? { labels.first { $0.key == key }?.value }
+    /// Returns the value of a label in an object's bytes; nil if it has no such label, or its metadata is damaged.
+    public static func label(_ key: String, in bytes: RawSpan) -> String? {
+        bytes.withCursor { object in
+            EncodedLabels(object: object).value(ofLabel: key).map { object.repairedString($0.indices) }
+        }
+    }
 
     private mutating func read(_ metadata: ByteCursor) throws(ProtobufError) {
         var cursor = metadata
@@ -41,22 +44,11 @@ public struct ObjectHeader: Equatable, Sendable {
             case ObjectMetaNumbers.generation:
                 generation = Int64(bitPattern: try cursor.varint(tag))
             case ObjectMetaNumbers.deletionTimestamp:
-                isBeingDeleted = true
-                try cursor.skip(tag)
-            case ObjectMetaNumbers.labels:
-                labels.append(try cursor.subrange(try cursor.delimited(tag)).textEntry())
-            case ObjectMetaNumbers.ownerReferences:
-                let owner = cursor.subrange(try cursor.delimited(tag))
-                ownerUIDs.append(try owner.text(of: ObjectMetaNumbers.ownerUID) ?? "")
+                let time: Value = try ProtobufDecoder.special(.time, cursor.subrange(try cursor.delimited(tag)))
+                if case .timestamp(let time) = time { deletionTimestamp = time }
             default: try cursor.skip(tag)
             }
         }
-    }
-
-    public static func == (a: ObjectHeader, b: ObjectHeader) -> Bool {
-        a.name == b.name && a.namespace == b.namespace && a.uid == b.uid
-            && a.generation == b.generation && a.isBeingDeleted == b.isBeingDeleted
-            && a.ownerUIDs == b.ownerUIDs && a.labels.elementsEqual(b.labels, by: ==)
     }
 }
 
@@ -94,8 +86,18 @@ extension ByteCursor {
         return text
     }
 
-    /// The key and value of the entry of a map of strings that these bytes are.
-    func textEntry() throws(ProtobufError) -> (key: String, value: String) {
-        (try text(of: 1) ?? "", try text(of: 2) ?? "")
+    /// The ranges of the key and the value of the map entry that these bytes are.
+    func mapEntry() throws(ProtobufError) -> (key: Range<Int>, value: Range<Int>) {
+        var cursor: ByteCursor = self
+        var entry: (key: Range<Int>, value: Range<Int>) = (end..<end, end..<end)
+        while !cursor.isAtEnd {
+            let tag: Tag = try cursor.tag()
+            switch tag.number {
+            case 1: entry.key = try cursor.delimited(tag)
+            case 2: entry.value = try cursor.delimited(tag)
+            default: try cursor.skip(tag)
+            }
+        }
+        return entry
     }
 }

@@ -11,13 +11,16 @@ final class NodePodIndex: NodeRelations {
     static let nodeField: String = "spec.nodeName"
 
     private let storage: ObjectStorage
-    private let layout: KeyLayout
+    private let hub: WatchHub
     private let pods: NameIndex = NameIndex(CoreV1.Pod.messageType, by: nodeField)
     private let slices: NameIndex = NameIndex(ResourceV1.ResourceSlice.messageType, by: nodeField)
     private let volumes: NameIndex = NameIndex(
         CoreV1.PersistentVolume.messageType, by: "spec.claimRef.namespace", "spec.claimRef.name")
 
-    init(_ storage: ObjectStorage, _ layout: KeyLayout) { (self.storage, self.layout) = (storage, layout) }
+    init(_ storage: ObjectStorage, _ hub: WatchHub) {
+self.storage = storage
+self.hub = hub
+}
 
     /// Loads the existing objects and observes changes.
     func follow(_ registry: Registry) throws(APIError) {
@@ -57,9 +60,10 @@ final class NodePodIndex: NodeRelations {
     /// Returns nil for an object that cannot be read, which then has no relations.
     private func find<Kind: MessageView>(_ name: String, in namespace: String? = nil) -> Kind? {
         guard let resource = Kind.messageType.resource else { return nil }
-        let key = layout.key(Kind.messageType, resource, namespace: namespace, name: name)
+        let known: Readability = hub.readability
+        let key = hub.layout.key(Kind.messageType, resource, namespace: namespace, name: name)
         guard let entry = try? storage.get(key),
-            let tree = try? ObjectCodec.message(entry.value, as: Kind.messageType)
+            let tree = try? storage.object(entry, as: Kind.messageType, known).tree()
         else { return nil }
         return Kind(tree)
     }

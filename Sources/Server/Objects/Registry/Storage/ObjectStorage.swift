@@ -34,6 +34,14 @@ package enum ObjectStorage: Sendable {
             }
         }
 
+        /// Lends the value's bytes.
+        func withValue<Result, Failure>(_ body: (RawSpan) throws(Failure) -> Result) throws(Failure) -> Result {
+            switch self {
+            case .stored(let entry): try entry.withValue(body)
+            case .pending(let value, _): try value.withRawSpan(body)
+            }
+        }
+
         package var valueBytes: Int {
             switch self {
             case .stored(let entry): entry.valueBytes
@@ -62,6 +70,18 @@ extension ObjectStorage {
         case .store(let store): try store.get(key).map { .stored($0) }
         case .batch(let batch): try batch.get(key)
         }
+    }
+
+    /// Copies the result of ``get(_:)``.
+    ///
+    /// - Parameter known: From before the entry was read.
+    func object(_ entry: Entry, as type: MessageType, _ known: Readability) -> EncodedObject {
+        var object = EncodedObject(type: type, bytes: entry.value, revision: entry.revision)
+        // A batch reads at the revision of its beginning, and its own writes.
+        if case .store = self {
+            object.isCanonical = object.bytes.withRawSpan { known.isCanonical($0, as: type, entry.revision, readAt: nil) }
+        }
+        return object
     }
 
     /// Passes the objects of a range to `visit`, in the order of their keys, without copying them. Writers do not wait.
