@@ -85,12 +85,11 @@ extension ResponseDelivery: ResponseObserver {
 }
 
 extension HTTPRequest {
-    fileprivate var query: QueryParameters {
-        QueryParameters(target.drop { $0 != "?" }.dropFirst())
-    }
+    fileprivate var query: QueryParameters { QueryParameters(target: target) }
 
     fileprivate var parsed: RequestTarget {
-        RequestTarget(method: method.name, path: String(target.prefix { $0 != "?" }), query: query)
+        let path = Substring(target.utf8.prefix { $0 != UInt8(ascii: "?") })
+        return RequestTarget(method: method.name, path: String(path), query: query)
     }
 }
 
@@ -105,23 +104,10 @@ extension HTTPAdapter {
 
         init(of request: HTTPRequest) {
             self = .none
-            guard Self.isIn(request.target), let text = request.query["timeout"], !text.isEmpty
-            else { return }
+            guard let text = request.query["timeout"], !text.isEmpty else { return }
             do throws(GoDurationError) { self = .duration(try GoDuration(parsing: text).duration) } catch {
                 self = .invalid(error)
             }
-        }
-
-        /// Compares bytes without parsing, because very few requests have the parameter.
-        private static func isIn(_ target: String) -> Bool {
-            var target = target
-            guard target.withUTF8({ unsafe $0.contains(UInt8(ascii: "?")) }) else { return false }
-            var rest = target.utf8[...]
-            while let mark = rest.firstIndex(where: { $0 == UInt8(ascii: "?") || $0 == UInt8(ascii: "&") }) {
-                rest = rest[rest.index(after: mark)...]
-                if rest.starts(with: "timeout=".utf8) { return true }
-            }
-            return false
         }
     }
 

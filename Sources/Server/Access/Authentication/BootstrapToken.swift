@@ -45,6 +45,7 @@ public struct BootstrapToken: Hashable, Sendable {
 
     /// Splits the token of a request; nil if it has another form.
     static func parts(of token: String) -> (id: String, secret: String)? {
+        guard token.utf8.count == 6 + 1 + 16 else { return nil }
         let parts = token.split(separator: ".", omittingEmptySubsequences: false).map(String.init)
         guard parts.count == 2, isPart(parts[0], count: 6), isPart(parts[1], count: 16) else { return nil }
         return (parts[0], parts[1])

@@ -61,7 +61,8 @@ public struct ServiceAccountTokens: Sendable {
     func bearer(
         of token: String, for wanted: [String], now: Timestamp
     ) async throws(Authenticator.Refusal) -> Authenticator.Bearer? {
-        guard let claims = claims(of: token) else { return nil }
+        guard let known = verified(token) else { return nil }
+let claims: ServiceAccountClaims = known.claims
         let own = claims.audiences.isEmpty ? audiences : claims.audiences
         let shared = own.filter(wanted.contains)
         if shared.isEmpty, !audiences.isEmpty {
@@ -71,17 +72,18 @@ public struct ServiceAccountTokens: Sendable {
         }
         try checkTimes(of: claims, now: now)
         try await checkObjects(of: claims, token: token, now: now)
-        return Authenticator.Bearer(user: claims.user.authenticated, audiences: shared)
+        return Authenticator.Bearer(user: known.user, audiences: shared)
     }
 
     /// Returns the claims of a token that this server signed. Each signature is verified once.
-    private func claims(of token: String) -> ServiceAccountClaims? {
+    private func verified(_ token: String) -> VerifiedToken? {
         if let known = verified[token] { return known }
         guard let payload = verify(token), let claims = ServiceAccountClaims(payload),
             claims.isLegacy || issuers.contains(claims.issuer)
         else { return nil }
-        verified[token] = claims
-        return claims
+        let known = VerifiedToken(claims)
+verified[token] = known
+return known
     }
 
     /// The allowed difference between clocks. It extends the validity of a token at both ends, and that of the objects

@@ -1,13 +1,24 @@
 import Synchronization
 
+/// What a token with a valid signature says. Each request checks whether it has expired or is revoked.
+final class VerifiedToken: Sendable {
+    let claims: ServiceAccountClaims
+    let user: UserInfo
+
+    init(_ claims: ServiceAccountClaims) {
+        self.claims = claims
+        user = claims.user.authenticated
+    }
+}
+
 /// Caches the claims of tokens with valid signatures, so that each signature is verified once.
 ///
 /// Has two generations. When the young one is full, it replaces the old one, whose tokens are removed. A token that is
 /// used moves to the young one.
 final class VerifiedTokenCache: Sendable {
     private struct Generations {
-        var young: [String: ServiceAccountClaims] = [:]
-        var old: [String: ServiceAccountClaims] = [:]
+        var young: [String: VerifiedToken] = [:]
+        var old: [String: VerifiedToken] = [:]
     }
 
     private let generations = Mutex(Generations())
@@ -20,7 +31,7 @@ final class VerifiedTokenCache: Sendable {
 
     var count: Int { generations.withLock { $0.young.count + $0.old.count } }
 
-    subscript(token: String) -> ServiceAccountClaims? {
+    subscript(token: String) -> VerifiedToken? {
         get {
             generations.withLock { generations in
                 if let claims = generations.young[token] { return claims }
@@ -36,7 +47,7 @@ final class VerifiedTokenCache: Sendable {
     }
 
     private func insert(
-        _ token: String, _ claims: ServiceAccountClaims, in generations: inout Generations
+        _ token: String, _ claims: VerifiedToken, in generations: inout Generations
     ) {
         if generations.young.count >= max(1, tokensMax / 2) {
             generations.old = generations.young

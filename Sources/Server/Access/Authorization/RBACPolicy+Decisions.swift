@@ -46,7 +46,7 @@ extension RBACPolicy {
     /// Returns the decision with its reason: the binding that allows the request, or the roles that do not exist.
     public func verdict(on asked: borrowing Attributes) -> Verdict {
         let (grant, missing) = deciding(asked)
-        if let grant { return Verdict(.allow, reason: "RBAC: allowed by \(grant.description)") }
+        if let grant { return Verdict(.allow, reason: grant.reasonStart + grant.subjectDescription) }
         guard !missing.isEmpty else { return Verdict(.noOpinion) }
         return Verdict(.noOpinion, reason: "RBAC: \(Self.list(missing.map(\.notFound.message)))")
     }
@@ -98,13 +98,10 @@ extension RBACPolicy.RoleKey {
     }
 }
 
-extension RBACPolicy.Grant {
-    fileprivate var description: String {
-        let binding =
-            binding.namespace.isEmpty
-            ? "ClusterRoleBinding \(binding.name.quoted)"
-            : "RoleBinding \("\(binding.name)/\(binding.namespace)".quoted)"
+extension RBACPolicy.BindingKey {
+    func reasonStart(granting role: RBACPolicy.RoleKey) -> String {
+        let binding = namespace.isEmpty ? "ClusterRoleBinding \(name.quoted)" : "RoleBinding \("\(name)/\(namespace)".quoted)"
         let kind = role.namespace.isEmpty ? "ClusterRole" : "Role"
-        return "\(binding) of \(kind) \(role.name.quoted) to \(subjectDescription)"
+        return "RBAC: allowed by \(binding) of \(kind) \(role.name.quoted) to "
     }
 }

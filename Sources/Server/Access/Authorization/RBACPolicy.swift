@@ -32,8 +32,11 @@ public struct RBACPolicy: Sendable {
         let subject: Subject
         /// The subject in messages: `Group "devs"`.
         let subjectDescription: String
+        /// What precedes the subject in the reason of an allowed request. The grants of a binding share it.
+        let reasonStart: String
 
-        init(_ binding: BindingKey, _ role: RoleKey, _ subject: Subject, _ description: String) {
+        init(_ binding: BindingKey, _ role: RoleKey, _ subject: Subject, _ description: String, reasonStart: String) {
+self.reasonStart = reasonStart
             self.binding = binding
             self.role = role
             self.subject = subject
@@ -98,9 +101,10 @@ public struct RBACPolicy: Sendable {
         unbind(binding)
         let role = RoleKey(
             namespace: reference.kind == "Role" ? binding.namespace : "", name: reference.name)
+        let reasonStart: String = binding.reasonStart(granting: role)
         for view in subjects {
             guard let subject = Subject(view, in: binding.namespace) else { continue }
-            let grant = Grant(binding, role, subject, view.description(in: binding.namespace))
+            let grant = Grant(binding, role, subject, view.description(in: binding.namespace), reasonStart: reasonStart)
             change(binding.namespace) { $0[subject, default: []].append(grant) }
             self.subjects[binding, default: []].append(subject)
         }

@@ -16,7 +16,7 @@ struct IDToken {
     /// Nil for any other text, and for a token with critical extensions, none of which is supported.
     init?(_ text: String) {
         guard text.utf8.count <= JSONWebToken.bytesMax else { return nil }
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+        let parts = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false).map(Substring.init)
         guard parts.count == 3, let header = Self.map(parts[0]), let claims = Self.map(parts[1]),
             let signature = Base64.decodeFromURL(parts[2]), case .string(let algorithm)? = header["alg"],
             header["crit"] == nil

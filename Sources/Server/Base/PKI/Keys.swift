@@ -1,5 +1,6 @@
 internal import COpenSSL
 import Encodings
+import Synchronization
 
 /// Signature algorithms.
 public enum SignatureAlgorithm: String, Sendable {
@@ -13,6 +14,8 @@ public enum SignatureAlgorithm: String, Sendable {
 @safe final class KeyHandle: @unchecked Sendable {
     let raw: OpaquePointer
     let algorithm: SignatureAlgorithm
+    /// ``PublicKey/keyID()``, once it is computed.
+    let id: Mutex<String?> = Mutex(nil)
 
     /// Takes ownership of `raw`.
     init(owning raw: OpaquePointer) throws(PKIError) {
@@ -146,7 +149,10 @@ public struct PublicKey: Sendable {
 
     /// The key's ID in Kubernetes tokens: SHA-256 of the DER form, in URL-safe base64.
     public func keyID() throws(PKIError) -> String {
-        Base64.encodeForURL(SHA256.digest(try der()))
+        if let known = handle.id.withLock({ $0 }) { return known }
+        let id: String = Base64.encodeForURL(SHA256.digest(try der()))
+        handle.id.withLock { $0 = id }
+        return id
     }
 
     /// Whether `signature` is a valid signature of `bytes` by the matching private key.

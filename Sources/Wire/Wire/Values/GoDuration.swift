@@ -10,7 +10,9 @@ public struct GoDuration: Hashable, Sendable {
     ///
     /// - Throws: ``GoDurationError`` in the words of Go's package time.
     public init(parsing text: String) throws(GoDurationError) {
-        nanoseconds = try DurationParser(text: text).nanoseconds()
+        nanoseconds = try text.withBytes { bytes in
+Result { () throws(GoDurationError) in try DurationParser(text: bytes).nanoseconds() }
+}.get()
     }
 
     /// The text that Go writes. Less than a second has one unit, `1.5ms`; longer durations have hours, minutes and
@@ -50,14 +52,14 @@ public struct GoDurationError: Error, Equatable, CustomStringConvertible {
 }
 
 private struct DurationParser {
-    let text: String
+    let text: TextBytes
     /// The magnitude of the most negative duration.
     private let magnitudeMax: UInt64 = 1 << 63
 
-    init(text: String) { self.text = text }
+    init(text: TextBytes) { self.text = text }
 
     func nanoseconds() throws(GoDurationError) -> Int64 {
-        var rest = text[...].utf8
+        var rest = text
         let isNegative = rest.first == UInt8(ascii: "-")
         if isNegative || rest.first == UInt8(ascii: "+") { rest = rest.dropFirst() }
         if rest.elementsEqual("0".utf8) { return 0 }
@@ -74,7 +76,7 @@ private struct DurationParser {
     }
 
     /// A number and its unit, in nanoseconds.
-    private func scanTerm(_ rest: inout Substring.UTF8View) throws(GoDurationError) -> UInt64 {
+    private func scanTerm(_ rest: inout TextBytes) throws(GoDurationError) -> UInt64 {
         let whole = rest.prefix(while: isDigit)
         rest = rest.dropFirst(whole.count)
         var fraction = rest.prefix(0)
@@ -98,7 +100,7 @@ private struct DurationParser {
     }
 
     /// The fraction of a unit, rounded down; always less than the unit.
-    private func part(_ digits: Substring.UTF8View, of unit: UInt64) -> UInt64 {
+    private func part(_ digits: TextBytes, of unit: UInt64) -> UInt64 {
         var (number, scale): (UInt64, UInt64) = (0, 1)
         for digit in digits.prefix(6) {
             number = number * 10 + UInt64(digit - UInt8(ascii: "0"))
@@ -115,13 +117,13 @@ private struct DurationParser {
         return nanoseconds
     }
 
-    private func scanUnit(_ rest: inout Substring.UTF8View) throws(GoDurationError) -> UInt64 {
+    private func scanUnit(_ rest: inout TextBytes) throws(GoDurationError) -> UInt64 {
         let unit = rest.prefix { $0 != UInt8(ascii: ".") && !isDigit($0) }
         rest = rest.dropFirst(unit.count)
-        switch String(Substring(unit)) {
+        switch unit.cursor.repairedString(unit.indices) {
         case "":
             throw GoDurationError(
-                description: "time: missing unit in duration \(goQuoted(text.utf8))")
+                description: "time: missing unit in duration \(goQuoted(text))")
         case "ns": return 1
         case "us", "\u{B5}s", "\u{3BC}s": return 1_000
         case "ms": return 1_000_000
@@ -130,7 +132,7 @@ private struct DurationParser {
         case "h": return 3_600_000_000_000
         default:
             throw GoDurationError(
-                description: "time: unknown unit \(goQuoted(unit)) in duration \(goQuoted(text.utf8))")
+                description: "time: unknown unit \(goQuoted(unit)) in duration \(goQuoted(text))")
         }
     }
 
@@ -139,6 +141,6 @@ private struct DurationParser {
     }
 
     private func invalid() -> GoDurationError {
-        GoDurationError(description: "time: invalid duration \(goQuoted(text.utf8))")
+        GoDurationError(description: "time: invalid duration \(goQuoted(text))")
     }
 }

@@ -31,9 +31,9 @@ package struct RemoteAPITable: Sendable {
     package func api(path: String) -> RemoteAPI? {
         guard !entries.isEmpty else { return nil }
         let isOfOpenAPI = path.hasPrefix("/openapi/v3/")
-        let parts = path.dropFirst(isOfOpenAPI ? "/openapi/v3".count : 0).split(separator: "/", maxSplits: 3)
-        guard parts.count >= 3, parts[0] == "apis" else { return nil }
-        return self[apiVersion: "\(parts[1])/\(parts[2])"]?.api
+        let parts = path.utf8.dropFirst(isOfOpenAPI ? "/openapi/v3".utf8.count : 0).split(separator: UInt8(ascii: "/"), maxSplits: 3)
+        guard parts.count >= 3, parts[0].elementsEqual("apis".utf8) else { return nil }
+        return self[apiVersion: "\(Substring(parts[1]))/\(Substring(parts[2]))"]?.api
     }
 
     /// Replaces the API of an APIService; nil removes it. Returns whether anything has changed.

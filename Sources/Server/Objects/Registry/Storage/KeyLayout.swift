@@ -54,3 +54,13 @@ package struct KeyLayout: Sendable {
         return nil
     }
 }
+
+extension RawSpan {
+    /// Returns where the next segment of a key begins; the key's end if there is none.
+    func offset(afterSlashFrom start: Int) -> Int {
+        for offset in min(start, byteCount)..<byteCount {
+            if unsafe unsafeLoad(fromByteOffset: offset, as: UInt8.self) == UInt8(ascii: "/") { return offset + 1 }
+        }
+        return byteCount
+    }
+}

@@ -10,6 +10,7 @@ public final class EncryptionAtRest: ValueEncryption {
         /// Configurations from before a reload that removed keys. Caches and watches still refer to objects that were
         /// encrypted with these.
         var earlier: [EncryptionConfiguration] = []
+        var table: CipherTable
     }
 
     /// Returns what the settings name, the same one each time.
@@ -29,7 +30,7 @@ public final class EncryptionAtRest: ValueEncryption {
         keyServices: @escaping KeyServices = { preconditionFailure("there is no service \($0.name)") }
     ) {
         self.keyServices = keyServices
-        state = Mutex(State(current: configuration))
+        state = Mutex(State(current: configuration, table: CipherTable([configuration])))
         refusesPlainObjects = Atomic(configuration.refusesPlainObjects)
     }
 
@@ -43,6 +44,7 @@ public final class EncryptionAtRest: ValueEncryption {
                 state.earlier.insert(state.current, at: 0)
             }
             state.current = configuration
+state.table = CipherTable([configuration] + state.earlier)
             refusesPlainObjects.store(configuration.refusesPlainObjects, ordering: .relaxed)
             return true
         }
@@ -55,7 +57,10 @@ public final class EncryptionAtRest: ValueEncryption {
     }
 
     public func decrypted(_ stored: RawSpan, of key: RawSpan) -> [UInt8]? {
-        guard EncryptedValue.isEncrypted(stored) || refusesPlainObjects.load(ordering: .relaxed) else { return nil }
+        guard EncryptedValue.isEncrypted(stored) else {
+            let isRefused = refusesPlainObjects.load(ordering: .relaxed) && !ciphers(of: key).readsPlainObjects
+            return isRefused ? EncryptedValue.plain : nil
+        }
         let key = key.array
         return decrypted(stored.array, of: key, storedAt: key)
     }
@@ -66,17 +71,16 @@ public final class EncryptionAtRest: ValueEncryption {
     public func encrypted(
         _ value: [UInt8], of key: [UInt8], storedAt path: [UInt8]
     ) throws(EncryptionFailure) -> [UInt8] {
-        try writer(of: key)?.encrypt(value, path: path, keyServices) ?? value
+        try key.withRawSpan(ciphers).writer?.encrypt(value, path: path, keyServices) ?? value
     }
 
     /// Decrypts a value of another store. The result is as that of ``decrypted(_:of:)``.
     public func decrypted(_ stored: [UInt8], of key: [UInt8], storedAt path: [UInt8]) -> [UInt8]? {
-        let configurations = state.withLock { [$0.current] + $0.earlier }
-        let ciphers = configurations.flatMap { $0.ciphers(ofObjectAt: key) }
+        let ciphers = key.withRawSpan(ciphers)
         guard stored.withRawSpan({ EncryptedValue.isEncrypted($0) }) else {
-            return ciphers.contains(nil) ? nil : EncryptedValue.plain
+            return ciphers.readsPlainObjects ? nil : EncryptedValue.plain
         }
-        for case let cipher? in ciphers {
+        for cipher in ciphers.readers {
             if let value = cipher.decrypt(stored, path: path, keyServices) { return value }
         }
         return nil
@@ -86,9 +90,7 @@ public final class EncryptionAtRest: ValueEncryption {
     ///
     /// - Parameter other: The other store's encrypted value.
     public func encrypted(_ value: [UInt8], of key: [UInt8], like other: [UInt8]) -> [UInt8] {
-        let configurations = state.withLock { [$0.current] + $0.earlier }
-        for case let cipher? in configurations.flatMap({ $0.ciphers(ofObjectAt: key) })
-        where other.starts(with: cipher.prefix) {
+        for cipher in key.withRawSpan(ciphers).readers where other.starts(with: cipher.prefix) {
             // What cannot be encrypted stays unreadable, as it is in the other store.
             return cipher.encrypt(value, path: key, like: other, keyServices) ?? other
         }
@@ -96,15 +98,13 @@ public final class EncryptionAtRest: ValueEncryption {
     }
 
     public func isOutdated(_ stored: RawSpan, of key: RawSpan) -> Bool {
-        let path = key.array
-        guard let cipher = writer(of: path) else { return EncryptedValue.isEncrypted(stored) }
-        return cipher.isOutdated(stored.array, path: path, keyServices)
+        guard let cipher = ciphers(of: key).writer else { return EncryptedValue.isEncrypted(stored) }
+        return cipher.isOutdated(stored.array, path: key.array, keyServices)
     }
 
     /// Returns when a key management service has been asked for the key of another store's value.
     public func learnKey(of stored: [UInt8], of key: [UInt8]) async {
-        for case let cipher? in state.withLock({ $0.current }).ciphers(ofObjectAt: key)
-        where stored.starts(with: cipher.prefix) {
+        for cipher in key.withRawSpan(ciphers).readers where stored.starts(with: cipher.prefix) {
             guard let settings = cipher.service else { return }
             await keyServices(settings).learnKey(of: Array(stored.dropFirst(cipher.prefix.count)))
         }
@@ -131,11 +131,8 @@ public final class EncryptionAtRest: ValueEncryption {
     }
 
     public func isMissing(in stored: RawSpan, of key: RawSpan) -> Bool {
-        !EncryptedValue.isEncrypted(stored) && writer(of: key.array) != nil
+        !EncryptedValue.isEncrypted(stored) && ciphers(of: key).writer != nil
     }
 
-    /// Returns nil if objects are stored as they are.
-    private func writer(of key: [UInt8]) -> ValueCipher? {
-        state.withLock { $0.current }.ciphers(ofObjectAt: key).first ?? nil
-    }
+    private func ciphers(of key: RawSpan) -> CipherTable.Entry { state.withLock { $0.table }.entry(of: key) }
 }

@@ -33,15 +33,9 @@ public struct EncryptionConfiguration: Sendable, Equatable {
     /// In the order of the file.
     public let keyServices: [KeyServiceSettings]
 
-    /// Returns what encrypts and decrypts a stored object.
-    ///
-    /// - Parameter key: `/registry/CLUSTER/GROUP/RESOURCE/...`; others are not encrypted.
-    func ciphers(ofObjectAt key: [UInt8]) -> Ciphers {
-        let parts = key.split(separator: UInt8(ascii: "/"), maxSplits: 4).map { String(decoding: $0, as: UTF8.self) }
-        guard parts.count == 5, parts[0] == "registry" else { return [nil] }
-        var object = Pattern(parts[3])
-        object.group = parts[2] == "core" ? "" : parts[2]
-        return ciphers[object] ?? ciphers[object.ofWholeGroup] ?? ciphers[.everything] ?? [nil]
+    /// Returns what encrypts and decrypts the resources of a pattern, except those with their own entries.
+    func ciphers(of pattern: Pattern) -> Ciphers {
+        ciphers[pattern] ?? ciphers[pattern.ofWholeGroup] ?? ciphers[.everything] ?? [nil]
     }
 
     /// Whether there are resources whose objects must be encrypted to be read.
