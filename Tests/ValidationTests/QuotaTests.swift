@@ -50,16 +50,24 @@ import Wire
         let split = try #require(lines.firstIndex(of: "---"))
         let quota = try Self.quota(Array(lines[..<split]))
         let object = try Self.object(Array(lines[(split + 1)...]))
-        #expect(Self.decide(quota, object) == example.expected)
+        #expect(try Self.decide(quota, object) == example.expected)
     }
 
-    private static func decide(_ quota: CoreV1.ResourceQuota, _ object: Message) -> [String] {
+    private static func decide(_ quota: CoreV1.ResourceQuota, _ object: Message) throws -> [String] {
         if let why = QuotaRequirements.refusal(of: object, by: quota) { return [why] }
         guard quota.includes(object) else { return ["not counted"] }
         let change = QuotaChange(from: [:], to: QuotaUsage.of(object, now: now), isLimited: true)
-        switch change.applied(to: quota) {
+        return try outcome(of: change, quota)
+    }
+
+    private static func outcome(of change: QuotaChange, _ quota: CoreV1.ResourceQuota) throws -> [String] {
+        switch try QuotaChange.apply(change.bytes, to: ObjectCodec.bytes(quota.tree)) {
         case .unchanged: return ["not counted"]
-        case .changed(let quota): return lines(quota.status.used)
+        case .changed(let bytes):
+            var expected = quota
+            expected.status.used = CoreV1.ResourceQuota(unchecked: try ObjectCodec.message(bytes, as: quota.tree.type)).status.used
+            #expect(bytes == ObjectCodec.bytes(expected.tree))
+            return lines(expected.status.used)
         case .exceeded(let why): return [why]
         }
     }
@@ -72,8 +80,7 @@ import Wire
         }
         let used = ["pods": Quantity(1), "requests.cpu": Quantity(milli: 250), "memory": Quantity(5)]
         let change = QuotaChange(from: used, to: [:], isLimited: true)
-        guard case .changed(let changed) = change.applied(to: quota) else { return #expect(Bool(false)) }
-        #expect(Self.lines(changed.status.used) == ["pods 1", "requests.cpu 0"])
+        #expect(try Self.outcome(of: change, quota) == ["pods 1", "requests.cpu 0"])
     }
 
     @Test("lets an object become smaller while more than the limit is used")
@@ -84,16 +91,21 @@ import Wire
         }
         let change = QuotaChange(
             from: ["requests.cpu": Quantity(3)], to: ["requests.cpu": Quantity(2)], isLimited: true)
-        guard case .changed(let changed) = change.applied(to: quota) else { return #expect(Bool(false)) }
-        #expect(changed.status.used["requests.cpu"] == Quantity(4))
+        #expect(try Self.outcome(of: change, quota) == ["requests.cpu 4"])
     }
 
     @Test("has changes that survive their way to the leader", arguments: [true, false])
     func encoding(isLimited: Bool) throws {
         let change = QuotaChange(
             ["pods": Quantity(-1), "requests.cpu": Quantity(milli: -250), "memory": Quantity(3)], isLimited: isLimited)
-        #expect(try QuotaChange(change.bytes) == change)
-        #expect(throws: ProtobufError.self) { try QuotaChange([1, 255, 255]) }
+        let quota = CoreV1.ResourceQuota {
+            $0.metadata.name = "q"
+            $0.status.hard = ["pods": Quantity(9), "requests.cpu": Quantity(9), "memory": Quantity(2)]
+            $0.status.used = ["pods": Quantity(1), "requests.cpu": Quantity(1), "memory": Quantity(0)]
+        }
+        let refusal = ["exceeded quota: q, requested: memory=3, used: memory=0, limited: memory=2"]
+        #expect(try Self.outcome(of: change, quota) == (isLimited ? refusal : ["memory 3", "pods 0", "requests.cpu 750m"]))
+        #expect(throws: ProtobufError.self) { try QuotaChange.apply([1, 255, 255], to: []) }
     }
 
     private static func lines(_ amounts: [String: Quantity]) -> [String] {

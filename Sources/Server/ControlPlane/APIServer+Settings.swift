@@ -21,7 +21,7 @@ import Wire
 extension APIServer {
     /// Long requests that are executed at a time. The system divides the processor's cores among them and the threads
     /// of connections.
-    private static let longRequestsMax = 16
+    private static let longRequestsMax = max(16, 2 * WorkerThreads.coreCount)
 
     /// Creates the API server with a registry and the settings.
     convenience init(

@@ -13,6 +13,8 @@ public struct EncodedObject: Sendable {
     public package(set) var revision: Revision
     /// Whether the bytes are known to be exactly what this program writes, so that nobody has to check them again.
     public internal(set) var isCanonical = false
+    /// Whether the bytes of a custom object are known to be decodable. They never count as canonical.
+    private(set) var isValidCustom = false
     /// The response with the object in JSON, if the write that made it has it at hand.
     package internal(set) var json: [UInt8]?
 
@@ -27,7 +29,11 @@ public struct EncodedObject: Sendable {
         var stored = tree
         // New objects have none, and need no copy.
         if !stored.metadata.resourceVersion.isEmpty { stored.metadata.resourceVersion = "" }
-        (bytes, isCanonical) = ObjectCodec.storedBytes(stored)
+if tree.type.isCustom {
+(bytes, isValidCustom) = ObjectCodec.storedBytes(custom: stored)
+} else {
+(bytes, isCanonical) = ObjectCodec.storedBytes(stored)
+}
         (type, self.revision) = (tree.type, revision)
     }
 

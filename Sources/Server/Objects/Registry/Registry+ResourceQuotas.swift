@@ -12,20 +12,15 @@ extension Registry {
     /// The function for ``StoreOptions/merge``: applies a change to a stored quota.
     public static func merged(_ quota: [UInt8], _ change: [UInt8]) -> Merge.Result {
         do throws(ProtobufError) {
-            switch try QuotaChange(change).applied(to: self.quota(quota)) {
+            switch try QuotaChange.apply(change, to: quota) {
             case .unchanged: return .unchanged
-            case .changed(let quota): return .put(ObjectCodec.bytes(quota.tree))
+            case .changed(let quota): return .put(quota)
             case .exceeded: return .refused
             }
         } catch {
             // A quota that cannot be read is reported where objects are read, and limits nothing.
             return .unchanged
         }
-    }
-
-    private static func quota(_ bytes: [UInt8]) throws(ProtobufError) -> CoreV1.ResourceQuota {
-        CoreV1.ResourceQuota(
-            unchecked: try ObjectCodec.message(bytes, as: CoreV1.ResourceQuota.messageType))
     }
 
     /// Returns how a write changes the quotas of the namespace.
@@ -87,7 +82,7 @@ extension Registry {
         for (change, value) in zip(changes, quotas) {
             do throws(ProtobufError) {
                 guard let value else { continue }
-                if case .exceeded(let why) = try QuotaChange(change.change).applied(to: quota(value)) {
+                if case .exceeded(let why) = try QuotaChange.apply(change.change, to: value) {
                     return why
                 }
             } catch {

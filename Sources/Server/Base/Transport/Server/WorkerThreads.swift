@@ -1,4 +1,5 @@
 import DequeModule
+import NIOCore
 import Synchronization
 public import Threads
 
@@ -7,6 +8,9 @@ public import Threads
 /// A task that prefers them runs on any of them. If all are busy, further work waits in a queue, whose length the caller
 /// limits. Each pause adds a thread until it ends, in place of one that is blocked.
 public final class WorkerThreads: TaskExecutor, Pausable {
+    /// The cores that this process may use, within the limits of its control group.
+    public static var coreCount: Int { System.coreCount }
+
     private let pool = Pool()
 
     /// - Parameter count: More than the processor has cores, so that the system lets short work run beside long work.

@@ -42,14 +42,11 @@ package struct KeyLayout: Sendable {
     }
 
     /// Returns the part of a key that identifies the collection: `core/pods`. Nil if it is not an object's key.
-    func collectionName(of key: some Sequence<UInt8>) -> [UInt8]? {
+    func collectionName(of key: [UInt8]) -> [UInt8]? {
         var slashes = 0
-        var name: [UInt8] = []
-        name.reserveCapacity(64)
-        for byte in key.dropFirst(prefix.count) {
-            if byte == UInt8(ascii: "/") { slashes += 1 }
-            if slashes == 2 { return name }
-            name.append(byte)
+        for index in key.indices.dropFirst(prefix.count) where key[index] == UInt8(ascii: "/") {
+            slashes += 1
+            if slashes == 2 { return Array(key[prefix.count..<index]) }
         }
         return nil
     }

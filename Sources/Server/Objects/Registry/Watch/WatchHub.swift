@@ -8,7 +8,7 @@ import Wire
 package final class WatchHub: Sendable {
     let layout: KeyLayout
     /// Built-in types by the part of their keys after the cluster: `core/pods`.
-    private let types: [[UInt8]: MessageType]
+    private let types: [String: MessageType]
     private let resources: ServedResources
     /// The source of all changes.
     let store: Store
@@ -68,11 +68,11 @@ package final class WatchHub: Sendable {
         self.layout = layout
         self.store = store
         self.resources = resources
-        var types: [[UInt8]: MessageType] = [:]
+        var types: [String: MessageType] = [:]
         for type in Schema.resourceTypes where Conversion(of: type) == nil {
             guard let resource = type.resource else { continue }
             let name = layout.collection(type, resource, namespace: nil)
-            types[Array(name.dropFirst(layout.prefix.count).dropLast())] = type
+            types[String(decoding: name.dropFirst(layout.prefix.count).dropLast(), as: UTF8.self)] = type
         }
         self.types = types
         let start = store.revision
@@ -194,9 +194,8 @@ package final class WatchHub: Sendable {
 
     /// Returns the kind of the objects in a collection; nil if it is not served.
     private func subject(of collection: [UInt8]) -> Subject? {
-        if let type = types[collection] { return .builtIn(type) }
-        return resources.current.kind(collection: String(decoding: collection, as: UTF8.self))
-            .map(Subject.custom)
+        let name = String(decoding: collection, as: UTF8.self)
+        return types[name].map(Subject.builtIn) ?? resources.current.kind(collection: name).map(Subject.custom)
     }
 
     /// Reads the objects of changes from the log. Returns nil if an old or a new version cannot be read.
@@ -230,8 +229,7 @@ package final class WatchHub: Sendable {
         guard let name = layout.collectionName(of: key) else { return nil }
         let subject = self.subject(of: name)
         let readable = subject.flatMap { readableValue(replacedBy: change, $0) }
-        let object = change.isDelete ? nil : change.entry.value
-        let (isCanonical, problem) = check(key, object, subject?.type)
+        let (object, isCanonical, problem) = check(change, key, subject?.type, previous: readable)
         let (previous, wasUnreadable) = unreadable.withLock { unreadable in
             let earlier = unreadable.remove(key)
             let previous = earlier == nil ? readable : earlier?.cached ?? (change.isDelete ? readable : nil)
@@ -322,26 +320,42 @@ extension WatchHub {
     }
 
     /// Runs a write of an object that this process has encoded, which then needs no check when the store reports it.
+    /// If it needs one at all, that runs on the caller's thread.
     func writing<Result>(
         _ object: EncodedObject, at key: [UInt8], _ write: () async throws(StoreError) -> Result
     ) async throws(StoreError) -> Result {
-        guard object.isCanonical else { return try await write() }
+        var object = object
+        if !object.isCanonical, !object.isValidCustom {
+            let (isCanonical, problem) = Budget.suspended { object.bytes.withRawSpan { Readability.check($0, as: object.type) } }
+            guard problem == nil else { return try await write() }
+            object.isCanonical = isCanonical
+        }
         let place = key.fingerprint
-        ownWrites.withLock { $0[place] = object }
+        ownWrites.withLock { [object] in $0[place] = object }
         defer { ownWrites.withLock { $0[place] = nil } }
         return try await write()
     }
 
-    /// Checks the new version of an object; nil for a deletion.
+    /// Reads and checks the new version of an object; nil for a deletion.
     private func check(
-        _ key: [UInt8], _ object: [UInt8]?, _ type: MessageType?
-    ) -> (isCanonical: Bool, problem: ReadProblem?) {
-        guard let object else { return (true, nil) }
-        if let own = ownWrites.withLock({ $0[key.fingerprint] }), own.type === type, own.bytes.hasSameBytes(as: object)
+        _ change: WatchEvent, _ key: [UInt8], _ type: MessageType?, previous: [UInt8]?
+    ) -> (object: [UInt8]?, isCanonical: Bool, problem: ReadProblem?) {
+        guard !change.isDelete else { return (nil, true, nil) }
+        if let own = ownWrites.withLock({ $0[key.fingerprint] }), own.type === type,
+            change.entry.withValue({ $0.hasSameBytes(as: own.bytes) })
         {
-            return (true, nil)
+            return (own.bytes, own.isCanonical, nil)
         }
-        return unsafe Readability.check(object.span.bytes, as: type)
+        let object: [UInt8] = change.entry.value
+        // The leader changes only the end of a quota.
+        if let type, let previous, let replaced = change.previous?.modRevision,
+            previous.withRawSpan({ readability.isCanonical($0, as: type, replaced, readAt: nil) }),
+            ObjectCodec.isCanonical(object, as: type, after: previous)
+        {
+            return (object, true, nil)
+        }
+        let (isCanonical, problem) = object.withRawSpan { Readability.check($0, as: type) }
+        return (object, isCanonical, problem)
     }
 
     private func add(
