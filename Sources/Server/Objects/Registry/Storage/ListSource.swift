@@ -4,26 +4,47 @@ import Wire
 
 /// The stored objects among which a list selects.
 struct ListSource: Sendable {
-    let storage: ObjectStorage
-    /// The only keys that can be selected, in order; nil if any can.
-    var keys: [[UInt8]]?
+    /// What an index has found. The list still checks each object.
+    struct Candidates {
+        /// Keys without the list's prefix, in order.
+        var names: [[UInt8]]
+        /// They may lack objects that were selected before this revision.
+        let completeFrom: Revision
+    }
 
-    /// As ``ObjectStorage/page(of:at:limit:_:)``. With ``keys``, the rest of a range may turn out to be empty.
+    let storage: ObjectStorage
+    /// The beginning of all keys and ranges of the list.
+    let prefix: [UInt8]
+    /// The rest of the only keys that can be selected, in order; nil if any can.
+    var names: [[UInt8]]?
+
+    /// As ``ObjectStorage/page(of:at:limit:_:)``. With ``names``, the rest of a range may turn out to be empty.
     func page(
         of range: KeyRange, at revision: Revision, limit: Int, _ visit: ObjectStorage.Visitor
     ) throws(StoreError) -> Bool {
-        guard let keys else { return try storage.page(of: range, at: revision, limit: limit, visit) }
+        guard let names, case .store(let store) = storage else {
+            return try storage.page(of: range, at: revision, limit: limit, visit)
+        }
         var left: Int = limit
         var goesOn: Bool = true
-        for key in keys where range.contains(key) {
+        var key: [UInt8] = prefix
+        for name in names[names.place(of: Array(range.start.dropFirst(prefix.count))).index...] {
+            key.replaceSubrange(prefix.count..<key.count, with: name)
+            guard range.contains(key) else { break }
             guard left > 0, goesOn else { return true }
-            try storage.page(of: .key(key), at: revision) { (key, value, revision) throws(StoreError) in
-                left -= 1
-                goesOn = try visit(key, value, revision)
-                return true
+            guard let entry = try store.get(key, at: revision) else { continue }
+            left -= 1
+            goesOn = try key.withRawSpan { (key) throws(StoreError) in
+                try entry.withValue { (value) throws(StoreError) in try visit(key, value, entry.modRevision) }
             }
         }
         return false
+    }
+}
+
+extension ListSource.Candidates {
+    init(unsorted names: Set<[UInt8]>, completeFrom: Revision) {
+        self.init(names: names.sorted { $0.lexicographicallyPrecedes($1) }, completeFrom: completeFrom)
     }
 }
 
@@ -31,32 +52,45 @@ extension Registry {
     /// The most revisions between an index and a list for which it is used. Their changes are read from the log.
     private static let indexDistanceMax: Int = 5000
 
-    /// Returns the source of a list at a revision. For the objects of one node, it has their keys.
-    func source(of operation: Operation, _ selection: Selection, at revision: Revision) -> ListSource {
-        var source: ListSource = ListSource(storage: storage)
-        let range: KeyRange = hub.range(of: operation.type, namespace: operation.namespace)
-        guard case .store(let store) = storage, let node = selection.onlyNode, !node.isEmpty,
-            let index = nodes.byNode(operation.type), !hub.mayHaveUnreadable(below: range.start)
-        else { return source }
-        let first: Revision = min(hub.progress.offered, revision)
-        let names: Set<NameIndex.Name> = index.candidates(node)
-        let last: Revision = max(hub.progress.begun, revision)
-        guard last.number - first.number <= Self.indexDistanceMax else { return source }
-        var keys: Set<[UInt8]> = []
-        for name in names {
-            let namespace: String? = operation.resource.isNamespaced ? name.namespace : nil
-            keys.insert(layout.key(operation.type, operation.resource, namespace: namespace, name: name.name))
-        }
-        if first < last {
-            // The index shows some moment between both revisions.
-            let changes: WatchBatch
-            do throws(StoreError) {
-                changes = try store.events(in: range, after: first, through: last, limit: Self.indexDistanceMax)
-            } catch { return source }  // A search of all objects reports what is wrong.
-            guard changes.through >= last else { return source }
-            keys.formUnion(changes.events.map(\.entry.key))
-        }
-        source.keys = keys.sorted { $0.lexicographicallyPrecedes($1) }
+    /// Returns the source of a list at a revision. For the objects of one node or with a label, it has their keys.
+    func source(of operation: Operation, _ selection: Selection, below prefix: [UInt8], at revision: Revision) -> ListSource {
+        var source: ListSource = ListSource(storage: storage, prefix: prefix)
+        guard case .store(let store) = storage, !selection.isEverything else { return source }
+        let offered: Revision = hub.progress.offered
+        guard !hub.mayHaveUnreadable(below: prefix) else { return source }
+        do throws(StoreError) {
+            guard var found = try candidates(of: operation, selection, below: prefix) else { return source }
+            if offered < revision { hub.requestProgress() }
+            // The index may lack what has changed between these revisions.
+            let first: Revision = min(offered, revision)
+            let last: Revision = max(found.completeFrom, revision)
+            guard last.number - first.number <= Self.indexDistanceMax else { return source }
+            if first < last {
+                let changes = try store.events(in: .prefix(prefix), after: first, through: last, limit: Self.indexDistanceMax)
+                guard changes.through >= last else { return source }
+                for change in changes.events { found.names.insertInOrder(Array(change.entry.key.dropFirst(prefix.count))) }
+            }
+            source.names = found.names
+        } catch { return source }  // A search of all objects reports what is wrong.
         return source
+    }
+
+    private func candidates(
+        of operation: Operation, _ selection: Selection, below prefix: [UInt8]
+    ) throws(StoreError) -> ListSource.Candidates? {
+        if let node = selection.onlyNode, !node.isEmpty, let index = nodes.byNode(operation.type) {
+            var names: Set<[UInt8]> = []
+            for name in index.candidates(node) {
+                let namespace: String? = operation.resource.isNamespaced ? name.namespace : nil
+                let key: [UInt8] = layout.key(operation.type, operation.resource, namespace: namespace, name: name.name)
+                if key.starts(with: prefix) { names.insert(Array(key.dropFirst(prefix.count))) }
+            }
+            return ListSource.Candidates(unsorted: names, completeFrom: hub.progress.begun)
+        }
+        guard selection.onlyName == nil else { return nil }
+        let known: Readability = hub.readability
+        return try hub.labels.candidates(for: selection.labels, below: prefix) { bytes, revision in
+            known.problem(of: bytes, as: operation.type, revision) == nil
+        }
     }
 }

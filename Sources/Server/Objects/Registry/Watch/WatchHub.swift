@@ -14,6 +14,7 @@ package final class WatchHub: Sendable {
     let store: Store
     /// Whether the store has all changes of the cluster.
     let confirmation: Mutex<ReadConfirmation> = Mutex(ReadConfirmation())
+    let labels: LabelIndexes
     private let state: Mutex<State>
     private let unreadable: Mutex<UnreadableObjects>
     /// What this process has encoded and is writing, by the fingerprint of its key.
@@ -36,6 +37,7 @@ package final class WatchHub: Sendable {
         /// The sessions with a timer.
         var timed: SessionIndex.Sessions = [:]
         var isTicking = false
+        var storeWatch: WatchID?
         /// Why sessions and observers receive no more changes; nil if they do.
         var problem: String?
         /// Whether observers lack the newest version of an object, because it cannot be decrypted.
@@ -68,6 +70,7 @@ package final class WatchHub: Sendable {
         self.layout = layout
         self.store = store
         self.resources = resources
+        labels = LabelIndexes(store, layout)
         var types: [String: MessageType] = [:]
         for type in Schema.resourceTypes where Conversion(of: type) == nil {
             guard let resource = type.resource else { continue }
@@ -79,10 +82,11 @@ package final class WatchHub: Sendable {
         state = Mutex(State(position: start, offered: start))
         unreadable = Mutex(UnreadableObjects(Readability(start: start, types: types.values)))
         try resources.load(.store(store), layout, at: start)
-        _ = try store.watch(layout.all, from: start.next, previousValues: true) { [weak self] result in
+        let watch = try store.watch(layout.all, from: start.next, previousValues: true) { [weak self] result in
             guard let self else { return }
             delivery.withLock { _ in self.receive(result) }
         }
+        state.withLock { $0.storeWatch = watch }
         // Until this ends, each list checks the same objects again, and so does each reader of it.
         Task.detached(priority: .high) { [weak self] in await self?.checkStart(through: start) }
     }
@@ -101,6 +105,11 @@ package final class WatchHub: Sendable {
 
     /// Observers have received all changes up to `offered`, and none after `begun`.
     var progress: (offered: Revision, begun: Revision) { state.withLock { ($0.offered, $0.position) } }
+
+    /// Lets ``progress`` pass the revisions that have changed no object.
+    func requestProgress() {
+        if let watch = state.withLock({ $0.storeWatch }) { store.requestProgress(watch) }
+    }
 
     /// Adds a session. It receives every change after the returned revision.
     func add(_ session: WatchSession) -> Revision {
@@ -160,6 +169,7 @@ package final class WatchHub: Sendable {
             if let kind = define(by: event, at: change.entry.key) { changedKinds.append(kind) }
         }
         unreadable.withLock { $0.record(checkedThrough: batch.through) }
+        labels.apply(batch.events)
         // A session must receive all events of a revision together.
         let bySubject = Dictionary(grouping: events, by: \.subject)
         let (concerned, outdated) = state.withLock { state in
