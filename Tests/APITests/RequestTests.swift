@@ -77,6 +77,8 @@ struct RequestTests {
         #expect(query["b"] == "x y z")
         #expect(query["g"] == "%zz")
         #expect(query["none"] == nil)
+        #expect(QueryParameters(target: "/p?&a=b=?&&=c&%64") == QueryParameters([("a", "b=?"), ("", "c"), ("d", "")]))
+        #expect(QueryParameters(target: "/p&a=1") == QueryParameters(target: "/p?"))
         #expect(["a", "c", "f"].allSatisfy { query.flag($0) })
         #expect(!["d", "e", "h", "none"].contains { query.flag($0) })
     }

@@ -117,7 +117,8 @@ extension ObjectCodec {
     @discardableResult
     public static func check(_ bytes: RawSpan, as type: MessageType) throws(ProtobufError) -> Bool {
         if bytes.withCursor({ CanonicalForm.has($0, type) }) { return bytes.byteCount <= InputLimits.objectBytesMax }
-        _ = try ProtobufDecoder.decode(bytes, as: type)
+        // With an array, a custom object's metadata and maps are only checked.
+        _ = try ProtobufDecoder.decode(bytes.withCursor { $0.array(0..<$0.end) }, as: type)
         return false
     }
 

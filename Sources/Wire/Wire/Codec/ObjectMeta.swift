@@ -11,8 +11,6 @@ enum ObjectMetaNumbers {
     static let labels = 11
     static let ownerReferences = 13
     static let managedFields = 17
-    /// Of the uid in an owner reference.
-    static let ownerUID = 4
 }
 
 extension MessageType {

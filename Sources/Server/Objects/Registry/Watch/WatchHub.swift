@@ -262,7 +262,11 @@ package final class WatchHub: Sendable {
     /// Returns the version before a new change; nil if there is none, or it cannot be read.
     private func readableValue(replacedBy change: WatchEvent, _ subject: Subject) -> [UInt8]? {
         guard let replaced = change.previous else { return nil }
-        let known = readability
+        let known = unreadable.withLock { unreadable in
+            // The replaced version may be of the same batch.
+            unreadable.record(checkedThrough: Revision(change.revision.number - 1))
+            return unreadable.known
+        }
         if known.mayMiss(replaced: replaced.modRevision),
             !replaced.withValue({ Readability.check($0, as: subject.type).isCanonical })
         {
