@@ -11,7 +11,9 @@ import Wire
 struct LabelIndexTests {
     private let maps = "/api/v1/namespaces/a/configmaps"
 
-    private func put(_ name: String, in namespace: String = "a", _ labels: [String: String], _ world: World) -> Transaction.Operation {
+    private func put(_ name: String, in namespace: String = "a", _ labels: [String: String], _ world: World)
+        -> Transaction.Operation
+    {
         let map = CoreV1.ConfigMap {
             $0.metadata.name = name
             $0.metadata.namespace = namespace
@@ -44,7 +46,8 @@ struct LabelIndexTests {
             var operation = Operation(caller: .system, verb: .list, of: CoreV1.ConfigMap.messageType, namespace: "a")
             operation.list.labelSelector = selector
             let source = world.server.registry.source(
-                of: operation, try Selection(operation), below: world.key("configmaps", "", in: "a"), at: world.store.revision)
+                of: operation, try Selection(operation), below: world.key("configmaps", "", in: "a"),
+                at: world.store.revision)
             #expect(source.names?.count == selected, "\(selector)")
         }
     }
@@ -65,7 +68,8 @@ struct LabelIndexTests {
             let isDeleted = Int.random(in: 0..<4, using: &random) == 0
             objects[name] = isDeleted ? nil : labels
             let key = world.key("configmaps", name, in: namespace)
-            _ = try await world.store.propose(Transaction(then: [isDeleted ? .delete(.key(key)) : put(name, in: namespace, labels, world)]))
+            _ = try await world.store.propose(
+                Transaction(then: [isDeleted ? .delete(.key(key)) : put(name, in: namespace, labels, world)]))
             states.append((world.store.revision, objects))
             let isNewest = Bool.random(using: &random)
             let (revision, state) = states[isNewest ? states.count - 1 : Int.random(in: states.indices, using: &random)]
@@ -89,10 +93,13 @@ struct LabelIndexTests {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask {
                 for step in 1...100 {
-                    _ = try await world.store.propose(Transaction(then: [put("n\(step - 1)", [:], world), put("n\(step)", labels, world)]))
+                    _ = try await world.store.propose(
+                        Transaction(then: [put("n\(step - 1)", [:], world), put("n\(step)", labels, world)]))
                 }
             }
-            for step in 0..<100 { #expect(try await names(world, "\(maps)?labelSelector=l\(step / 3 % 10)=x").count == 1) }
+            for step in 0..<100 {
+                #expect(try await names(world, "\(maps)?labelSelector=l\(step / 3 % 10)=x").count == 1)
+            }
             try await group.waitForAll()
         }
     }
@@ -103,7 +110,8 @@ struct LabelIndexTests {
         try await fill(world, 64)
         let indexes = LabelIndexes(world.store, world.server.registry.layout, sizeMax: 100)
         for (labels, count) in [(["all": "x"], 64), (["app": "1"], 8), (["all": "x"], 64)] {
-            let found = try indexes.candidates(for: LabelSelector(labels), below: world.key("configmaps", "", in: "a")) { _, _ in true }
+            let found = try indexes.candidates(for: LabelSelector(labels), below: world.key("configmaps", "", in: "a"))
+            { _, _ in true }
             #expect(found?.names.count == count && indexes.size <= 100)
         }
     }
@@ -113,7 +121,8 @@ struct LabelIndexTests {
         let world = try await World()
         try await fill(world, 64)
         #expect(try await names(world, maps + "?labelSelector=app=1").count == 8)
-        _ = try await world.store.propose(Transaction(then: [.put(key: world.key("configmaps", "bad", in: "a"), value: [0xff])]))
+        _ = try await world.store.propose(
+            Transaction(then: [.put(key: world.key("configmaps", "bad", in: "a"), value: [0xff])]))
         #expect(try await world.ask(.get(maps + "?labelSelector=app=1")).status == 500)
     }
 }

@@ -25,7 +25,8 @@ struct TokenRevocationTests {
         return { (try? await authenticator.bearer(of: "t", for: [], now: world.time.now).get()) != nil }
     }
 
-    @Test("is revoked at once with its pod or service account, even if the name is used again", arguments: [true, false])
+    @Test(
+        "is revoked at once with its pod or service account, even if the name is used again", arguments: [true, false])
     func deletion(ofPod: Bool) async throws {
         let world = try await World()
         let isAccepted = try await token(world)

@@ -30,7 +30,7 @@ func feedStored(_ input: [UInt8]) {
     let bytes = Array(input[2...])
     _ = transcoded(bytes, type)
     _ = try? ObjectHeader(bytes)
-_ = bytes.withRawSpan { ObjectHeader.label("app", in: $0) }
+    _ = bytes.withRawSpan { ObjectHeader.label("app", in: $0) }
     _ = Inspection.read(bytes, 0..<bytes.count, as: type)
     var writer = ByteWriter()
     _ = try? bytes.withRawSpan { (span) throws(ProtobufError) in

@@ -65,7 +65,8 @@ import Wire
         case .unchanged: return ["not counted"]
         case .changed(let bytes):
             var expected = quota
-            expected.status.used = CoreV1.ResourceQuota(unchecked: try ObjectCodec.message(bytes, as: quota.tree.type)).status.used
+            expected.status.used =
+                CoreV1.ResourceQuota(unchecked: try ObjectCodec.message(bytes, as: quota.tree.type)).status.used
             #expect(bytes == ObjectCodec.bytes(expected.tree))
             return lines(expected.status.used)
         case .exceeded(let why): return [why]
@@ -104,7 +105,8 @@ import Wire
             $0.status.used = ["pods": Quantity(1), "requests.cpu": Quantity(1), "memory": Quantity(0)]
         }
         let refusal = ["exceeded quota: q, requested: memory=3, used: memory=0, limited: memory=2"]
-        #expect(try Self.outcome(of: change, quota) == (isLimited ? refusal : ["memory 3", "pods 0", "requests.cpu 750m"]))
+        #expect(
+            try Self.outcome(of: change, quota) == (isLimited ? refusal : ["memory 3", "pods 0", "requests.cpu 750m"]))
         #expect(throws: ProtobufError.self) { try QuotaChange.apply([1, 255, 255], to: []) }
     }
 

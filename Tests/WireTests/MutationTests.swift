@@ -47,7 +47,7 @@ struct MutationTests {
     private func checkStored(_ bytes: [UInt8], _ type: MessageType) {
         _ = try? transcoded(bytes, type, version: 5)
         _ = try? ObjectHeader(bytes)
-_ = bytes.withRawSpan { ObjectHeader.label("app", in: $0) }
+        _ = bytes.withRawSpan { ObjectHeader.label("app", in: $0) }
         _ = Inspection.read(bytes, 0..<bytes.count, as: type)
         var writer = ByteWriter()
         _ = try? bytes.withRawSpan { (span) throws(ProtobufError) in

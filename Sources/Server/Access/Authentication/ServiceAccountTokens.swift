@@ -62,7 +62,7 @@ public struct ServiceAccountTokens: Sendable {
         of token: String, for wanted: [String], now: Timestamp
     ) async throws(Authenticator.Refusal) -> Authenticator.Bearer? {
         guard let known = verified(token) else { return nil }
-let claims: ServiceAccountClaims = known.claims
+        let claims: ServiceAccountClaims = known.claims
         let own = claims.audiences.isEmpty ? audiences : claims.audiences
         let shared = own.filter(wanted.contains)
         if shared.isEmpty, !audiences.isEmpty {
@@ -82,8 +82,8 @@ let claims: ServiceAccountClaims = known.claims
             claims.isLegacy || issuers.contains(claims.issuer)
         else { return nil }
         let known = VerifiedToken(claims)
-verified[token] = known
-return known
+        verified[token] = known
+        return known
     }
 
     /// The allowed difference between clocks. It extends the validity of a token at both ends, and that of the objects

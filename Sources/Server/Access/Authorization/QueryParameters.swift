@@ -33,7 +33,8 @@ public struct QueryParameters: Sendable, Equatable {
             guard byte == UInt8(ascii: "&") else { continue }
             if start < end {
                 let nameEnd: Int = equals ?? end
-                pairs.append((decode(query.extracting(start..<nameEnd)), decode(query.extracting(min(nameEnd + 1, end)..<end))))
+                pairs.append(
+                    (decode(query.extracting(start..<nameEnd)), decode(query.extracting(min(nameEnd + 1, end)..<end))))
             }
             start = end + 1
             equals = nil

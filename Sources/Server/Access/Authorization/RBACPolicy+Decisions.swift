@@ -100,7 +100,8 @@ extension RBACPolicy.RoleKey {
 
 extension RBACPolicy.BindingKey {
     func reasonStart(granting role: RBACPolicy.RoleKey) -> String {
-        let binding = namespace.isEmpty ? "ClusterRoleBinding \(name.quoted)" : "RoleBinding \("\(name)/\(namespace)".quoted)"
+        let binding =
+            namespace.isEmpty ? "ClusterRoleBinding \(name.quoted)" : "RoleBinding \("\(name)/\(namespace)".quoted)"
         let kind = role.namespace.isEmpty ? "ClusterRole" : "Role"
         return "RBAC: allowed by \(binding) of \(kind) \(role.name.quoted) to "
     }

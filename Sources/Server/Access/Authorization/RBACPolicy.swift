@@ -36,7 +36,7 @@ public struct RBACPolicy: Sendable {
         let reasonStart: String
 
         init(_ binding: BindingKey, _ role: RoleKey, _ subject: Subject, _ description: String, reasonStart: String) {
-self.reasonStart = reasonStart
+            self.reasonStart = reasonStart
             self.binding = binding
             self.role = role
             self.subject = subject

@@ -26,7 +26,8 @@ public enum JSONWebToken {
         guard token.utf8.count <= bytesMax else {
             throw .malformed("longer than \(bytesMax) bytes")
         }
-        let parts = token.utf8.split(separator: UInt8(ascii: "."), maxSplits: 3, omittingEmptySubsequences: false).map(Substring.init)
+        let parts = token.utf8.split(separator: UInt8(ascii: "."), maxSplits: 3, omittingEmptySubsequences: false).map(
+            Substring.init)
         guard parts.count == 3 else { throw .malformed("not three parts") }
         guard let headerBytes = Base64.decodeFromURL(parts[0]),
             let claims = Base64.decodeFromURL(parts[1]),

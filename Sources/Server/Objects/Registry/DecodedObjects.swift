@@ -26,7 +26,9 @@ final class DecodedObjects: Sendable {
         // What a batch has written has no revision yet by which it could be known.
         guard case .stored = entry, entry.valueBytes <= Self.bytesMax else { return try decode() }
         let place: UInt64 = key.fingerprint
-        if let known = versions.withLock({ $0[place] }), known.revision == entry.revision, known.key.hasSameBytes(as: key) {
+        if let known = versions.withLock({ $0[place] }), known.revision == entry.revision,
+            known.key.hasSameBytes(as: key)
+        {
             return known.tree
         }
         let tree: Message = try decode()

@@ -29,11 +29,11 @@ public struct EncodedObject: Sendable {
         var stored = tree
         // New objects have none, and need no copy.
         if !stored.metadata.resourceVersion.isEmpty { stored.metadata.resourceVersion = "" }
-if tree.type.isCustom {
-(bytes, isValidCustom) = ObjectCodec.storedBytes(custom: stored)
-} else {
-(bytes, isCanonical) = ObjectCodec.storedBytes(stored)
-}
+        if tree.type.isCustom {
+            (bytes, isValidCustom) = ObjectCodec.storedBytes(custom: stored)
+        } else {
+            (bytes, isCanonical) = ObjectCodec.storedBytes(stored)
+        }
         (type, self.revision) = (tree.type, revision)
     }
 

@@ -34,7 +34,8 @@ extension Registry {
         let revision = at
         do throws(APIError) {
             let list = try ListResult(
-                source(of: operation, selection, below: prefix, at: revision), hub.readability, type: operation.type, range: range,
+                source(of: operation, selection, below: prefix, at: revision), hub.readability, type: operation.type,
+                range: range,
                 at: revision,
                 selection: selection, limit: parameters.limit, conversion: operation.conversion,
                 definition: operation.definition

@@ -92,7 +92,9 @@ extension ServiceAccountTokens.Found {
 
     fileprivate init(_ secret: CoreV1.Secret) {
         let metadata: MetaV1.ObjectMeta = secret.metadata
-        self.init(uid: metadata.uid, deletedAt: metadata.deletionTimestamp, token: secret.data["token"] ?? [], labels: metadata.labels)
+        self.init(
+            uid: metadata.uid, deletedAt: metadata.deletionTimestamp, token: secret.data["token"] ?? [],
+            labels: metadata.labels)
         revokedThrough = Int64(metadata.generation)
     }
 }

@@ -11,7 +11,7 @@ public struct QuotaChange: Sendable, Equatable {
     public enum Result: Equatable {
         case unchanged
         /// The quota's new bytes.
-case changed([UInt8])
+        case changed([UInt8])
         /// Why it is refused, with Kubernetes' message.
         case exceeded(String)
     }
@@ -50,7 +50,8 @@ extension QuotaChange {
         var sums: [Int: Quantity] = [:]
         var exceeded: [String] = []
         for index in amounts.indices {
-            guard let limit = hard.index(ofKeyAt: index, in: amounts), let place = used.index(ofKeyAt: index, in: amounts)
+            guard let limit = hard.index(ofKeyAt: index, in: amounts),
+                let place = used.index(ofKeyAt: index, in: amounts)
             else { continue }
             let added = try amounts.value(at: index)
             let before = try used.value(at: place)
@@ -58,15 +59,19 @@ extension QuotaChange {
             if isLimited, added.amount.sign > 0, try sum > hard.value(at: limit).amount {
                 exceeded.append(amounts.key(at: index))
             }
-            if sum != before.amount { sums[place] = Quantity(sum, format: before.amount.isZero ? added.format : before.format) }
+            if sum != before.amount {
+                sums[place] = Quantity(sum, format: before.amount.isZero ? added.format : before.format)
+            }
         }
         guard exceeded.isEmpty else { return .exceeded(try refusal(of: exceeded, change, quota)) }
         guard !sums.isEmpty else { return .unchanged }
         return .changed(try ObjectCodec.replacing(statusNumber, in: quota, with: used.replacing(sums)))
     }
 
-    private static func refusal(of names: [String], _ change: [UInt8], _ bytes: [UInt8]) throws(ProtobufError) -> String {
-        let quota = CoreV1.ResourceQuota(unchecked: try ObjectCodec.message(bytes, as: CoreV1.ResourceQuota.messageType))
+    private static func refusal(of names: [String], _ change: [UInt8], _ bytes: [UInt8]) throws(ProtobufError) -> String
+    {
+        let quota = CoreV1.ResourceQuota(
+            unchecked: try ObjectCodec.message(bytes, as: CoreV1.ResourceQuota.messageType))
         let requested = CoreV1.ResourceQuotaStatus(
             unchecked: try ObjectCodec.message(Array(change.dropFirst()), as: CoreV1.ResourceQuotaStatus.messageType))
         func list(_ amounts: [String: Quantity]) -> String {

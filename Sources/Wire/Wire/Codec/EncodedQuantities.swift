@@ -58,7 +58,8 @@ public struct EncodedQuantities {
                 while !rest.isEmpty {
                     let middle: Int = rest.lowerBound + rest.count / 2
                     if message.equals(entries[middle].key, others, key.indices) { return middle }
-                    let isBefore = key.lexicographicallyPrecedes(TextBytes(cursor: message.subrange(entries[middle].key)))
+                    let isBefore = key.lexicographicallyPrecedes(
+                        TextBytes(cursor: message.subrange(entries[middle].key)))
                     rest = isBefore ? rest.lowerBound..<middle : middle + 1..<rest.upperBound
                 }
                 return nil
@@ -71,7 +72,9 @@ public struct EncodedQuantities {
         var writer = ByteWriter(capacity: bytes.count + 64)
         bytes.withCursor { message in
             var copied: Int = 0
-            for (index, value) in values.sorted(by: { entries[$0.key].field.lowerBound < entries[$1.key].field.lowerBound }) {
+            for (index, value) in values.sorted(by: {
+                entries[$0.key].field.lowerBound < entries[$1.key].field.lowerBound
+            }) {
                 writer.append(message, copied..<entries[index].field.lowerBound)
                 copied = entries[index].field.upperBound
                 let entry: Int = writer.beginField(number)

@@ -1,7 +1,9 @@
 /// Work on some top-level fields of an object's bytes.
 extension ObjectCodec {
     /// Returns an object's bytes with another message in a field, which becomes the last one.
-    public static func replacing(_ number: Int, in bytes: [UInt8], with message: [UInt8]) throws(ProtobufError) -> [UInt8] {
+    public static func replacing(_ number: Int, in bytes: [UInt8], with message: [UInt8]) throws(ProtobufError)
+        -> [UInt8]
+    {
         var writer = ByteWriter(capacity: bytes.count + 64)
         try bytes.withCursor { (object) throws(ProtobufError) in
             var cursor: ByteCursor = object

@@ -17,7 +17,9 @@ struct EncodedLabels: LabelSource {
                 continue
             }
             let entry = try object.subrange(try metadata.delimited(tag)).mapEntry()
-            if object.equals(entry.key, key.cursor, key.indices) { return TextBytes(cursor: object.subrange(entry.value)) }
+            if object.equals(entry.key, key.cursor, key.indices) {
+                return TextBytes(cursor: object.subrange(entry.value))
+            }
         }
         return nil
     }

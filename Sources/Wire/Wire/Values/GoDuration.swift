@@ -11,8 +11,8 @@ public struct GoDuration: Hashable, Sendable {
     /// - Throws: ``GoDurationError`` in the words of Go's package time.
     public init(parsing text: String) throws(GoDurationError) {
         nanoseconds = try text.withBytes { bytes in
-Result { () throws(GoDurationError) in try DurationParser(text: bytes).nanoseconds() }
-}.get()
+            Result { () throws(GoDurationError) in try DurationParser(text: bytes).nanoseconds() }
+        }.get()
     }
 
     /// The text that Go writes. Less than a second has one unit, `1.5ms`; longer durations have hours, minutes and

@@ -14,7 +14,8 @@ package struct UserAccount: Sendable {
     /// The same for all service accounts of a namespace, because whoever may create them could multiply a limit.
     /// Every other user is a tenant of its own.
     var tenant: String {
-        guard user.hasPrefix(UserInfo.Name.serviceAccountPrefix), let colon = user.utf8.lastIndex(of: UInt8(ascii: ":")) else {
+        guard user.hasPrefix(UserInfo.Name.serviceAccountPrefix), let colon = user.utf8.lastIndex(of: UInt8(ascii: ":"))
+        else {
             return user
         }
         return String(Substring(user.utf8[...colon]))

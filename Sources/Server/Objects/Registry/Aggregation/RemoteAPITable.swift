@@ -31,7 +31,8 @@ package struct RemoteAPITable: Sendable {
     package func api(path: String) -> RemoteAPI? {
         guard !entries.isEmpty else { return nil }
         let isOfOpenAPI = path.hasPrefix("/openapi/v3/")
-        let parts = path.utf8.dropFirst(isOfOpenAPI ? "/openapi/v3".utf8.count : 0).split(separator: UInt8(ascii: "/"), maxSplits: 3)
+        let parts = path.utf8.dropFirst(isOfOpenAPI ? "/openapi/v3".utf8.count : 0).split(
+            separator: UInt8(ascii: "/"), maxSplits: 3)
         guard parts.count >= 3, parts[0].elementsEqual("apis".utf8) else { return nil }
         return self[apiVersion: "\(Substring(parts[1]))/\(Substring(parts[2]))"]?.api
     }

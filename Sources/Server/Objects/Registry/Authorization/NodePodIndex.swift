@@ -18,9 +18,9 @@ final class NodePodIndex: NodeRelations {
         CoreV1.PersistentVolume.messageType, by: "spec.claimRef.namespace", "spec.claimRef.name")
 
     init(_ storage: ObjectStorage, _ hub: WatchHub) {
-self.storage = storage
-self.hub = hub
-}
+        self.storage = storage
+        self.hub = hub
+    }
 
     /// Loads the existing objects and observes changes.
     func follow(_ registry: Registry) throws(APIError) {

@@ -44,7 +44,8 @@ final class LabelIndexes: Sendable {
         }
 
         mutating func remove(_ id: Int, at place: UInt64) -> Slot? {
-            guard let position = slots[place]?.firstIndex(where: { $0.id == id }), let slot = slots[place]?.remove(at: position)
+            guard let position = slots[place]?.firstIndex(where: { $0.id == id }),
+                let slot = slots[place]?.remove(at: position)
             else { return nil }
             if slots[place]?.isEmpty == true { slots[place] = nil }
             size -= slot.size
@@ -65,7 +66,9 @@ final class LabelIndexes: Sendable {
         }
 
         private mutating func removeOldest(of others: [Slot]) {
-            if let slot = others.min(by: { $0.lastUse < $1.lastUse }) { _ = remove(slot.id, at: slot.prefix.fingerprint) }
+            if let slot = others.min(by: { $0.lastUse < $1.lastUse }) {
+                _ = remove(slot.id, at: slot.prefix.fingerprint)
+            }
         }
     }
 
@@ -89,7 +92,9 @@ final class LabelIndexes: Sendable {
             guard !state.slots.isEmpty else { return }
             for change in changes {
                 let key: [UInt8] = change.entry.key
-                let resource: Int = key.withRawSpan { $0.offset(afterSlashFrom: $0.offset(afterSlashFrom: layout.prefix.count)) }
+                let resource: Int = key.withRawSpan {
+                    $0.offset(afterSlashFrom: $0.offset(afterSlashFrom: layout.prefix.count))
+                }
                 let namespace: Int = key.withRawSpan { $0.offset(afterSlashFrom: resource) }
                 for end in [resource, namespace] where end < key.count {
                     guard let place = state.slots.index(forKey: key.fingerprint(of: 0..<end)) else { continue }
@@ -108,7 +113,8 @@ final class LabelIndexes: Sendable {
             let before: String? = event.previous?.withValue { ObjectHeader.label(label, in: $0) }
             let after: String? = event.isDelete ? nil : event.entry.withValue { ObjectHeader.label(label, in: $0) }
             guard before != after, key[..<prefixCount] == slots[position].prefix[...] else { continue }
-            let change = LabelIndex.Change(name: Array(key[prefixCount...]), before: before, after: after, revision: event.revision)
+            let change = LabelIndex.Change(
+                name: Array(key[prefixCount...]), before: before, after: after, revision: event.revision)
             growth -= slots[position].size
             if slots[position].index == nil { slots[position].pending.append(change) }
             slots[position].index?.apply(change)
@@ -139,7 +145,8 @@ final class LabelIndexes: Sendable {
         state.withLock { $0.position(of: label, below: prefix) != nil }
     }
 
-    private func candidates(for requirement: LabelSelector.Requirement, below prefix: [UInt8]) -> ListSource.Candidates? {
+    private func candidates(for requirement: LabelSelector.Requirement, below prefix: [UInt8]) -> ListSource.Candidates?
+    {
         let place: UInt64 = prefix.fingerprint
         let found: (lists: [[[UInt8]]], completeFrom: Revision)? = state.withLock { state in
             guard let position = state.position(of: requirement.key, below: prefix) else { return nil }
@@ -156,7 +163,9 @@ final class LabelIndexes: Sendable {
     }
 
     /// Returns false if the objects are too few or too many, or cannot be read.
-    private func build(_ label: String, below prefix: [UInt8], _ isReadable: (RawSpan, Revision) -> Bool) throws(StoreError) -> Bool {
+    private func build(_ label: String, below prefix: [UInt8], _ isReadable: (RawSpan, Revision) -> Bool)
+        throws(StoreError) -> Bool
+    {
         let count: Int = try store.count(.prefix(prefix), at: store.revision)
         guard count >= Self.objectsMin, count + Self.objectsMin <= sizeMax else { return false }
         // The slot collects changes before the objects are read, so none is missed.
@@ -169,7 +178,9 @@ final class LabelIndexes: Sendable {
         guard let id else { return true }
         let result = Result { () throws(StoreError) in try read(label, below: prefix, isReadable) }
         state.withLock { state in
-            guard var slot = state.remove(id, at: prefix.fingerprint), case .success(var index?) = result else { return }
+            guard var slot = state.remove(id, at: prefix.fingerprint), case .success(var index?) = result else {
+                return
+            }
             for change in slot.pending { index.apply(change) }
             slot.index = index
             slot.pending = []
@@ -179,7 +190,9 @@ final class LabelIndexes: Sendable {
         return try result.get() != nil
     }
 
-    private func read(_ label: String, below prefix: [UInt8], _ isReadable: (RawSpan, Revision) -> Bool) throws(StoreError) -> LabelIndex? {
+    private func read(_ label: String, below prefix: [UInt8], _ isReadable: (RawSpan, Revision) -> Bool)
+        throws(StoreError) -> LabelIndex?
+    {
         let revision: Revision = store.revision
         var names: [String: [[UInt8]]] = [:]
         var rest: KeyRange = .prefix(prefix)

@@ -53,7 +53,9 @@ extension Registry {
     private static let indexDistanceMax: Int = 5000
 
     /// Returns the source of a list at a revision. For the objects of one node or with a label, it has their keys.
-    func source(of operation: Operation, _ selection: Selection, below prefix: [UInt8], at revision: Revision) -> ListSource {
+    func source(of operation: Operation, _ selection: Selection, below prefix: [UInt8], at revision: Revision)
+        -> ListSource
+    {
         var source: ListSource = ListSource(storage: storage, prefix: prefix)
         guard case .store(let store) = storage, !selection.isEverything else { return source }
         let offered: Revision = hub.progress.offered
@@ -66,9 +68,12 @@ extension Registry {
             let last: Revision = max(found.completeFrom, revision)
             guard last.number - first.number <= Self.indexDistanceMax else { return source }
             if first < last {
-                let changes = try store.events(in: .prefix(prefix), after: first, through: last, limit: Self.indexDistanceMax)
+                let changes = try store.events(
+                    in: .prefix(prefix), after: first, through: last, limit: Self.indexDistanceMax)
                 guard changes.through >= last else { return source }
-                for change in changes.events { found.names.insertInOrder(Array(change.entry.key.dropFirst(prefix.count))) }
+                for change in changes.events {
+                    found.names.insertInOrder(Array(change.entry.key.dropFirst(prefix.count)))
+                }
             }
             source.names = found.names
         } catch { return source }  // A search of all objects reports what is wrong.

@@ -79,7 +79,9 @@ extension ObjectStorage {
         var object = EncodedObject(type: type, bytes: entry.value, revision: entry.revision)
         // A batch reads at the revision of its beginning, and its own writes.
         if case .store = self {
-            object.isCanonical = object.bytes.withRawSpan { known.isCanonical($0, as: type, entry.revision, readAt: nil) }
+            object.isCanonical = object.bytes.withRawSpan {
+                known.isCanonical($0, as: type, entry.revision, readAt: nil)
+            }
         }
         return object
     }

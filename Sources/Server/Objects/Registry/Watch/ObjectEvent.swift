@@ -79,7 +79,9 @@ public final class ObjectEvent: Sendable {
     /// The object after the change, or before a deletion, for observers that cache decoded objects. Nil for one that
     /// cannot be decoded, which ``WatchHub`` excludes.
     var tree: (message: Message, isGone: Bool)? {
-        if let object, isCanonical { return (Message(canonical: object, as: type, resourceVersion: revision.number), false) }
+        if let object, isCanonical {
+            return (Message(canonical: object, as: type, resourceVersion: revision.number), false)
+        }
         guard let bytes = object ?? previous else { return nil }
         do throws(ProtobufError) {
             return (try ObjectCodec.message(bytes, as: type), object == nil)

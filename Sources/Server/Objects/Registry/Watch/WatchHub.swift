@@ -340,7 +340,9 @@ extension WatchHub {
     ) async throws(StoreError) -> Result {
         var object = object
         if !object.isCanonical, !object.isValidCustom {
-            let (isCanonical, problem) = Budget.suspended { object.bytes.withRawSpan { Readability.check($0, as: object.type) } }
+            let (isCanonical, problem) = Budget.suspended {
+                object.bytes.withRawSpan { Readability.check($0, as: object.type) }
+            }
             guard problem == nil else { return try await write() }
             object.isCanonical = isCanonical
         }

@@ -33,7 +33,8 @@ final class CipherTable: Sendable {
         entries = served.map { pattern in
             let group: String = pattern.group.isEmpty ? "core" : pattern.group
             let prefix: String = pattern.resource == "*" ? "\(group)/" : "\(group)/\(pattern.resource)/"
-            return Entry(prefix: pattern == .everything ? "" : prefix, configurations.flatMap { $0.ciphers(of: pattern) })
+            return Entry(
+                prefix: pattern == .everything ? "" : prefix, configurations.flatMap { $0.ciphers(of: pattern) })
         }.sorted { $0.prefix.count > $1.prefix.count }
     }
 

@@ -44,7 +44,7 @@ public final class EncryptionAtRest: ValueEncryption {
                 state.earlier.insert(state.current, at: 0)
             }
             state.current = configuration
-state.table = CipherTable([configuration] + state.earlier)
+            state.table = CipherTable([configuration] + state.earlier)
             refusesPlainObjects.store(configuration.refusesPlainObjects, ordering: .relaxed)
             return true
         }
