@@ -25,13 +25,13 @@ struct AppliedBody: Sendable {
         var metadata = ValueMap()
         if case .map(let map)? = written["metadata"] { metadata = map }
         if case .list? = metadata["managedFields"] { throw .badRequest("metadata.managedFields must be nil") }
-        let subject = "\(metadata["namespace"]?.text ?? "")/\(metadata["name"]?.text ?? ""); \(named)"
         do throws(AppliedConfiguration.Failure) {
             let configuration = try AppliedConfiguration(json: json, written, as: type)
             self.configuration =
                 try operation.subresource?.name == "scale"
                 ? Self.scaling(written, operation.servedType) : configuration
         } catch {
+            let subject = "\(metadata["namespace"]?.text ?? "")/\(metadata["name"]?.text ?? ""); \(named)"
             switch error {
             case .invalid(let errors):
                 throw .failure("failed to create typed patch object (\(subject)): \(AppliedFieldError.message(errors))")
@@ -129,6 +129,7 @@ extension AppliedBody {
         }
         LastApplied.update(&object, to: written, by: manager)
         managed.write(into: &object)
+        if let current { object.shareUnchangedParts(with: current) }
         return object
     }
 
@@ -154,7 +155,9 @@ extension Registry {
             try body.applied(to: current, at: now, &versions)
         }
         // A configuration may have fields that are pruned, below a part that preserves unknown ones.
-        if object.type.isCustom { try object.removeUnknownFields() }
+        if let kind = operation.definition?.custom, kind.webhook != nil || object.content != current?.content {
+            try object.removeUnknownFields()
+        }
         return object
     }
 }

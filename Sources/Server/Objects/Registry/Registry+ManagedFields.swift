@@ -17,11 +17,13 @@ extension Operation {
 
 extension Registry {
     /// Records the owners of the fields in `object` after a create or an update. Server-side apply records its own.
+    /// Afterwards, the object shares its unchanged parts with `old`.
     ///
     /// - Parameters:
     ///   - object: With its defaults, which the writer also owns.
     ///   - old: Nil if the object is created.
     package func recordOwners(of object: inout Message, replacing old: Message?, _ operation: Operation) async {
+        if let old { object.shareUnchangedParts(with: old) }
         guard !operation.write.hasOwners, object.type.hasObjectMeta,
             let manager = operation.fieldManager(.update)
         else { return }
@@ -61,13 +63,13 @@ extension Registry {
                 at: environment.now().wholeSeconds, ignoring: ignored)
             return managed.write(into: &object)
         }
-        var changesByVersion: [String: FieldChanges] = [:]
+        var changesByVersion: [(version: String, changes: FieldChanges)] = []
         let hasChanged = managed.record(updateBy: manager, at: environment.now().wholeSeconds) { version in
-            if let changes = changesByVersion[version] { return changes }
+            if let known = changesByVersion.first(where: { $0.version == version }) { return known.changes }
             guard let after = versions.convert(object, to: version) else { return nil }
             var changes = FieldChanges(from: old.flatMap { versions.convert($0, to: version) }, to: after)
             changes.ignore(ignored)
-            changesByVersion[version] = changes
+            changesByVersion.append((version, changes))
             return changes
         }
         if hasChanged || isGiven { managed.write(into: &object) } else { object.managedFields = known }

@@ -39,11 +39,16 @@ struct AppliedFields {
 
     private mutating func fields(of object: ValueMap, _ type: MessageType) -> FieldSet {
         var set = FieldSet()
+        set.reserveCapacity(object.count)
         for entry in object.entries {
             let known = errors.count
             defer { if errors.count > known { locate(from: known, below: .key(entry.key)) } }
             if let field = type.path(to: entry.key)?.field {
-                append(entry.value, field.mergeSchema, field.step, field, to: &set)
+                if field.isScalar, field.kind.accepts(entry.value) {
+                    set.append(field.step, isMember: true)
+                } else {
+                    append(entry.value, field.mergeSchema, field.step, field, to: &set)
+                }
             } else if let structure = type.structure {
                 guard append(entry, .fields(structure.root), nil, to: &set) else { break }
             } else {
@@ -59,13 +64,17 @@ struct AppliedFields {
     private mutating func append(
         _ entry: ValueMap.Entry, _ members: MergeSchema.Members, _ field: Field?, to set: inout FieldSet
     ) -> Bool {
-        guard members.allows(entry.key) else {
+        let schema = members.schema(of: entry.key)
+        if case .free = schema, !members.allows(entry.key) {
             undeclared(entry.key)
             return false
         }
-        append(
-            entry.value, members.schema(of: entry.key), PathElement(field: entry.key), field,
-            isItem: !members.names(entry.key), to: &set)
+        let step = PathElement(field: entry.key)
+        if case .whole = schema, field?.kind.accepts(entry.value) ?? true {
+            set.append(step, isMember: true)
+        } else {
+            append(entry.value, schema, step, field, isItem: !members.names(entry.key), to: &set)
+        }
         return true
     }
 
@@ -87,7 +96,7 @@ struct AppliedFields {
         path.append(step)
         defer { path.removeLast() }
         var children = FieldSet()
-        var isEmpty = value == .null
+        var isEmpty = value.isNull
         switch (schema.resolved(nil, value), value) {
         case (.whole, _), (.free, _):
             if let field { checkWhole(value, field, isItem: isItem) }
@@ -97,6 +106,7 @@ struct AppliedFields {
             children = fields(of: map, type)
             isEmpty = map.isEmpty
         case (.map(let members), .map(let map)):
+            children.reserveCapacity(map.count)
             for entry in map.entries {
                 let known = errors.count
                 defer { if errors.count > known { locate(from: known, below: .key(entry.key)) } }
@@ -117,11 +127,12 @@ struct AppliedFields {
     ) -> FieldSet {
         var set = FieldSet()
         guard Budget.spend(steps: 40 * list.count) else { return set }
-        var seen: Set<PathElement> = []
+        var seen = Set<PathElement>(minimumCapacity: list.count)
+        set.reserveCapacity(list.count)
         for (index, item) in list.enumerated() {
             let known = errors.count
             defer { if errors.count > known { locate(from: known, below: .index(index)) } }
-            guard let step = step(of: item, keys, element, "element \(index): ") else { return set }
+            guard let step = step(of: item, keys, element, at: index) else { return set }
             if !seen.insert(step).inserted { error("duplicate entries for key \(step)") }
             append(item, element.schema, step, field, isItem: true, to: &set)
         }
@@ -131,8 +142,9 @@ struct AppliedFields {
 
     /// The identity of an item. Records an error and returns nil if it has none.
     private mutating func step(
-        of item: Value, _ keys: [String], _ element: MergeSchema.Element, _ place: String
+        of item: Value, _ keys: [String], _ element: MergeSchema.Element, at index: Int
     ) -> PathElement? {
+        var place: String { "element \(index): " }
         switch item {
         case .map(let map) where !keys.isEmpty:
             guard keys.contains(where: { map[$0] != nil || element.keyDefault($0) != nil }) else {
@@ -153,7 +165,7 @@ struct AppliedFields {
 
     /// Checks a value that is replaced as a whole.
     private mutating func checkWhole(_ value: Value, _ field: Field, isItem: Bool) {
-        if value == .null { return }
+        if value.isNull { return }
         if field.isList, !isItem {
             if value.asList == nil { error("expected list, got &{\(value.goText)}") }
             for (index, item) in (value.asList ?? []).enumerated() where field.kind == .message {
@@ -174,12 +186,7 @@ struct AppliedFields {
             if let type = field.type, type.form == .fields {
                 _ = type.isKind ? read(map, as: type) : fields(of: map, type)
             }
-        case (.string, .string), (.bytes, .string), (.time, .string), (.microTime, .string), (.duration, .string),
-            (.bool, .bool), (.int32, .int), (.int64, .int), (.double, .int), (.double, .double),
-            (.int32, .double), (.int64, .double), (.raw, _), (.message, _), (.items, _), (.content, _),
-            (.quantity, .string), (.quantity, .int), (.quantity, .double),
-            (.intOrString, .string), (.intOrString, .int):
-            break
+        case _ where field.kind.accepts(value), (.raw, _), (.message, _), (.items, _), (.content, _): break
         case (.bool, _): error("expected boolean, got &{\(value.goText)}")
         case (.int32, _), (.int64, _), (.double, _):
             error("expected numeric (int or float), got \(value.goType)")
@@ -200,5 +207,19 @@ struct AppliedFields {
             errors.append(AppliedFieldError(path: path.map(\.description).joined(), message: message))
         }
         return nil
+    }
+}
+
+extension FieldKind {
+    /// Whether a value is a scalar of a JSON type that this kind can have.
+    fileprivate func accepts(_ value: Value) -> Bool {
+        switch (self, value) {
+        case (.string, .string), (.bytes, .string), (.time, .string), (.microTime, .string), (.duration, .string),
+            (.bool, .bool), (.int32, .int), (.int64, .int), (.double, .int), (.double, .double),
+            (.int32, .double), (.int64, .double), (.quantity, .string), (.quantity, .int), (.quantity, .double),
+            (.intOrString, .string), (.intOrString, .int):
+            true
+        default: false
+        }
     }
 }

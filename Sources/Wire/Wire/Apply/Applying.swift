@@ -18,6 +18,15 @@ public struct AppliedConfiguration: Sendable {
         var reader = AppliedFields()
         let fields = reader.read(written, as: type)
         guard reader.errors.isEmpty else { throw .invalid(reader.errors) }
+        let parsed =
+            json.count <= InputLimits.objectBytesMax ? MembersReader(isParsed: true).message(written, as: type) : nil
+        if let parsed { object = parsed } else { object = try Self.decode(json, as: type) }
+        self.written = written
+        self.fields = fields
+    }
+
+    /// Decodes the text itself, which has raw JSON or a value that may be malformed.
+    private static func decode(_ json: [UInt8], as type: MessageType) throws(Failure) -> Message {
         let read: JSONReader.Result
         do throws(JSONError) {
             read = try json.withRawSpan { (span) throws(JSONError) in try JSONReader.read(span, as: type) }
@@ -26,9 +35,7 @@ public struct AppliedConfiguration: Sendable {
         }
         let unknown = read.issues.compactMap(AppliedFieldError.init(unknownField:))
         guard unknown.isEmpty else { throw .invalid(unknown) }
-        object = read.message
-        self.written = written
-        self.fields = fields
+        return read.message
     }
 }
 
@@ -110,17 +117,19 @@ extension AppliedConfiguration {
             all.ignore(ignored)
             managed.record(updateBy: first, at: now) { _ in all }
         }
-        for index in managed.entries.indices { managed.entries[index].load() }
-        let index = managed.index(of: manager)
-        let last = index.map { managed.entries[$0].fields } ?? FieldSet()
-        let time = index.flatMap { managed.entries[$0].time }
-        if let index { managed.entries.remove(at: index) }
-        managed.entries.append(ManagedFields.Entry(manager: manager, time: time, fields: applied))
-        var new = Merging.merge(object, written: written, into: old)
-        if !last.isEmpty {
-            new = Pruning.prune(new, last, keeping: managed.entries.map(\.fields))
+        var owned = applied
+        owned.subtract(ManagedFields.unowned)
+        let json = owned.json
+        let last = managed.index(of: manager).map { managed.entries.remove(at: $0) }
+        var entry = ManagedFields.Entry(manager: manager, time: last?.time, json: json)
+        var (new, rewritten) = Merging.merge(object, written: written, into: old)
+        if let last, last.json?.hasSameBytes(as: json) == true {
+            // The manager applies the same fields as before, so there are none to prune.
+            if last.manager == manager { entry = last }
+        } else if let last {
+            for index in managed.entries.indices { managed.entries[index].load() }
+            new = Pruning.prune(new, last.fields, keeping: managed.entries.map(\.fields) + [applied])
         }
-        var rewritten = WrittenValues.fields(of: written, changing: old)
         rewritten.subtractSubtrees(ignored)
         var known: [String: FieldChanges?] = [:]
         func changes(_ version: String) -> FieldChanges? {
@@ -142,7 +151,8 @@ extension AppliedConfiguration {
         }
         if !force { try managed.checkConflicts(with: manager, changes) }
         managed.takeAway(except: manager, changes)
-        managed.finishApply(by: manager, at: new == old && rewritten.isEmpty ? nil : now)
+        if !rewritten.isEmpty || new != old { entry.time = manager.recordedTime(now) }
+        if !owned.isEmpty { managed.entries.append(entry) }
         return new
     }
 }
@@ -166,19 +176,8 @@ extension ManagedFields {
         let others = entries.filter { !$0.manager.isSame(as: manager) }
         for entry in others.sorted(by: { $0.manager.name < $1.manager.name }) {
             guard let changed = changes(entry.manager.apiVersion)?.changed else { continue }
-            conflicts.append(entry.manager, entry.fields.intersection(changed))
+            conflicts.append(entry.manager, entry.owned(of: changed))
         }
         guard conflicts.isEmpty else { throw conflicts }
-    }
-
-    /// Sets the time of an apply's entry if the object has changed, and removes the entry if it owns nothing.
-    fileprivate mutating func finishApply(by manager: FieldManager, at time: Timestamp?) {
-        guard let index = index(of: manager) else { return }
-        entries[index].fields.subtract(Self.unowned)
-        if entries[index].fields.isEmpty {
-            entries.remove(at: index)
-        } else if let time {
-            entries[index].time = manager.recordedTime(time)
-        }
     }
 }

@@ -8,7 +8,7 @@ public struct FieldChanges: Equatable, Sendable {
     init() {}
 
     /// - Parameter old: Nil if the object is created.
-    /// - Complexity: O(size of both).
+    /// - Complexity: O(size of the parts that they do not share).
     public init(from old: Message?, to new: Message) {
         compare(old ?? Message(new.type), new)
         sort()
@@ -28,13 +28,15 @@ public struct FieldChanges: Equatable, Sendable {
 
     /// Compares the fields of two states of one message.
     private mutating func compare(_ old: Message, _ new: Message) {
-        for number in old.fieldNumbers.union(new.fieldNumbers) where !old.hasSame(number, as: new) {
+        for number in ChangedPaths(from: old, to: new).fields {
             guard let field = new.type.field(number) else { continue }
             let (was, now) = (old[number], new[number])
             if field.isInline, let type = field.type {
                 compare(was?.asMessage ?? Message(type), now?.asMessage ?? Message(type))
             } else if field.kind == .content, let structure = new.type.structure {
                 compare(was?.asMap ?? ValueMap(), now?.asMap ?? ValueMap(), .fields(structure.root))
+            } else if was != nil, now != nil {
+                add(was, now, field.mergeSchema, field.step)
             } else {
                 compare(was ?? field.valueIfAbsent, now ?? field.valueIfAbsent, field.mergeSchema, field.step)
             }
@@ -58,6 +60,11 @@ public struct FieldChanges: Equatable, Sendable {
     /// Compares two states of a value; nil if absent in JSON. Most are equal and need no further work.
     private mutating func compare(_ old: Value?, _ new: Value?, _ schema: MergeSchema, _ step: PathElement) {
         if let old, let new, old == new { return }
+        add(old, new, schema, step)
+    }
+
+    /// Adds the changes of a value whose states differ.
+    private mutating func add(_ old: Value?, _ new: Value?, _ schema: MergeSchema, _ step: PathElement) {
         var inner = FieldChanges()
         switch schema.resolved(old, new) {
         case .whole, .free:
@@ -66,7 +73,7 @@ public struct FieldChanges: Equatable, Sendable {
                 inner.compare(old?.asMap ?? ValueMap(), new?.asMap ?? ValueMap(), .all(.free))
                 inner.sort()
             }
-            changed.append(step, isMember: new != nil && old != new, inner.changed)
+            changed.append(step, isMember: new != nil, inner.changed)
             removed.append(step, isMember: new == nil, inner.removed)
             return
         case .message(let type):
@@ -85,31 +92,42 @@ public struct FieldChanges: Equatable, Sendable {
     }
 
     private mutating func compare(_ old: ValueMap, _ new: ValueMap, _ members: MergeSchema.Members) {
+        let old = old.entries
+        let new = new.entries
         var (i, j) = (0, 0)
-        while i < old.entries.count || j < new.entries.count {
-            let before = i < old.entries.count ? old.entries[i] : nil
-            let after = j < new.entries.count ? new.entries[j] : nil
-            var (was, now) = (before, after)
-            if let before, let after, before.key != after.key {
-                if before.key.precedes(after.key) { now = nil } else { was = nil }
+        while i < old.count || j < new.count {
+            if i < old.count, j < new.count, old[i].key == new[j].key {
+                if old[i].value != new[j].value { add(old[i].value, new[j].value, old[i].key, members) }
+                i += 1
+                j += 1
+            } else if j == new.count || i < old.count && old[i].key.precedes(new[j].key) {
+                add(old[i].value, nil, old[i].key, members)
+                i += 1
+            } else {
+                add(nil, new[j].value, new[j].key, members)
+                j += 1
             }
-            guard let key = (was ?? now)?.key else { return }
-            compare(was?.value, now?.value, members.schema(of: key), PathElement(field: key))
-            if was != nil { i += 1 }
-            if now != nil { j += 1 }
         }
+    }
+
+    private mutating func add(_ old: Value?, _ new: Value?, _ key: String, _ members: MergeSchema.Members) {
+        add(old, new, members.schema(of: key), PathElement(field: key))
     }
 
     private mutating func compare(
         _ old: [Value], _ new: [Value], _ keys: [String], _ element: MergeSchema.Element
     ) {
         guard Budget.spend(steps: 10 * (old.count + new.count)) else { return }
-        let (before, after) = (old.map { $0.step(keys, element) }, new.map { $0.step(keys, element) })
+        let after = new.map { $0.step(keys, element) }
         let schema = element.schema
-        if before == after, after.count < 2 || Set(after).count == after.count {
-            for index in new.indices { compare(old[index], new[index], schema, after[index]) }
-            return
+        if old.count == new.count, after.count < 2 || Set(after).count == after.count {
+            let differing = new.indices.filter { old[$0] != new[$0] }
+            if differing.allSatisfy({ old[$0].hasSameKeys(as: new[$0], keys, element) }) {
+                for index in differing { add(old[index], new[index], schema, after[index]) }
+                return
+            }
         }
+        let before = old.map { $0.step(keys, element) }
         let (was, now) = (grouped(old, before), grouped(new, after))
         for step in Set(before).union(after) {
             compareItems(was[step] ?? [], now[step] ?? [], schema, step)

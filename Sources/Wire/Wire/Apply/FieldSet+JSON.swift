@@ -13,6 +13,14 @@ extension FieldSet {
         }
     }
 
+    /// The members that are also in a `fieldsV1` that this program wrote. Skips the other parts of the JSON.
+    func intersection(json: [UInt8]) throws(JSONError) -> FieldSet {
+        try json.withCursor { (cursor) throws(JSONError) in
+            var reader = FieldSetReader(syntax: JSONSyntax(cursor), isCanonical: true)
+            return try reader.set(within: self).children
+        }
+    }
+
     /// The bytes of `fieldsV1`.
     public var json: [UInt8] {
         var writer = ByteWriter(capacity: 512)
@@ -31,6 +39,10 @@ extension FieldSet {
             if !isFirst { writer.append(UInt8(ascii: ",")) }
             isFirst = false
             writer.appendJSON(node.step.text)
+            guard !node.children.isEmpty else {
+                writer.append(":{}" as StaticString)
+                continue
+            }
             writer.append(UInt8(ascii: ":"))
             node.children.write(isMember: node.isMember, into: &writer)
         }
@@ -41,7 +53,9 @@ extension FieldSet {
 extension FieldSet {
     /// The nodes as Kubernetes writes them: port 80 comes before port 443.
     private var inKubernetesOrder: [Node] {
-        guard nodes.count > 1, nodes.contains(where: { $0.step.kind == .key }) else { return nodes }
+        guard nodes.count > 1, nodes[nodes.count - 1].step.text.utf8.first != UInt8(ascii: "f"),
+            nodes.contains(where: { $0.step.kind == .key })
+        else { return nodes }
         return nodes.sorted { $0.step.isWritten(before: $1.step) }
     }
 }
@@ -51,7 +65,9 @@ private struct FieldSetReader {
     let isCanonical: Bool
 
     /// The members below a step, and whether the step is a member.
-    mutating func set() throws(JSONError) -> (children: FieldSet, isMember: Bool) {
+    ///
+    /// - Parameter wanted: The only members to return; nil for all.
+    mutating func set(within wanted: FieldSet? = nil) throws(JSONError) -> (children: FieldSet, isMember: Bool) {
         guard try syntax.kind() == .object else {
             throw .mismatch("expect { or n, but found other value", offset: syntax.cursor.position)
         }
@@ -63,6 +79,13 @@ private struct FieldSetReader {
             if text == "." {
                 isMember = true
                 try syntax.skipValue()
+            } else if let wanted {
+                if let node = wanted[PathElement(canonical: text)] {
+                    let inner = try self.set(within: node.children)
+                    set.append(node.step, isMember: inner.isMember && node.isMember, inner.children)
+                } else {
+                    try syntax.skipValue()
+                }
             } else if let step = try isCanonical ? PathElement(canonical: text) : read(text, at: key.lowerBound) {
                 let inner = try self.set()
                 set.append(step, isMember: inner.isMember, inner.children)
@@ -71,7 +94,7 @@ private struct FieldSetReader {
             }
         } while try syntax.nextMember()
         set.sort()
-        return (set, isMember || set.isEmpty)
+        return (set, isMember || set.isEmpty && wanted == nil)
     }
 
     /// Reads a step that a client wrote. Nil if its type is unknown, which Kubernetes ignores.

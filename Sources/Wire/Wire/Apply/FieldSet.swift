@@ -58,11 +58,18 @@ public struct FieldSet: Hashable, Sendable {
         if isMember || !children.isEmpty { nodes.append(Node(step: step, isMember: isMember, children: children)) }
     }
 
+    mutating func reserveCapacity(_ count: Int) { nodes.reserveCapacity(count) }
+
+    private var isAscending: Bool {
+        nodes.count < 2 || (1..<nodes.count).allSatisfy { nodes[$0 - 1].step < nodes[$0].step }
+    }
+
     /// Sorts the appended steps and merges equal ones.
     mutating func sort() {
-        let isSorted = nodes.indices.dropFirst().allSatisfy { nodes[$0 - 1].step < nodes[$0].step }
-        if isSorted { return }
-        let unsorted = nodes.sorted { $0.step < $1.step }
+        if isAscending { return }
+        nodes.sort { $0.step < $1.step }
+        if isAscending { return }
+        let unsorted = nodes
         nodes.removeAll(keepingCapacity: true)
         var rest = unsorted[...]
         while let first = rest.first {
@@ -133,6 +140,7 @@ extension FieldSet {
     public mutating func subtractSubtrees(_ other: FieldSet) { _ = remove(other, withChildren: true) }
 
     private mutating func remove(_ other: FieldSet, withChildren: Bool) -> Bool {
+        if isEmpty || other.isEmpty { return false }
         var hasChanged = false
         var emptied: [Int] = []
         // Each of many small sets may be compared with the same large one.

@@ -1,8 +1,10 @@
 extension ManagedFields {
     /// The fields of one manager, and when they last changed.
     struct Entry: Sendable {
-        var manager: FieldManager
-        var time: Timestamp?
+        var manager: FieldManager { didSet { stored = nil } }
+        var time: Timestamp? { didSet { if time != oldValue { stored = nil } } }
+        /// The entry as it is in the object; nil once it has changed.
+        private(set) var stored: Message?
         /// The stored `fieldsV1`; nil once the fields have changed.
         private(set) var json: [UInt8]?
         /// Nil until first read.
@@ -13,26 +15,37 @@ extension ManagedFields {
         }
 
         /// - Parameter json: `fieldsV1` that this program wrote.
-        init(manager: FieldManager, time: Timestamp?, json: [UInt8]) {
+        init(manager: FieldManager, time: Timestamp?, json: [UInt8], stored: Message? = nil) {
             (self.manager, self.time, self.json) = (manager, time, json)
+            self.stored = stored
         }
 
         /// Decoded on use, as most writes affect few managers. Damaged fields count as empty, as in Kubernetes.
         var fields: FieldSet {
             get { known ?? json.flatMap { try? FieldSet(json: $0, isCanonical: true) } ?? FieldSet() }
-            set { (json, known) = (nil, newValue) }
+            set {
+                known = newValue
+                json = nil
+                stored = nil
+            }
         }
 
         /// Decodes the fields once for repeated use.
         mutating func load() { known = fields }
 
+        /// The members of a set that the manager owns. Decodes no other fields.
+        func owned(of set: FieldSet) -> FieldSet {
+            guard known == nil, let json else { return fields.intersection(set) }
+            var searchesLeft = Self.searchesMax
+            guard json.mayContain(set, &searchesLeft) else { return FieldSet() }
+            return (try? set.intersection(json: json)) ?? FieldSet()
+        }
+
         /// Removes fields that were changed or deleted.
         ///
         /// - Returns: Whether a field was removed.
         mutating func subtract(_ changes: FieldChanges) -> Bool {
-            var searchesLeft = Self.searchesMax
-            guard mayContain(changes.changed, &searchesLeft) || mayContain(changes.removed, &searchesLeft)
-            else { return false }
+            if known == nil, owned(of: changes.changed).isEmpty, owned(of: changes.removed).isEmpty { return false }
             var rest = fields
             let hadChanged = rest.subtract(changes.changed)
             let hadRemoved = rest.subtract(changes.removed)
@@ -41,47 +54,20 @@ extension ManagedFields {
             return true
         }
 
-        /// The number of searches in the bytes after which decoding them is cheaper.
-        private static let searchesMax = 12
-
-        /// Whether the bytes may contain a member of `set`.
-        private func mayContain(_ set: FieldSet, _ searchesLeft: inout Int) -> Bool {
-            guard let json else { return true }
-            for node in set.nodes {
-                guard searchesLeft > 0 else { return true }
-                searchesLeft -= 1
-                guard json.contains(node.step) else { continue }
-                if node.isMember || mayContain(node.children, &searchesLeft) { return true }
-            }
-            return false
-        }
+        /// The number of searches in the bytes after which reading them is cheaper.
+        private static let searchesMax = 4
     }
 }
 
 extension [UInt8] {
-    /// Whether `fieldsV1` may contain a step. Returns true if uncertain.
-    fileprivate func contains(_ step: PathElement) -> Bool {
-        guard step.kind == .field, step.text.utf8.count <= 512, step.text.withBytes({ $0.allSatisfy(standsInJSON) })
-        else { return true }
-        var text = step.text
-        return withCursor { bytes in text.withCursor { bytes.contains($0) } }
-    }
-}
-
-extension ByteCursor {
-    /// Whether these bytes contain `other`.
-    fileprivate func contains(_ other: ByteCursor) -> Bool {
-        let count = other.end - other.position
-        guard count > 0 else { return true }
-        let last = other[other.end - 1]
-        var index = position + count - 1
-        while index < end {
-            if self[index] == last {
-                var offset = 1
-                while offset < count, self[index - offset] == other[other.end - 1 - offset] { offset += 1 }
-                if offset == count { return true }
-            }
-            index += 1
+    /// Whether `fieldsV1` may contain a member of `set`. Returns true if uncertain.
+    fileprivate func mayContain(_ set: FieldSet, _ searchesLeft: inout Int) -> Bool {
+        for node in set.nodes {
+            guard searchesLeft > 0 else { return true }
+            searchesLeft -= 1
+            let text = node.step.text
+            if text.utf8.count <= 512, text.standsInJSON, !contains(text: text) { continue }
+            if node.isMember || mayContain(node.children, &searchesLeft) { return true }
         }
         return false
     }

@@ -6,7 +6,7 @@ public struct ManagedFieldsError: Error, Equatable {
 /// The encoding of managed fields in objects.
 extension ManagedFields {
     /// Numbers of the fields of meta.v1.ManagedFieldsEntry.
-    private enum Number {
+    fileprivate enum Number {
         static let manager = 1
         static let operation = 2
         static let apiVersion = 3
@@ -52,7 +52,7 @@ extension ManagedFields {
         guard case .bytes(let json)? = message[Number.fieldsV1] else {
             return Entry(manager: manager, time: time, fields: FieldSet())
         }
-        if isStored { return Entry(manager: manager, time: time, json: json) }
+        if isStored { return Entry(manager: manager, time: time, json: json, stored: message) }
         do {
             return Entry(manager: manager, time: time, fields: try FieldSet(json: json))
         } catch {
@@ -62,13 +62,14 @@ extension ManagedFields {
 
     /// Writes them into an object that has metadata, in Kubernetes' order.
     public func write(into object: inout Message) {
-        let sorted = entries.sorted { $0.rank < $1.rank }
+        let sorted = entries.count < 2 ? entries : entries.sorted { $0.rank < $1.rank }
         object.managedFields = sorted.isEmpty ? nil : .list(sorted.map { .message(Self.message($0)) })
     }
 
     private static let entryType = Schema.messageType("kubernetes.meta.v1.ManagedFieldsEntry")
 
     static func message(_ entry: Entry) -> Message {
+        if let stored = entry.stored { return stored }
         var slots: [Message.Slot] = []
         slots.reserveCapacity(7)
         func add(_ number: Int, _ value: Value) {
@@ -131,21 +132,17 @@ extension Message {
 
     /// Whether it differs from `other` only in the times of its managed fields.
     public func equalsExceptTimes(_ other: Message) -> Bool {
-        let (numbers, metadata) = (fieldNumbers.union(other.fieldNumbers), ObjectMetaNumbers.metadata)
-        guard numbers.allSatisfy({ $0 == metadata || hasSame($0, as: other) }),
+        guard equals(other, except: FieldNumbers(bits: 1 << ObjectMetaNumbers.metadata)),
             case .list(let mine)? = managedFields, case .list(let others)? = other.managedFields,
-            mine.count == others.count, zip(mine, others).allSatisfy({ $0.withoutTime == $1.withoutTime })
+            mine.elementsEqual(others, by: { Self.areSame($0, $1, except: ManagedFields.Number.time) })
         else { return false }
-        var copy = self
-        copy.managedFields = other.managedFields
-        return copy == other
+        let metadata = ObjectMetaNumbers.metadata
+        return type === other.type
+            && Self.areSame(self[metadata], other[metadata], except: ObjectMetaNumbers.managedFields)
     }
-}
 
-extension Value {
-    fileprivate var withoutTime: Value {
-        guard case .message(var entry) = self else { return self }
-        entry["time"] = nil
-        return .message(entry)
+    private static func areSame(_ one: Value?, _ other: Value?, except number: Int) -> Bool {
+        guard case .message(let one)? = one, case .message(let other)? = other else { return false }
+        return one.equals(other, except: FieldNumbers(bits: 1 << number))
     }
 }

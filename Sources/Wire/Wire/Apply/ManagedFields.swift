@@ -18,7 +18,10 @@ public struct FieldManager: Hashable, Sendable {
     }
 
     /// Whether both are the same manager, which has one entry. A manager may apply in another version than before.
-    func isSame(as other: FieldManager) -> Bool { name == other.name && identity == other.identity }
+    func isSame(as other: FieldManager) -> Bool {
+        name == other.name && operation == other.operation && subresource == other.subresource
+            && (operation == .apply || apiVersion == other.apiVersion)
+    }
 
     /// Equal for managers that share an entry.
     var identity: FieldManager {
@@ -55,12 +58,19 @@ public struct ManagedFields: Sendable {
     public mutating func record(
         updateBy manager: FieldManager, at now: Timestamp, _ changes: (String) -> FieldChanges?
     ) -> Bool {
-        let hasChanged = takeAway(except: nil, changes)
-        guard var gained = changes(manager.apiVersion)?.changed else { return hasChanged }
+        let own = changes(manager.apiVersion) ?? FieldChanges()
+        var gained = own.changed
         gained.subtract(Self.unowned)
-        guard !gained.isEmpty else { return hasChanged }
+        guard !gained.isEmpty else { return takeAway(except: nil, changes) }
+        var keepsFields = false
         if let index = index(of: manager) {
-            entries[index].fields = entries[index].fields.union(gained)
+            keepsFields =
+                entries[index].owned(of: own.removed).isEmpty && entries[index].owned(of: own.changed) == gained
+            if !keepsFields { entries[index].load() }
+        }
+        takeAway(except: keepsFields ? manager : nil, changes)
+        if let index = index(of: manager) {
+            if !keepsFields { entries[index].fields = entries[index].fields.union(gained) }
             entries[index].time = manager.recordedTime(now)
         } else {
             entries.append(Entry(manager: manager, time: manager.recordedTime(now), fields: gained))
@@ -108,6 +118,7 @@ public struct ManagedFields: Sendable {
         ].map { ["metadata", $0] })
 
     private mutating func mergeOldest() {
+        guard entries.count > Self.updatersMax else { return }
         var updaters = entries.indices.filter { entries[$0].manager.operation == .update }
         guard updaters.count > Self.updatersMax else { return }
         updaters.sort { entries[$0].age < entries[$1].age }

@@ -110,8 +110,12 @@ enum MergeSchema {
     }
 
     /// Resolves ``free`` for two states of a value, of which one may be missing.
+    @inline(__always)
     func resolved(_ old: Value?, _ new: Value?) -> MergeSchema {
-        guard case .free = self else { return self }
+        if case .free = self { Self.resolving(old, new) } else { self }
+    }
+
+    private static func resolving(_ old: Value?, _ new: Value?) -> MergeSchema {
         let areMaps = old?.asMap != nil || new?.asMap != nil
         let isOther = (old != nil && old?.asMap == nil) || (new != nil && new?.asMap == nil)
         return areMaps && !isOther ? .map(.all(.free)) : .whole
@@ -119,6 +123,9 @@ enum MergeSchema {
 }
 
 extension Field {
+    /// Whether it holds one value without parts.
+    var isScalar: Bool { !isList && !isMap && kind != .message }
+
     /// How its value is merged.
     var mergeSchema: MergeSchema {
         if isAtomic { return .whole }
@@ -145,17 +152,18 @@ extension Field {
 extension MessageType {
     /// The field with a JSON name, and the inlined messages that contain it, outermost first.
     package func path(to name: String) -> (via: [Field], field: Field)? {
-        if let field = field(name), !field.isInline { return ([], field) }
-        for outer in fields where outer.isInline {
-            if let (via, field) = outer.type?.path(to: name) { return ([outer] + via, field) }
-        }
-        return nil
+        let names = jsonNames
+        guard let index = name.withBytes({ names.find($0.cursor, 0..<$0.endIndex) }) else { return nil }
+        let entry = names.entries[index]
+        guard let outer = field(entry.via) else { return field(entry.number).map { ([], $0) } }
+        return outer.type?.path(to: name).map { ($0.via.isEmpty ? [outer] : [outer] + $0.via, $0.field) }
     }
 }
 
 extension Message {
     /// The value of a field by its JSON name, also if it is in an inlined message.
     func value(_ path: (via: [Field], field: Field)) -> Value? {
+        if path.via.isEmpty { return self[path.field.number] }
         var message = self
         for field in path.via {
             guard case .message(let inner)? = message[field.number] else { return nil }
@@ -169,9 +177,9 @@ extension Message {
         setValue(path.via[...], path.field, value)
     }
 
-    private mutating func setValue(_ via: ArraySlice<Field>, _ field: Field, _ value: Value?) {
+    mutating func setValue(_ via: ArraySlice<Field>, _ field: Field, _ value: Value?) {
         guard let outer = via.first, let type = outer.type else {
-            self[field.number] = value
+            set(field, value)
             return
         }
         modify(outer.number) { slot in
@@ -189,13 +197,24 @@ extension Value {
     func step(_ keys: [String], _ element: MergeSchema.Element) -> PathElement {
         guard !keys.isEmpty else { return PathElement(value: self) }
         // Most items have one key, a name.
-        if keys.count == 1, case .string(let text)? = member(keys[0]), text.withBytes({ $0.allSatisfy(standsInJSON) }) {
+        if keys.count == 1, case .string(let text)? = member(keys[0]), text.standsInJSON {
             return PathElement(key: keys[0], plain: text)
         }
         return PathElement(
             keys: keys.compactMap { name in
                 (member(name) ?? element.keyDefault(name)).map { (name: name, value: $0) }
             })
+    }
+
+    /// Whether two items certainly have the same identity. Cheaper than comparing their steps.
+    func hasSameKeys(as other: Value, _ keys: [String], _ element: MergeSchema.Element) -> Bool {
+        guard !keys.isEmpty else { return isIdentical(to: other) }
+        return keys.allSatisfy { name in
+            guard let mine = member(name) ?? element.keyDefault(name),
+                let others = other.member(name) ?? element.keyDefault(name)
+            else { return false }
+            return mine.isIdentical(to: others)
+        }
     }
 
     private func member(_ name: String) -> Value? {

@@ -11,35 +11,75 @@ struct NewFields: ~Copyable {
         let children: Int
     }
 
+    /// A member of a JSON object. It may belong to an inlined message.
+    private struct Member {
+        /// `"name":`
+        let key: FixedBytes
+        let field: FixedReference<Field>
+        /// Nil if the member has none below it.
+        let value: Value?
+    }
+
     var writer = ByteWriter(capacity: 1024)
+    /// The members of the messages that are being written, outermost first.
+    private var members: [Member] = []
+
+    init() { members.reserveCapacity(16) }
 
     /// - Parameter excluded: Fields without an owner, with everything below them.
     static func json(of object: Message, excluding excluded: FieldSet) -> [UInt8] {
         var fields = NewFields()
         fields.writer.append(UInt8(ascii: "{"))
         fields.write(object, isNew: false, excluded)
+        if let structure = object.type.structure { fields.write(object.content, .fields(structure.root), excluded) }
         fields.writer.append(UInt8(ascii: "}"))
         return fields.writer.array()
     }
 
     /// - Parameter isNew: Whether the message was absent before, not empty.
     private mutating func write(_ message: Message, isNew: Bool, _ excluded: FieldSet = FieldSet()) {
-        let message = message.listed
-        let numbers = isNew ? message.fieldNumbers.union(message.type.alwaysWritten) : message.fieldNumbers
-        for member in message.type.membersByName where numbers.contains((member.via.first ?? member.field).number) {
-            let field = member.field
-            let value = message.value(member)
-            if isNew {
-                if let value = value ?? field.valueIfAbsent { write(value, field.mergeSchema, field.step, isNew: true) }
-            } else if field.kind == .content, case .map(let map)? = value, let structure = message.type.structure {
-                write(map, .fields(structure.root), excluded)
-            } else if let value {
-                let part = excluded.isEmpty ? nil : excluded[field.step]
-                // Only a quantity of zero is present and equals an absent one.
-                guard part?.isMember != true, value != field.valueIfAbsent else { continue }
+        let first = members.count
+        collect(message, isNew: isNew, after: first)
+        for index in first..<members.count {
+            let field = members[index].field.object
+            let part = isNew || excluded.isEmpty ? nil : excluded[field.step]
+            if part?.isMember == true { continue }
+            let start = separate()
+            writer.append("\"f:" as StaticString)
+            writer.append(field.keyBytes.dropFirst())
+            if let value = members[index].value {
                 write(
-                    value, field.mergeSchema, field.step, isNew: !field.isAlwaysWritten,
+                    value, field.mergeSchema, from: start, isNew: isNew || !field.isAlwaysWritten,
                     part?.children ?? FieldSet())
+            } else {
+                writer.append("{}" as StaticString)
+            }
+        }
+        members.removeLast(members.count - first)
+    }
+
+    /// Adds a message's members to those from `first` on, in the order of their names.
+    private mutating func collect(_ message: Message, isNew: Bool, after first: Int) {
+        let type = message.type
+        var numbers = message.fieldNumbers
+        if isNew { numbers.bits |= TranscodePlan.shared.messages[type.index].writtenNumbers }
+        for number in numbers {
+            guard let field = type.field(number), field.kind != .content else { continue }
+            if field.isInline, let inner = field.type {
+                collect(message[number]?.asMessage ?? Message(inner), isNew: isNew, after: first)
+                continue
+            }
+            // A quantity or a duration of zero is present, and equals an absent one.
+            if !isNew, field.kind == .quantity || field.kind == .duration, message[number] == field.valueIfAbsent {
+                continue
+            }
+            let key = field.keyBytes
+            let value = field.isScalar ? nil : message[number] ?? field.valueIfAbsent
+            var index = members.count
+            members.append(Member(key: key, field: FixedReference(immortal: field), value: value))
+            while index > first, key.precedes(members[index - 1].key) {
+                members.swapAt(index - 1, index)
+                index -= 1
             }
         }
     }
@@ -53,6 +93,13 @@ struct NewFields: ~Copyable {
         let start: Int = separate()
         writer.appendJSON(step.text)
         writer.append(UInt8(ascii: ":"))
+        write(value, schema, from: start, isNew: isNew, excluded)
+    }
+
+    /// The value of the member that begins at `start`, and whose name has been written.
+    private mutating func write(
+        _ value: Value, _ schema: MergeSchema, from start: Int, isNew: Bool, _ excluded: FieldSet
+    ) {
         let marks: Marks = open(start, isNew: isNew)
         switch (schema.resolved(nil, value), value) {
         case (.message, .message(let message)): write(message, isNew: isNew, excluded)
@@ -95,9 +142,16 @@ struct NewFields: ~Copyable {
 
     private mutating func write(_ map: ValueMap, _ members: MergeSchema.Members, _ excluded: FieldSet = FieldSet()) {
         for entry in map.entries {
-            let step = PathElement(field: entry.key)
-            guard excluded.isEmpty || excluded[step]?.isMember != true else { continue }
-            write(entry.value, members.schema(of: entry.key), step, isNew: true)
+            guard excluded.isEmpty || excluded[PathElement(field: entry.key)]?.isMember != true else { continue }
+            let start = separate()
+            writer.append("\"f:" as StaticString)
+            entry.key.withBytes { writer.appendUnquotedJSON($0.cursor, 0..<$0.endIndex) }
+            writer.append("\":" as StaticString)
+            switch entry.value {
+            case .list, .map, .message:
+                write(entry.value, members.schema(of: entry.key), from: start, isNew: true, FieldSet())
+            default: writer.append("{}" as StaticString)
+            }
         }
     }
 

@@ -8,7 +8,12 @@ struct PathElement: Hashable, Comparable, Sendable {
     enum Kind { case field, key, value, index }
 
     /// A field of an object, or a key of a map.
-    init(field name: String) { text = "f:" + name }
+    init(field name: String) {
+        var writer = ByteWriter(capacity: 64)
+        writer.append("f:" as StaticString)
+        writer.append(name)
+        text = writer.text
+    }
 
     /// An item of a set.
     init(value: Value) { text = "v:" + value.jsonText }
@@ -25,18 +30,18 @@ struct PathElement: Hashable, Comparable, Sendable {
             separator = ",\""
         }
         writer.append(keys.isEmpty ? "k:{}" as StaticString : "}")
-        text = writer.withBytes { bytes in bytes.withCursor { $0.repairedString(0..<$0.end) } }
+        text = writer.text
     }
 
     /// An item with one key, whose text needs no escapes.
     init(key name: String, plain value: String) {
-        var text = "k:{\""
-        text.reserveCapacity(name.utf8.count + value.utf8.count + 9)
-        text += name
-        text += "\":\""
-        text += value
-        text += "\"}"
-        self.text = text
+        var writer = ByteWriter(capacity: 128)
+        writer.append("k:{\"" as StaticString)
+        writer.append(name)
+        writer.append("\":\"" as StaticString)
+        writer.append(value)
+        writer.append("\"}" as StaticString)
+        text = writer.text
     }
 
     /// Reads a step that this program wrote.
@@ -58,16 +63,17 @@ struct PathElement: Hashable, Comparable, Sendable {
 
     /// Whether Kubernetes writes this step before another one: as `<`, but with numbers by their value.
     func isWritten(before other: PathElement) -> Bool {
-        guard kind == .key, other.kind == .key else { return self < other }
-        return text.withBytes { mine in other.text.withBytes { Self.hasShorterNumber(mine, than: $0) } }
+        text.withBytes { mine in other.text.withBytes { Self.hasShorterNumber(mine, than: $0) } }
             ?? (self < other)
     }
 
-    /// Nil unless the texts first differ within numbers of different lengths.
+    /// Nil unless both are keys that first differ within numbers of different lengths.
     private static func hasShorterNumber(_ mine: TextBytes, than others: TextBytes) -> Bool? {
-        var common = 0
-        while common < min(mine.count, others.count), mine[common] == others[common] { common += 1 }
+        let common = mine.cursor.commonPrefixCount(others.cursor)
         func isDigit(_ byte: UInt8) -> Bool { (UInt8(ascii: "0")...UInt8(ascii: "9")).contains(byte) }
+        guard common > 0, mine[0] == UInt8(ascii: "k"),
+            common < mine.endIndex && isDigit(mine[common]) || common < others.endIndex && isDigit(others[common])
+        else { return nil }
         let start = (mine[..<common].lastIndex { !isDigit($0) } ?? -1) + 1
         // Numbers outside of strings follow a colon, after an even number of quotation marks.
         guard start > 0, mine[start - 1] == UInt8(ascii: ":"),
@@ -106,9 +112,14 @@ extension Value {
     }
 
     fileprivate var jsonText: String {
-        if case .string(let text) = self, text.utf8.allSatisfy(standsInJSON) { return "\"" + text + "\"" }
+        if case .string(let text) = self, text.standsInJSON { return "\"" + text + "\"" }
         return String(decoding: json, as: UTF8.self)
     }
+}
+
+extension String {
+    /// Whether it is ASCII and needs no escapes in JSON.
+    var standsInJSON: Bool { withBytes { $0.cursor.endOfClean(from: 0, to: $0.endIndex) == $0.endIndex } }
 }
 
 /// Whether a byte is ASCII and needs no escape in JSON strings.

@@ -3,23 +3,15 @@
 /// `1000m` differs from a stored `1`, and an empty list from none, though both are equal once they are decoded.
 /// Kubernetes compares the written values, so that they conflict with another manager's.
 enum WrittenValues {
-    /// - Parameter written: The JSON of the configuration.
+    /// - Parameter written: The JSON of a built-in message.
     static func fields(of written: ValueMap, changing stored: Message) -> FieldSet {
         var changed = FieldSet()
         for entry in written.entries {
-            guard let path = stored.type.path(to: entry.key) else { continue }  // apiVersion, kind, or a custom field
+            guard let path = stored.type.path(to: entry.key) else { continue }  // apiVersion or kind
             let field = path.field
             compare(
                 stored.value(path) ?? field.valueIfAbsent, entry.value, field.mergeSchema, field, field.step,
                 isItem: false, &changed)
-        }
-        if let structure = stored.type.structure {
-            let members = MergeSchema.Members.fields(structure.root)
-            for entry in written.entries where !["apiVersion", "kind", "metadata"].contains(entry.key) {
-                compare(
-                    stored.content[entry.key], entry.value, members.schema(of: entry.key), nil,
-                    PathElement(field: entry.key), isItem: false, &changed)
-            }
         }
         changed.sort()
         return changed
@@ -29,7 +21,7 @@ enum WrittenValues {
     ///   - old: The stored value; nil if JSON does not have it.
     ///   - field: The schema of a built-in kind's value.
     ///   - isItem: Whether it is in the field's list or map.
-    private static func compare(
+    static func compare(
         _ old: Value?, _ written: Value, _ schema: MergeSchema, _ field: Field?, _ step: PathElement, isItem: Bool,
         _ changed: inout FieldSet
     ) {

@@ -69,7 +69,47 @@
     }
 
     func contains(_ byte: UInt8, in range: Range<Int>) -> Bool {
-        unsafe buffer(range).contains(byte)
+        subrange(range).offset(of: byte, from: range.lowerBound) < range.upperBound
+    }
+
+    /// Whether the remaining bytes contain those of `other`. Looks for two of its bytes at eight offsets at a time.
+    func contains(_ other: ByteCursor) -> Bool {
+        let count = other.remaining
+        guard count > 0 else { return true }
+        let bytes = unsafe buffer(position..<end)
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        let first = ones &* UInt64(other[other.position])
+        let last = ones &* UInt64(other[other.end - 1])
+        func matches(at index: Int) -> Bool {
+            equals(position + index..<position + index + count, other, other.position..<other.end)
+        }
+        var index = 0
+        while index &+ count &+ 7 <= bytes.count {
+            let difference = unsafe (word(bytes, index) ^ first) | (word(bytes, index &+ count &- 1) ^ last)
+            var found = UInt64(littleEndian: (difference &- ones) & ~difference & ones << 7)
+            while found != 0 {
+                if matches(at: index + found.trailingZeroBitCount / 8) { return true }
+                found &= found - 1
+            }
+            index &+= 8
+        }
+        return stride(from: index, through: bytes.count - count, by: 1).contains(where: matches)
+    }
+
+    /// How many of the next bytes are the same in another cursor.
+    @inline(__always)
+    func commonPrefixCount(_ other: ByteCursor) -> Int {
+        let mine = unsafe buffer(position..<end)
+        let others = unsafe other.buffer(other.position..<other.end)
+        let count = min(mine.count, others.count)
+        var index = 0
+        while index &+ 8 <= count {
+            let difference = UInt64(littleEndian: unsafe word(mine, index) ^ word(others, index))
+            if difference != 0 { return index &+ difference.trailingZeroBitCount / 8 }
+            index &+= 8
+        }
+        while index < count, unsafe mine[index] == others[index] { index &+= 1 }
+        return index
     }
 
     func isUTF8(_ range: Range<Int>) -> Bool {
@@ -117,7 +157,8 @@
         var index = position
         while index + 8 <= end {
             let word = unsafe UnsafeRawPointer(base + index).loadUnaligned(as: UInt64.self)
-            if !JSONEscapes.areText(word) { break }
+            let ends = JSONEscapes.endsOfText(UInt64(littleEndian: word))
+            if ends != 0 { return index &+ ends.trailingZeroBitCount / 8 }
             index += 8
         }
         while index < end {
@@ -209,6 +250,7 @@
 private func memoryEquals(
     _ a: UnsafePointer<UInt8>, _ b: UnsafePointer<UInt8>, _ count: Int
 ) -> Bool {
+    if unsafe a == b { return true }
     var index = 0
     while index + 8 <= count {
         let x = unsafe UnsafeRawPointer(a + index).loadUnaligned(as: UInt64.self)

@@ -41,6 +41,9 @@
         unsafe Array(UnsafeBufferPointer(start: base, count: count))
     }
 
+    /// The written bytes as a text, with U+FFFD in place of invalid UTF-8.
+    var text: String { unsafe String(decoding: UnsafeBufferPointer(start: base, count: count), as: UTF8.self) }
+
     /// Reserves memory for `extra` more bytes.
     @inline(__always)
     public mutating func reserve(_ extra: Int) {

@@ -9,6 +9,16 @@ struct TextBytes: RandomAccessCollection {
 
     @inline(__always) subscript(index: Int) -> UInt8 { cursor[index] }
     @inline(__always) subscript(range: Range<Int>) -> TextBytes { TextBytes(cursor: cursor.subrange(range)) }
+
+    /// Negative if these bytes are ordered before the others, and zero if both are the same.
+    @inline(__always)
+    func compare(_ other: TextBytes) -> Int {
+        let common = cursor.commonPrefixCount(other.cursor)
+        guard common < cursor.remaining, common < other.cursor.remaining else {
+            return cursor.remaining - other.cursor.remaining
+        }
+        return Int(self[startIndex + common]) - Int(other[other.startIndex + common])
+    }
 }
 
 extension String {

@@ -41,4 +41,7 @@ extension [UInt8] {
     public func hasSameBytes(as other: [UInt8]) -> Bool {
         withCursor { one in other.withCursor { one.equals(0..<one.end, $0, 0..<$0.end) } }
     }
+
+    /// Whether the bytes contain those of a short text.
+    public func contains(text: String) -> Bool { withCursor { bytes in text.withBytes { bytes.contains($0.cursor) } } }
 }

@@ -103,17 +103,16 @@ enum JSONEscapes {
         return (word | below | quoted | html) & highs == 0
     }
 
-    /// Whether none of the eight bytes of a word is a quote, a backslash or a control character. May return false for
-    /// such words, never true for others.
+    /// The lowest set bit is in the first byte that is a quote, a backslash or a control character; 0 if there is none.
     @inline(__always)
-    static func areText(_ word: UInt64) -> Bool {
+    static func endsOfText(_ word: UInt64) -> UInt64 {
         let ones: UInt64 = 0x0101_0101_0101_0101
         let quotes = word ^ (ones &* UInt64(UInt8(ascii: "\"")))
         let slashes = word ^ (ones &* UInt64(UInt8(ascii: "\\")))
         let found =
             ((quotes &- ones) & ~quotes) | ((slashes &- ones) & ~slashes)
             | ((word &- ones &* 0x20) & ~word)
-        return found & 0x8080_8080_8080_8080 == 0
+        return found & 0x8080_8080_8080_8080
     }
 
     /// Whether a byte is escaped even in JSON that is copied.

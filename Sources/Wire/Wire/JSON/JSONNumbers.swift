@@ -21,6 +21,7 @@ extension ByteCursor {
 
     /// Copies valid JSON without its white space.
     func compacted(_ range: Range<Int>) -> [UInt8] {
+        if !subrange(range).hasSpace { return array(range) }
         var out: [UInt8] = []
         out.reserveCapacity(range.count)
         var isString = false
@@ -37,5 +38,15 @@ extension ByteCursor {
             index += 1
         }
         return out
+    }
+
+    /// Whether a remaining byte is a space or a control character.
+    private var hasSpace: Bool {
+        var rest = self
+        while rest.remaining >= 8 {
+            if (rest.nextWord &- 0x2121_2121_2121_2121) & ~rest.nextWord & 0x8080_8080_8080_8080 != 0 { return true }
+            rest.position += 8
+        }
+        return TextBytes(cursor: rest).contains { $0 <= 0x20 }
     }
 }

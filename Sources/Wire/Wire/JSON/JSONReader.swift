@@ -55,7 +55,7 @@ struct JSONReader {
         var reader = JSONReader(syntax: JSONSyntax(cursor), around: type)
         let kind = try reader.syntax.kind()
         guard kind == .object else { throw reader.mismatch(kind, type.goName) }
-        var message = Message(type)
+        var message = MessageBuilder(type)
         if type.isCustom {
             try reader.customObject(into: &message)
         } else {
@@ -63,7 +63,7 @@ struct JSONReader {
         }
         try reader.syntax.end()
         return Result(
-            message: message, issues: reader.issues, apiVersion: reader.apiVersion,
+            message: message.message, issues: reader.issues, apiVersion: reader.apiVersion,
             kind: reader.kind)
     }
 
@@ -91,7 +91,7 @@ struct JSONReader {
         self.around = around
     }
 
-    private mutating func object(into message: inout Message) throws(JSONError) {
+    private mutating func object(into message: inout MessageBuilder) throws(JSONError) {
         guard try syntax.enterObject() else { return }
         let outer = around
         around = message.type
@@ -111,7 +111,7 @@ struct JSONReader {
     }
 
     /// Reads an object of a custom kind. Members other than its metadata are free-form.
-    private mutating func customObject(into message: inout Message) throws(JSONError) {
+    private mutating func customObject(into message: inout MessageBuilder) throws(JSONError) {
         guard try syntax.enterObject() else { return }
         let names = around.jsonNames
         var seen = NameSet()
@@ -132,7 +132,7 @@ struct JSONReader {
         var content = ValueMap()
         for index in content.add(members) { recordIssue(DecodingIssue.duplicateField, .key(keys[index])) }
         for path in repeated { recordIssue(DecodingIssue.duplicateField, at: path) }
-        message.content = content
+        message.set(CustomLayout.content, .map(content))
     }
 
     /// Records a duplicate field. Merging may cost as much as the size of the current value, so the number of
@@ -154,10 +154,13 @@ struct JSONReader {
     }
 
     private mutating func member(
-        _ entry: JSONNames.Entry, _ key: Range<Int>, into message: inout Message
+        _ entry: JSONNames.Entry, _ key: Range<Int>, into message: inout MessageBuilder
     ) throws(JSONError) {
         if entry.via != 0 { return try inlined(entry, key, into: &message) }
         guard let field = message.type.field(entry.number) else { return try typeMeta(key) }
+        if field.kind == .string, !field.isList, !field.isMap, try syntax.kind() == .string {
+            return message.set(field, .string(try string()))
+        }
         steps.append(.field(field.nameBytes))
         try value(of: field, into: &message)
         steps.removeLast()
@@ -165,15 +168,14 @@ struct JSONReader {
 
     /// Reads a member that belongs to an inlined message.
     private mutating func inlined(
-        _ entry: JSONNames.Entry, _ key: Range<Int>, into message: inout Message
+        _ entry: JSONNames.Entry, _ key: Range<Int>, into message: inout MessageBuilder
     ) throws(JSONError) {
         guard let via = message.type.field(entry.via), let type = via.type,
             let index = find(key, type.jsonNames)
         else { preconditionFailure("the schema's names have what is inlined") }
-        var inner = Message(type)
-        if case .message(let there)? = message.removeValue(via.number) { inner = there }
+        var inner = message.reopen(via.number, as: type)
         try member(type.jsonNames.entries[index], key, into: &inner)
-        message.set(via, .message(inner))
+        message.set(via, .message(inner.message))
     }
 
     /// Skips apiVersion or kind, which the caller has already read.
@@ -192,7 +194,7 @@ struct JSONReader {
         if syntax.text(key) == "kind" { self.kind = text } else { apiVersion = text }
     }
 
-    private mutating func value(of field: Field, into message: inout Message) throws(JSONError) {
+    private mutating func value(of field: Field, into message: inout MessageBuilder) throws(JSONError) {
         let kind = try syntax.kind()
         if kind == .null {
             try syntax.literal("null")
@@ -207,10 +209,9 @@ struct JSONReader {
             try entries(of: field, into: &map)
             message.set(field, .map(map))
         } else if field.kind == .message, let type = field.type {
-            var inner = Message(type)
-            if case .message(let there)? = message.removeValue(field.number) { inner = there }
+            var inner = message.reopen(field.number, as: type)
             try self.message(kind, into: &inner)
-            message.set(field, .message(inner))
+            message.set(field, .message(inner.message))
         } else {
             let value = try scalar(field, kind)
             if case .null = value {
@@ -254,23 +255,23 @@ struct JSONReader {
             return field.zero
         }
         guard field.kind == .message, let type = field.type else { return try scalar(field, kind) }
-        var message = Message(type)
+        var message = MessageBuilder(type)
         try self.message(kind, into: &message)
-        return .message(message)
+        return .message(message.message)
     }
 }
 
 /// Messages in their different JSON forms.
 extension JSONReader {
-    private mutating func message(_ kind: JSONSyntax.Kind, into message: inout Message)
+    private mutating func message(_ kind: JSONSyntax.Kind, into message: inout MessageBuilder)
         throws(JSONError)
     {
         switch (message.type.form, kind) {
         case (.oneOrMany, .object): try one(1, into: &message)
         case (.oneOrMany, .array): try many(2, into: &message)
-        case (.oneOrBool, .bool): message[1] = .bool(try syntax.bool())
+        case (.oneOrBool, .bool): message.set(1, .bool(try syntax.bool()))
         case (.oneOrBool, .object):
-            message[1] = .bool(true)
+            message.set(1, .bool(true))
             try one(2, into: &message)
         case (.oneOrStrings, .object): try one(1, into: &message)
         case (.oneOrStrings, .array): try many(2, into: &message)
@@ -279,20 +280,20 @@ extension JSONReader {
         }
     }
 
-    private mutating func one(_ number: Int, into message: inout Message) throws(JSONError) {
+    private mutating func one(_ number: Int, into message: inout MessageBuilder) throws(JSONError) {
         guard let type = message.type.field(number)?.type else { return }
-        var inner = Message(type)
+        var inner = MessageBuilder(type)
         // Go decodes these forms on their own, and never strictly.
         let known = issues.count
         try object(into: &inner)
         issues.removeSubrange(known...)
-        message[number] = .message(inner)
+        message.set(number, .message(inner.message))
     }
 
-    private mutating func many(_ number: Int, into message: inout Message) throws(JSONError) {
+    private mutating func many(_ number: Int, into message: inout MessageBuilder) throws(JSONError) {
         guard let field = message.type.field(number) else { return }
         let known = issues.count
-        message[number] = .list(try list(of: field))
+        message.set(number, .list(try list(of: field)))
         issues.removeSubrange(known...)
     }
 }
@@ -332,7 +333,7 @@ extension JSONReader {
         case (.quantity, _):
             try syntax.skipValue()
             return .string(try quantity(start..<syntax.cursor.position))
-        case (_, .string): return try timeOrDuration(field, try string(), start)
+        case (_, .string): return try Self.timeOrDuration(field, try string(), start)
         default: throw plainMismatch(kind, "string")
         }
     }
@@ -396,7 +397,7 @@ extension JSONReader {
         }
     }
 
-    private func timeOrDuration(_ field: Field, _ text: String, _ offset: Int) throws(JSONError)
+    static func timeOrDuration(_ field: Field, _ text: String, _ offset: Int) throws(JSONError)
         -> Value
     {
         do {
@@ -413,7 +414,7 @@ extension JSONReader {
     }
 
     /// Go's zero time means absent.
-    private func time(_ time: Timestamp) -> Value { time == .goZero ? .null : .timestamp(time) }
+    private static func time(_ time: Timestamp) -> Value { time == .goZero ? .null : .timestamp(time) }
 }
 
 /// Error messages.

@@ -30,6 +30,7 @@ struct JSONSyntax {
     /// The type of a value, which its first byte determines.
     enum Kind { case object, array, string, number, bool, null }
 
+    @inline(__always)
     mutating func kind() throws(JSONError) -> Kind {
         skipSpace()
         guard let byte = cursor.next else { throw ended() }
@@ -307,8 +308,7 @@ extension JSONSyntax {
     }
 
     private func unescaped(_ inner: Range<Int>) -> String {
-        var out: [UInt8] = []
-        out.reserveCapacity(inner.count)
+        var out = ByteWriter(capacity: inner.count)
         var index = inner.lowerBound
         while index < inner.upperBound {
             let byte = cursor[index]
@@ -320,14 +320,14 @@ extension JSONSyntax {
             let escape = cursor[index + 1]
             if escape == UInt8(ascii: "u") {
                 let (scalar, length) = unicodeEscape(index, inner.upperBound)
-                out.append(contentsOf: Array(String(Character(scalar)).utf8))
+                out.append(String(Character(scalar)))
                 index += length
             } else {
                 out.append(JSONSyntax.unescaped(escape))
                 index += 2
             }
         }
-        return String(decoding: out, as: UTF8.self)
+        return out.text
     }
 
     private static func unescaped(_ escape: UInt8) -> UInt8 {

@@ -39,6 +39,12 @@ extension Value {
         self = try reader.document()
     }
 
+    /// Like ``init(content:)``, but only checks the members that are maps. They keep `bytes`, in which the cursor is.
+    init(content json: ByteCursor, keeping bytes: [UInt8]) throws(JSONError) {
+        var reader = FreeJSONReader(JSONSyntax(json, depthMax: 8 * InputLimits.depthMax))
+        self = try reader.document(keeping: bytes)
+    }
+
     /// The bytes of free-form JSON, maps sorted by key.
     public var json: [UInt8] {
         var writer = ByteWriter()
@@ -78,12 +84,43 @@ struct FreeJSONReader {
         return value
     }
 
+    fileprivate mutating func document(keeping bytes: [UInt8]) throws(JSONError) -> Value {
+        guard try syntax.kind() == .object else { return try document() }
+        var entries: [ValueMap.Entry] = []
+        var hasMore = try syntax.enterObject()
+        while hasMore {
+            let key = syntax.text(try syntax.key())
+            entries.append(ValueMap.Entry(key: key, value: try value(keeping: bytes)))
+            hasMore = try syntax.nextMember()
+        }
+        try syntax.end()
+        var map = ValueMap()
+        map.add(entries)
+        return .map(map)
+    }
+
+    private mutating func value(keeping bytes: [UInt8]) throws(JSONError) -> Value {
+        var ahead = syntax
+        guard try ahead.kind() == .object, try ahead.enterObject() else { return try value() }
+        let start = syntax.cursor.position
+        try syntax.skipFreeValue()
+        return .map(ValueMap(StoredMap(bytes, start..<syntax.cursor.position)))
+    }
+
+    @inline(__always)
+    private mutating func value(at step: Step) throws(JSONError) -> Value {
+        if try syntax.kind() == .string { return .string(syntax.text(try syntax.string())) }
+        steps.append(step)
+        defer { steps.removeLast() }
+        return try value()
+    }
+
     private mutating func value() throws(JSONError) -> Value {
         switch try syntax.kind() {
         case .object: return .map(try map())
         case .array: return .list(try list())
         case .string: return .string(syntax.text(try syntax.string()))
-        case .number: return try number()
+        case .number: return try syntax.freeNumber()
         case .bool: return .bool(try syntax.bool())
         case .null:
             try syntax.literal("null")
@@ -94,17 +131,14 @@ struct FreeJSONReader {
     private mutating func map() throws(JSONError) -> ValueMap {
         var map = ValueMap()
         guard try syntax.enterObject() else { return map }
-        var keys: [Range<Int>] = []
         var entries: [ValueMap.Entry] = []
+        entries.reserveCapacity(2)
         repeat {
             let key = try syntax.key()
-            steps.append(.key(key))
-            entries.append(ValueMap.Entry(key: syntax.text(key), value: try value()))
-            steps.removeLast()
-            keys.append(key)
+            entries.append(ValueMap.Entry(key: syntax.text(key), value: try value(at: .key(key))))
         } while try syntax.nextMember()
         for index in map.add(entries) where repeated.count < InputLimits.issuesMax {
-            repeated.append(path(.key(keys[index])))
+            repeated.append(path(to: entries[index].key))
         }
         return map
     }
@@ -113,17 +147,32 @@ struct FreeJSONReader {
         var list: [Value] = []
         guard try syntax.enterArray() else { return list }
         repeat {
-            steps.append(.index(list.count))
-            list.append(try value())
-            steps.removeLast()
+            list.append(try value(at: .index(list.count)))
         } while try syntax.nextElement()
         return list
     }
 
-    private mutating func number() throws(JSONError) -> Value {
-        let place = try syntax.number()
-        if let int = syntax.cursor.int(place) { return .int(int) }
-        let text = syntax.cursor.repairedString(place)
+    private func path(to last: String) -> String {
+        var path = ""
+        guard Budget.spend() else { return path }
+        defer { _ = Budget.spend(bytes: 8 * path.utf8.count) }
+        for step in steps {
+            switch step {
+            case .index(let index): path += "[\(index)]"
+            case .key(let key): path += path.isEmpty ? syntax.text(key) : ".\(syntax.text(key))"
+            }
+        }
+        path += path.isEmpty ? last : ".\(last)"
+        return path
+    }
+}
+
+extension JSONSyntax {
+    /// Reads a number that has no schema.
+    mutating func freeNumber() throws(JSONError) -> Value {
+        let place = try number()
+        if let int = cursor.int(place) { return .int(int) }
+        let text = cursor.repairedString(place)
         guard let double = Double(text), double.isFinite else {
             throw .mismatch(
                 "json: cannot unmarshal number \(text) into Go value of type float64",
@@ -132,16 +181,13 @@ struct FreeJSONReader {
         return .double(double)
     }
 
-    private func path(_ last: Step) -> String {
-        var path = ""
-        guard Budget.spend() else { return path }
-        defer { _ = Budget.spend(bytes: 8 * path.utf8.count) }
-        for step in steps + [last] {
-            switch step {
-            case .index(let index): path += "[\(index)]"
-            case .key(let key): path += path.isEmpty ? syntax.text(key) : ".\(syntax.text(key))"
-            }
+    /// Moves past a value, and throws what ``FreeJSONReader`` would.
+    fileprivate mutating func skipFreeValue() throws(JSONError) {
+        switch try kind() {
+        case .object: try object { (syntax, _) throws(JSONError) in try syntax.skipFreeValue() }
+        case .array: try array { (syntax, _) throws(JSONError) in try syntax.skipFreeValue() }
+        case .number: _ = try freeNumber()
+        case .string, .bool, .null: try skipValue()
         }
-        return path
     }
 }

@@ -51,6 +51,7 @@ public enum JSONWriter {
         case .list(let list):
             writer.appendList(list) { writer, element in write(element, into: &writer) }
         case .map(let map):
+            if let stored = map.stored { return stored.write(to: &writer) }
             writer.appendMap(map) { writer, element in write(element, into: &writer) }
         }
     }

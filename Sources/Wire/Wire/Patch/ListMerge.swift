@@ -6,9 +6,11 @@ struct ListMerge {
     let mergeKey: String?
 
     /// Opens the elements of the object's list, and spends for merging into them. A patch can name one list many times.
+    ///
+    /// A message with a plain key stays closed until the patch changes it.
     func opened(_ list: [Value]) throws(PatchError) -> [Value] {
         try PatchError.charge(steps: mergeKey == nil ? list.count : 40 * list.count)
-        let opened = list.map(\.opened)
+        let opened = list.map { possibleKey(of: $0) == nil ? $0.opened : $0 }
         try charge(for: opened)
         return opened
     }
@@ -78,17 +80,17 @@ struct ListMerge {
         _ changes: [Value], into original: [Value]
     ) throws(PatchError) -> [Value] {
         var merged = original
-        var places: [Value: Int] = [:]
+        var places = KeyPlaces()
         for (index, element) in original.enumerated() {
             guard let key = possibleKey(of: element), places[key] == nil else { continue }
-            places[key] = index
+            places.add(key, at: index)
         }
         for case .map(let change) in changes {
             let key = try key(of: .map(change))
-            if let index = places[key], case .map(let there) = merged[index] {
+            if let index = places[key], case .map(let there) = merged[index].opened {
                 merged[index] = .map(try StrategicMergePatch.merge(change, into: there, schema))
             } else {
-                places[key] = merged.count
+                places.add(key, at: merged.count)
                 merged.append(.map(change))
             }
         }
@@ -102,12 +104,18 @@ extension ListMerge {
     func arrange(
         _ elements: [Value], named names: [Value], before original: [Value]
     ) throws(PatchError) -> [Value] {
-        let order = try places(in: names)
-        let former = try places(in: original)
+        let nameKeys = try names.map(key(of:))
+        let originalKeys = try original.map(key(of:))
+        let keys = try elements.map(key(of:))
+        let former = KeyPlaces(originalKeys)
+        if keys == originalKeys, former.count == keys.count, nameKeys == keys || former.areAscending(nameKeys) {
+            return elements
+        }
+        let order = KeyPlaces(nameKeys)
         var named: [(place: Int, former: Int?, element: Value)] = []
         var others: [(place: Int, former: Int?, element: Value)] = []
-        for element in elements {
-            let key = try key(of: element)
+        named.reserveCapacity(names.count)
+        for (element, key) in zip(elements, keys) {
             if let place = order[key] {
                 named.append((place, former[key], element))
             } else {
@@ -131,31 +139,26 @@ extension ListMerge {
         return result + others[next...].map(\.element)
     }
 
-    /// The first index of each key.
-    private func places(in list: [Value]) throws(PatchError) -> [Value: Int] {
-        var places: [Value: Int] = [:]
-        for (index, element) in list.enumerated() {
-            let key = try key(of: element)
-            if places[key] == nil { places[key] = index }
-        }
-        return places
-    }
-
     /// The identity of an element: a field, or the whole value.
     func key(of element: Value) throws(PatchError) -> Value {
         guard let mergeKey else { return element }
+        if let key = possibleKey(of: element) { return key }
         guard case .map(let map) = element else {
             throw .failed("expected a map[string]interface {}, but received a \(element.goType)")
         }
-        guard let key = map[mergeKey] else {
-            throw .failed("map: \(map.goText) does not contain declared merge key: \(mergeKey)")
-        }
-        return key
+        throw .failed("map: \(map.goText) does not contain declared merge key: \(mergeKey)")
     }
 
     private func possibleKey(of element: Value) -> Value? {
-        guard let mergeKey, case .map(let map) = element else { return nil }
-        return map[mergeKey]
+        guard let mergeKey else { return nil }
+        switch element {
+        case .map(let map): return map[mergeKey]
+        case .message(let message):
+            guard let field = message.type.field(mergeKey), field.kind == .string || field.kind == .int32
+            else { return nil }
+            return message[field.number]
+        default: return nil
+        }
     }
 
     /// Whether all elements are maps; false if all are plain values of one type.
@@ -163,12 +166,50 @@ extension ListMerge {
         guard let first = lists.joined().first else {
             throw .failed("no elements in any of the given slices")
         }
+        if lists.allSatisfy({ $0.allSatisfy { $0.asMessage != nil || $0.asMap != nil } }) { return true }
         if case .list = first { throw .inapplicable("lists of lists are not supported") }
-        for element in lists.joined() where element.goType != first.goType {
+        for element in lists.joined() where element.goType != first.goType || element.asMessage != nil {
             throw .failed(
                 "list element types are not identical: \(Value.list(lists.map(Value.list)).goText)")
         }
-        if case .map = first { return true }
         return false
+    }
+}
+
+/// The indices of elements by their keys. Most lists are so short that a search costs less than a hash.
+private struct KeyPlaces {
+    private static let searchedMax = 8
+
+    private var first: [(key: Value, index: Int)] = []
+    private var rest: [Value: Int] = [:]
+
+    init() { first.reserveCapacity(Self.searchedMax) }
+
+    /// The first index of each key.
+    init(_ keys: [Value]) {
+        self.init()
+        for index in keys.indices where self[keys[index]] == nil { add(keys[index], at: index) }
+    }
+
+    var count: Int { first.count + rest.count }
+
+    /// Whether all keys are known, and in the order of their indices.
+    func areAscending(_ keys: [Value]) -> Bool {
+        var last = -1
+        for key in keys {
+            guard let index = self[key], index > last else { return false }
+            last = index
+        }
+        return true
+    }
+
+    subscript(key: Value) -> Int? {
+        for place in first.indices where first[place].key == key { return first[place].index }
+        return rest[key]
+    }
+
+    /// The key must be new.
+    mutating func add(_ key: Value, at index: Int) {
+        if first.count < Self.searchedMax { first.append((key, index)) } else { rest[key] = index }
     }
 }

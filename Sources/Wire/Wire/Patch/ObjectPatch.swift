@@ -96,7 +96,7 @@ extension ObjectPatch {
             guard case .map(let patched) = try apply(to: .map(members), type),
                 patched["apiVersion"] == members["apiVersion"], patched["kind"] == members["kind"]
             else { return nil }
-            return MembersReader.message(patched, as: type)
+            return MembersReader().message(patched, as: type)
         } catch { return nil }
     }
 

@@ -33,7 +33,7 @@ struct PatchSchema {
     func lookup(_ name: String) throws(PatchError) -> (schema: PatchSchema, strategy: Strategy) {
         switch shape {
         case .message(let type):
-            guard let field = type.steps(to: name)?.last else { throw unknown(name, in: type.kind) }
+            guard let field = type.path(to: name)?.field else { throw unknown(name, in: type.kind) }
             let strategy = Strategy(
                 merges: field.patchMerges, replaces: field.patchReplaces, mergeKey: field.mergeKey)
             if field.isMap { return (PatchSchema(shape: .map(of: field.type)), strategy) }

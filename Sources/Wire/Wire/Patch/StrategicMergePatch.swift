@@ -29,7 +29,7 @@ enum PatchDirective {
 
     /// The list's name in `$directive/name`; nil if `key` is something else.
     static func list(_ directive: String, in key: String) throws(PatchError) -> String? {
-        guard key.hasPrefix(directive) else { return nil }
+        guard key.utf8.first == UInt8(ascii: "$"), key.hasPrefix(directive) else { return nil }
         let rest = key.dropFirst(directive.count)
         guard rest.first == "/" else {
             let list = directive == setElementOrder ? "setElementOrder" : "primitive"
@@ -49,12 +49,14 @@ extension StrategicMergePatch {
     ) throws(PatchError) -> ValueMap {
         try PatchError.charge(steps: 4 * patch.count + original.count)
         var (patch, result) = (patch, original)
-        if let directive = patch[PatchDirective.marker] {
-            return try follow(directive, patch)
+        // Directives are ordered before all letters.
+        if let first = patch.entries.first, first.key.utf8.first ?? 0 <= UInt8(ascii: "$") {
+            if let directive = patch[PatchDirective.marker] { return try follow(directive, patch) }
+            try retainKeys(&patch, &result)
+            try ListOrder.apply(&patch, &result, schema)
         }
-        try retainKeys(&patch, &result)
-        try ListOrder.apply(&patch, &result, schema)
         var changes: [(key: String, value: Value?)] = []
+        changes.reserveCapacity(patch.count)
         for entry in patch.entries {
             if let list = try PatchDirective.list(PatchDirective.deleteFromPrimitiveList, in: entry.key) {
                 result[list] = try merged(list, entry.value, into: result[list], isDeletion: true, schema)
@@ -112,9 +114,8 @@ extension StrategicMergePatch {
     private static func merged(
         _ key: String, _ value: Value, into original: Value?, isDeletion: Bool, _ schema: PatchSchema
     ) throws(PatchError) -> Value? {
-        if value == .null { return nil }
-        let isMergeable = value.asMap != nil || value.asList != nil
-        switch (isMergeable ? original?.opened : nil, value) {
+        if value.isNull { return nil }
+        switch (value.isCollection ? original?.opened : nil, value) {
         case (.map(let there)?, .map(let patch)):
             let (inner, strategy) = try schema.lookup(key)
             return .map(strategy.replaces ? patch : try merge(patch, into: there, inner))
@@ -135,9 +136,11 @@ extension StrategicMergePatch {
         switch value {
         case .map(let map):
             guard map[PatchDirective.marker] == nil else { return nil }
-            var result = ValueMap()
-            for entry in map.entries where entry.value != .null {
-                result[entry.key] = withoutDirectives(entry.value)
+            var result = map
+            result.updateEach { _, value in
+                guard !value.isNull, let kept = withoutDirectives(value) else { return false }
+                value = kept
+                return true
             }
             return .map(result)
         case .list(let list): return .list(list.compactMap(withoutDirectives))

@@ -27,10 +27,10 @@ struct ProtobufDecoder {
             throw ProtobufError(.tooBig, at: InputLimits.storedBytesMax)
         }
         return try bytes.withCursor { (cursor) throws(ProtobufError) in
-            var message = Message(type)
+            var message = MessageBuilder(type)
             var decoder = ProtobufDecoder(omitting: omitted)
             try decoder.decode(cursor.subrange(part), into: &message, depth: 0)
-            return message
+            return message.message
         }
     }
 
@@ -43,14 +43,14 @@ struct ProtobufDecoder {
             return try bytes.withRawSpan { (span) throws(ProtobufError) in try decode(span, as: type) }
         }
         return try bytes.withCursor { (cursor) throws(ProtobufError) in
-            var message = Message(type)
+            var message = MessageBuilder(type)
             var decoder = ProtobufDecoder(keeping: bytes)
             try decoder.decode(cursor, into: &message, depth: 0)
-            return message
+            return message.message
         }
     }
 
-    private mutating func decode(_ bytes: ByteCursor, into message: inout Message, depth: Int)
+    private mutating func decode(_ bytes: ByteCursor, into message: inout MessageBuilder, depth: Int)
         throws(ProtobufError)
     {
         guard depth < InputLimits.depthMax else { throw ProtobufError(.tooDeep, at: bytes.position) }
@@ -71,7 +71,7 @@ struct ProtobufDecoder {
     }
 
     private mutating func decode(
-        _ field: Field, _ tag: Tag, _ cursor: inout ByteCursor, into message: inout Message,
+        _ field: Field, _ tag: Tag, _ cursor: inout ByteCursor, into message: inout MessageBuilder,
         depth: Int
     ) throws(ProtobufError) {
         if field.isMap {
@@ -79,6 +79,13 @@ struct ProtobufDecoder {
         }
         if field.isList {
             return try decodeList(field, tag, &cursor, into: &message, depth: depth)
+        }
+        // Go writes every string, and most are empty.
+        if field.kind == .string, cursor.next == 0, tag.wireType == WireType.lengthDelimited,
+            field.presence != .optional, !message.contains(field.number)
+        {
+            cursor.position += 1
+            return
         }
         if field.kind == .message, let there = try leave(field, &message, at: cursor) {
             return try merge(field, there, tag, &cursor, into: &message, depth: depth)
@@ -92,7 +99,7 @@ struct ProtobufDecoder {
     }
 
     /// Removes the current value of a field, to append to it.
-    private mutating func leave(_ field: Field, _ message: inout Message, at cursor: ByteCursor)
+    private mutating func leave(_ field: Field, _ message: inout MessageBuilder, at cursor: ByteCursor)
         throws(ProtobufError) -> Value?
     {
         guard let there = message.removeValue(field.number) else { return nil }
@@ -103,7 +110,7 @@ struct ProtobufDecoder {
 
     /// Reads consecutive occurrences of a list and appends them to its elements.
     private mutating func decodeList(
-        _ field: Field, _ first: Tag, _ cursor: inout ByteCursor, into message: inout Message,
+        _ field: Field, _ first: Tag, _ cursor: inout ByteCursor, into message: inout MessageBuilder,
         depth: Int
     ) throws(ProtobufError) {
         var list: [Value] = []
@@ -130,7 +137,7 @@ struct ProtobufDecoder {
 
     /// Reads consecutive entries of a map and adds them to its entries.
     private mutating func decodeMap(
-        _ field: Field, _ first: Tag, _ cursor: inout ByteCursor, into message: inout Message,
+        _ field: Field, _ first: Tag, _ cursor: inout ByteCursor, into message: inout MessageBuilder,
         depth: Int
     ) throws(ProtobufError) {
         var map = ValueMap()
@@ -173,12 +180,12 @@ struct ProtobufDecoder {
     /// Merges this occurrence into an existing message.
     private mutating func merge(
         _ field: Field, _ there: Value, _ tag: Tag, _ cursor: inout ByteCursor,
-        into message: inout Message, depth: Int
+        into message: inout MessageBuilder, depth: Int
     ) throws(ProtobufError) {
         let part = cursor.subrange(try cursor.delimited(tag))
-        guard case .message(var inner) = there else { return }
+        guard var inner = there.asMessage.map({ MessageBuilder($0) }) else { return }
         try decode(part, into: &inner, depth: depth + 1)
-        message.set(field, .message(inner))
+        message.set(field, .message(inner.message))
     }
 }
 
@@ -203,9 +210,9 @@ extension ProtobufDecoder {
             if let kept, CanonicalForm.has(cursor.subrange(range), type) {
                 return .message(Message(kept, EncodedPart(type.index, range)))
             }
-            var message = Message(type)
+            var message = MessageBuilder(type)
             try decode(cursor.subrange(range), into: &message, depth: depth + 1)
-            return .message(message)
+            return .message(message.message)
         case .content: return try content(cursor.subrange(try cursor.delimited(tag)))
         case .quantity, .time, .microTime, .duration, .intOrString, .raw, .items:
             return try Self.special(field.kind, cursor.subrange(try cursor.delimited(tag)))
@@ -214,6 +221,7 @@ extension ProtobufDecoder {
 
     private func content(_ json: ByteCursor) throws(ProtobufError) -> Value {
         do {
+            if let kept { return try Value(content: json, keeping: kept) }
             return try Value(content: json)
         } catch {
             throw ProtobufError(.invalidJSON, at: error.offset)

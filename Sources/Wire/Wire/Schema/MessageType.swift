@@ -161,8 +161,6 @@ public final class MessageType: @unchecked Sendable {
     public private(set) var fields: [Field] = []
     /// In the order of numbers, which is the order on the wire.
     public private(set) var fieldsByNumber: [Field] = []
-    /// The members of its JSON object by name, each with the inlined messages around it, outermost first.
-    private(set) var membersByName: [(via: [Field], field: Field)] = []
     /// The fields that JSON has even if they are absent, and inlined messages, which may have such fields.
     private(set) var alwaysWritten = FieldNumbers()
     private let numbered: FixedReferences<Field>
@@ -177,6 +175,7 @@ public final class MessageType: @unchecked Sendable {
         self.index = index
         self.group = group
         self.version = version
+        apiVersion = group.isEmpty ? version : "\(group)/\(version)"
         self.form = form
         self.isKind = isKind
         self.isAtomic = isAtomic
@@ -197,18 +196,18 @@ public final class MessageType: @unchecked Sendable {
         self.kind = kind
         self.group = group
         self.version = version
+        apiVersion = group.isEmpty ? version : "\(group)/\(version)"
         self.resource = resource
         custom = parts
         (index, form, isKind, isAtomic) = (-1, .fields, true, false)
         (numbered, names) = (layout.numbered, layout.names)
         (fields, fieldsByNumber) = (layout.fields, layout.fields)
         byName = ["metadata": layout.fields[0]]
-        membersByName = layout.fields.map { ([], $0) }
         if layout.fields[0].isAlwaysWritten { alwaysWritten.insert(layout.fields[0].number) }
     }
 
     /// `v1`, `apps/v1`.
-    public var apiVersion: String { group.isEmpty ? version : "\(group)/\(version)" }
+    public let apiVersion: String
 
     /// The apiVersion that clients see. It is `v1` for kinds of meta.k8s.io that belong to every group, such as
     /// Status.
@@ -231,14 +230,6 @@ public final class MessageType: @unchecked Sendable {
     /// Second step of linking, after all types have their fields.
     func linkNames() {
         names.set(JSONNames(of: self), at: 0)
-        membersByName = members.sorted { $0.field.name < $1.field.name }
-    }
-
-    private var members: [(via: [Field], field: Field)] {
-        fields.flatMap { field in
-            guard field.isInline, let type = field.type else { return [(via: [Field](), field: field)] }
-            return type.members.map { ([field] + $0.via, $0.field) }
-        }
     }
 
     /// All names that its JSON object may contain.

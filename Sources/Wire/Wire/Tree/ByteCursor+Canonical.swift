@@ -176,6 +176,18 @@ extension ByteCursor {
 
     private mutating func skip(element: Value, _ field: TranscodePlan.Field, _ bytes: [UInt8]) -> Bool {
         if field.kind == .string, case .string(let text) = element { return skip(text: text) }
+        if field.kind == .message, case .message(let message) = element,
+            case .slots(let slots, let type) = message.storage
+        {
+            let part = EncodedPart(Int(field.message), knownPart())
+            return part.type == type.object.index && part.holds(slots, in: bytes)
+        }
+        if field.kind == .raw, case .bytes(let json) = element {
+            var inner = subrange(knownPart())
+            guard inner.skipTag(1) else { return json.isEmpty }
+            let part = inner.knownPart()
+            return json.withCursor { equals(part, $0, 0..<$0.end) }
+        }
         return knownElement(field, bytes) == element
     }
 }

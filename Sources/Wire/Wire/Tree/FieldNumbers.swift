@@ -4,6 +4,8 @@ public struct FieldNumbers: Sendable, Sequence, IteratorProtocol {
 
     public init() {}
 
+    init(bits: UInt64) { self.bits = bits }
+
     @inlinable public var count: Int { bits.nonzeroBitCount }
 
     @inlinable public func contains(_ number: Int) -> Bool { bits >> number & 1 == 1 }

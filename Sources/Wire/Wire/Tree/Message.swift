@@ -29,7 +29,7 @@ public struct Message: Sendable {
     private(set) var storage: Storage
 
     /// The capacity of a new list of fields, which would otherwise be copied at its second and its third field.
-    private static let slotsAtFirst = 4
+    static let slotsAtFirst = 4
 
     public init(_ type: MessageType) { self.init(type, []) }
 

@@ -32,6 +32,31 @@ public enum Value: Hashable, Sendable {
         case .map(let value): value.isEmpty
         }
     }
+
+    var isNull: Bool { if case .null = self { true } else { false } }
+
+    var isCollection: Bool {
+        switch self {
+        case .list, .map: true
+        default: false
+        }
+    }
+
+    /// The synthesized function would copy both values, and compare bytes one at a time.
+    public static func == (a: Value, b: Value) -> Bool {
+        switch b {
+        case .null: a.isNull
+        case .bool(let other): if case .bool(let one) = a { one == other } else { false }
+        case .int(let other): if case .int(let one) = a { one == other } else { false }
+        case .double(let other): if case .double(let one) = a { one == other } else { false }
+        case .string(let other): if case .string(let one) = a { one == other } else { false }
+        case .bytes(let other): if case .bytes(let one) = a { one.hasSameBytes(as: other) } else { false }
+        case .timestamp(let other): if case .timestamp(let one) = a { one == other } else { false }
+        case .message(let other): if case .message(let one) = a { one == other } else { false }
+        case .list(let other): if case .list(let one) = a { one == other } else { false }
+        case .map(let other): if case .map(let one) = a { one == other } else { false }
+        }
+    }
 }
 
 /// A map with string keys, sorted by the keys' bytes, as Kubernetes writes maps.
@@ -41,9 +66,33 @@ public struct ValueMap: Hashable, Sendable {
         public var value: Value
     }
 
-    public private(set) var entries: [Entry] = []
+    /// Empty while the map is ``stored``.
+    private var own: [Entry] = []
+    /// Nil after the first change.
+    private(set) var stored: StoredMap?
+
+    public var entries: [Entry] { stored?.entries ?? own }
 
     public init() {}
+
+    init(_ stored: StoredMap) { self.stored = stored }
+
+    public static func == (a: ValueMap, b: ValueMap) -> Bool { a.isKnownToEqual(b) || a.entries == b.entries }
+
+    public func hash(into hasher: inout Hasher) { hasher.combine(entries) }
+
+    /// Whether stored bytes show that both are the same.
+    func isKnownToEqual(_ other: ValueMap) -> Bool {
+        stored?.isKnownToEqual(other) ?? other.stored?.isKnownToEqual(self) ?? false
+    }
+
+    /// Must precede each change.
+    @inline(__always)
+    private mutating func detach() {
+        guard let stored else { return }
+        own = stored.entries
+        self.stored = nil
+    }
 
     /// Adds entries in any order. The last of several with the same key is kept. Sorts at most once, while setting
     /// them one by one would move the others each time.
@@ -51,13 +100,14 @@ public struct ValueMap: Hashable, Sendable {
     /// - Returns: The indices in `added` of keys that existed before, ascending.
     @discardableResult
     mutating func add(_ added: [Entry]) -> [Int] {
-        let isAscending = added.indices.dropFirst().allSatisfy { added[$0 - 1].key.precedes(added[$0].key) }
-        if isAscending, let first = added.first, entries.last?.key.precedes(first.key) ?? true {
-            if entries.isEmpty { entries = added } else { entries += added }
+        detach()
+        if own.isEmpty, let sorted = Self.sorted(few: added) {
+            own = sorted
             return []
         }
-        if entries.isEmpty, let sorted = Self.sorted(few: added) {
-            entries = sorted
+        let isAscending = added.indices.dropFirst().allSatisfy { added[$0 - 1].key.precedes(added[$0].key) }
+        if isAscending, let first = added.first, own.last?.key.precedes(first.key) ?? true {
+            if own.isEmpty { own = added } else { own += added }
             return []
         }
         let isThere = Set(entries.map(\.key))
@@ -68,7 +118,7 @@ public struct ValueMap: Hashable, Sendable {
         let repeated = zip(order, order.dropFirst()).filter { added[$0].key == added[$1].key }
             .map(\.1).filter { !isThere.contains(added[$0].key) }.sorted()
         let all = entries + order.map { added[$0] }
-        entries = ValueMap.merged(all, at: entries.count)
+        own = ValueMap.merged(all, at: entries.count)
         return repeated
     }
 
@@ -102,30 +152,32 @@ public struct ValueMap: Hashable, Sendable {
     }
 
     /// `entries` must be sorted, and each key there once.
-    init(sorted entries: [Entry]) { self.entries = entries }
+    init(sorted entries: [Entry]) { own = entries }
 
     /// Sorts `entries`. The last of several with the same key is kept.
     public init(_ entries: some Sequence<(key: String, value: Value)>) {
         add(entries.map { Entry(key: $0.key, value: $0.value) })
     }
 
-    public var isEmpty: Bool { entries.isEmpty }
+    public var isEmpty: Bool { stored == nil && own.isEmpty }
     public var count: Int { entries.count }
 
     /// The value of a key, or nil. Setting nil removes the key. O(log n) to find, O(n) to insert.
     public subscript(key: String) -> Value? {
         get {
-            let index = position(of: key)
+            let entries = entries
+            let index = Self.position(of: key, in: entries)
             return index < entries.count && entries[index].key == key ? entries[index].value : nil
         }
         set {
-            let index = position(of: key)
-            let isThere = index < entries.count && entries[index].key == key
-            if isThere == (newValue == nil) { Budget.visit(entries.count - index) }
+            detach()
+            let index = own.last?.key.precedes(key) ?? true ? own.count : Self.position(of: key, in: own)
+            let isThere = index < own.count && own[index].key == key
+            if isThere == (newValue == nil) { Budget.visit(own.count - index) }
             switch (isThere, newValue) {
-            case (true, let value?): entries[index].value = value
-            case (true, nil): entries.remove(at: index)
-            case (false, let value?): entries.insert(Entry(key: key, value: value), at: index)
+            case (true, let value?): own[index].value = value
+            case (true, nil): own.remove(at: index)
+            case (false, let value?): own.insert(Entry(key: key, value: value), at: index)
             case (false, nil): break
             }
         }
@@ -138,7 +190,8 @@ public struct ValueMap: Hashable, Sendable {
             return
         }
         let keys = Set(changes.map(\.key))
-        entries.removeAll { keys.contains($0.key) }
+        detach()
+        own.removeAll { keys.contains($0.key) }
         add(changes.compactMap { key, value in value.map { Entry(key: key, value: $0) } })
     }
 
@@ -148,31 +201,39 @@ public struct ValueMap: Hashable, Sendable {
 
     /// Calls `body` to change each value in place. Removes an entry if `body` returns false.
     public mutating func updateEach(_ body: (_ key: String, inout Value) -> Bool) {
+        detach()
         var keptCount = 0
-        for index in entries.indices {
-            guard body(entries[index].key, &entries[index].value) else { continue }
-            if keptCount != index { entries.swapAt(keptCount, index) }
+        for index in own.indices {
+            guard body(own[index].key, &own[index].value) else { continue }
+            if keptCount != index { own.swapAt(keptCount, index) }
             keptCount += 1
         }
-        entries.removeLast(entries.count - keptCount)
+        own.removeLast(own.count - keptCount)
     }
 
     /// The index of the first entry whose key is not less than `key`.
-    private func position(of key: String) -> Int {
-        if let last = entries.last, last.key.precedes(key) { return entries.count }
-        var low = 0
-        var high = entries.count
-        while low < high {
-            let middle = (low + high) / 2
-            if entries[middle].key.precedes(key) { low = middle + 1 } else { high = middle }
+    private static func position(of key: String, in entries: [Entry]) -> Int {
+        key.withBytes { key in
+            var low = 0
+            var high = entries.count
+            while low < high {
+                let middle = (low + high) / 2
+                let order = entries[middle].key.withBytes { $0.compare(key) }
+                if order == 0 { return middle }
+                if order < 0 { low = middle + 1 } else { high = middle }
+            }
+            return low
         }
-        return low
     }
 }
 
 extension String {
     /// Compares UTF-8 bytes, as Go does.
     public func precedes(_ other: String) -> Bool {
-        withBytes { one in other.withBytes { one.lexicographicallyPrecedes($0) } }
+        withBytes { one in other.withBytes { one.compare($0) < 0 } }
+    }
+
+    func hasSameBytes(as other: String) -> Bool {
+        withBytes { one in other.withBytes { one.cursor.equals(0..<one.endIndex, $0.cursor, 0..<$0.endIndex) } }
     }
 }

@@ -5,7 +5,7 @@ extension Operation {
     /// distinguish an empty list from an absent one.
     var sendsEmptyManagedFields: Bool {
         guard case .encoded(let bytes, let mediaType) = body, MediaType(header: mediaType) != .protobuf,
-            bytes.contains(Array("managedFields".utf8)), let document = try? Value(yaml: bytes)
+            bytes.contains(text: "managedFields"), let document = try? Value(yaml: bytes)
         else { return false }
         guard case .list(let steps) = document else { return document.member("metadata").hasEmptyManagedFields }
         return steps.contains { step in

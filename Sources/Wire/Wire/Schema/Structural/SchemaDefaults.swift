@@ -11,7 +11,8 @@ extension StructuralSchema {
 extension SchemaTables {
     fileprivate func applyDefaults(to map: inout ValueMap, _ node: NodeRecord, depth: Int) {
         guard Budget.spend(steps: 1 + node.propertyRange.count / 8) else { return }
-        for property in properties[node.propertyRange] {
+        for index in node.propertyRange where nodes[Int(properties[index].node)].flags.contains(.hasDefault) {
+            let property = properties[index]
             guard let value = defaultValue(of: property.node) else { continue }
             let present = map[property.name]
             if present == nil || present == .null && !nodes[Int(property.node)].flags.contains(.nullable) {
@@ -20,6 +21,7 @@ extension SchemaTables {
             }
         }
         map.updateEach { key, value in
+            guard value.isCollection || value.isNull else { return true }
             if let property = self.property(key, of: node) {
                 applyDefaults(to: &value, property, depth: depth)
             } else if node.additionalProperties != 0 {
@@ -50,7 +52,7 @@ extension SchemaTables {
     }
 
     private func replaceNull(_ value: inout Value, _ index: Int32, depth: Int) {
-        guard value == .null, !nodes[Int(index)].flags.contains(.nullable),
+        guard value.isNull, !nodes[Int(index)].flags.contains(.nullable),
             let replacement = defaultValue(of: index), canPlace(replacement, at: depth)
         else { return }
         value = replacement

@@ -141,13 +141,16 @@ struct SchemaTables: Sendable {
 
     /// The node of a named property.
     func property(_ name: String, of record: NodeRecord) -> Int32? {
-        var (low, high) = (Int(record.firstProperty), record.propertyRange.upperBound)
-        while low < high {
-            let middle = (low + high) / 2
-            if properties[middle].name == name { return properties[middle].node }
-            if properties[middle].name.precedes(name) { low = middle + 1 } else { high = middle }
+        name.withBytes { name in
+            var (low, high) = (Int(record.firstProperty), record.propertyRange.upperBound)
+            while low < high {
+                let middle = (low + high) / 2
+                let order = properties[middle].name.withBytes { $0.compare(name) }
+                if order == 0 { return properties[middle].node }
+                if order < 0 { low = middle + 1 } else { high = middle }
+            }
+            return nil
         }
-        return nil
     }
 }
 
