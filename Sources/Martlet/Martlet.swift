@@ -7,6 +7,7 @@ import KubeClient
 import NodesProgram
 import Posix
 import Store
+import StrategyHost
 import Synchronization
 import WireProgram
 
@@ -42,6 +43,7 @@ struct Martlet: AsyncParsableCommand {
         ])
 
     static func main() async {
+        if ProcessArguments.words.starts(with: StrategyWorker.command) { runWorker() }
         FatalSignals.endProcess()
         // The package has one file for all three.
         switch calledName {
@@ -49,6 +51,13 @@ struct Martlet: AsyncParsableCommand {
         case MartletNodes.name: await MartletNodes.main(ProcessArguments.words)
         default: await run()
         }
+    }
+
+    /// Comes before anything that starts a thread.
+    private static func runWorker() -> Never {
+        if StrategyWorker.run(arguments: ProcessArguments.words) { ProcessEnd.now(status: 0) }
+        LogOutput.writeLine("only a server can start this command")
+        ProcessEnd.now(status: 1)
     }
 
     private static func run() async {

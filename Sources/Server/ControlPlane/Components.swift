@@ -24,6 +24,7 @@ struct Components: Sendable {
     let tokenKeys: TokenKeys
     let measurements: Measurements
     let advisor: PlacementAdvisor
+    let members: MemberDirectory
     let time: SystemTime
 
     var services: [Service] {
@@ -122,8 +123,8 @@ struct Components: Sendable {
         Scheduler(
             client: clients(.component("kube-scheduler")), time: time, configuration: settings.scheduler,
             placesGroups: settings.placesGangs, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
-            recordPath: settings.dataDirectory + "/strategies-in-use", logger: Logger(label: "scheduler"),
-            metrics: measurements.scheduler)
+            recordPath: settings.dataDirectory + "/strategies-in-use", members: { [members] in members.libraries() },
+            logger: Logger(label: "scheduler"), metrics: measurements.scheduler)
     }
 }
 

@@ -88,7 +88,7 @@ package struct ControlPlane {
         let lease = memberLease(server, backend.store, holder: settings.name, at: publication.address, time)
         let components = Components(
             server: server, backend: backend, settings: settings, identity: identity, tokenKeys: tokenKeys,
-            measurements: measurements, advisor: advisor, time: time)
+            measurements: measurements, advisor: advisor, members: members, time: time)
         var services = [
             listener.renewing(rereads: rereads),
             Service(on: .everyMember) { await server.followRemoteAPIs() },

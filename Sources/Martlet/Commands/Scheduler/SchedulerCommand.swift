@@ -4,5 +4,5 @@ import ArgumentParser
 struct SchedulerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "scheduler", abstract: "Create, test and compare scheduling strategies.",
-        subcommands: [Advise.self, New.self, Test.self, Replay.self, Worker.self])
+        subcommands: [Advise.self, New.self, Test.self, Replay.self])
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ControlPlane
 import Posix
+import Scheduler
 import SchedulerEngine
 import StrategyHost
 
@@ -26,21 +27,21 @@ extension SchedulerCommand {
             let (directory, id) = try Self.split(library)
             let start = ContinuousClock.now
             let clock = { ContinuousClock.now - start }
-            let strategy: LoadedStrategy
+            let strategy: any PluginStrategy
             let others: [Column]
             do throws(PluginRefusal) {
                 let loader = PluginLoader(directory: directory, worker: .martlet())
                 let config = config.map { Array($0.utf8) }
-                try loader.tryContained(id, config: config, clock: clock)
-                strategy = try loader.load(id, config: config)
+                strategy = try loader.loadContained(id, config: config)
                 others = try Self.comparisons(except: id, clock: clock)
             } catch {
                 throw StoreCommandError(description: error.reason)
             }
             let trial = StrategyTrial(strategy, clock: clock)
             let report = trial.run()
-            if let failure = report.failure { throw StoreCommandError(description: failure.reason) }
-            guard trial.run().nodes == report.nodes else {
+            let second = report.failure == nil ? trial.run() : report
+            if let failure = second.failure { throw StoreCommandError(description: failure.reason) }
+            guard second.nodes == report.nodes else {
                 throw StoreCommandError(
                     description: "strategy \(id) does not decide the same again for the same nodes and pods")
             }
@@ -64,7 +65,7 @@ extension SchedulerCommand {
         }
 
         private static func text(
-            _ strategy: LoadedStrategy, _ report: StrategyTrial.Report, _ columns: [Column]
+            _ strategy: any PluginStrategy, _ report: StrategyTrial.Report, _ columns: [Column]
         ) -> [String] {
             func row(_ name: String, _ value: (StrategyTrial.Quality) -> String) -> [String] {
                 [name] + columns.map { value($0.quality) }

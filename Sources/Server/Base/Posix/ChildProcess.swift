@@ -3,7 +3,7 @@ import Glibc
 
 /// A program that this process has started and waits for.
 package struct ChildProcess: Sendable {
-    private let id: pid_t
+    package let id: Int32
 
     /// Starts `words[0]`, which is looked up in PATH, with the other words as its arguments. It inherits the
     /// standard streams and the working directory, but none of the server's open files and signal settings.

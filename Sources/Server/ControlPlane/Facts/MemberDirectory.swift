@@ -3,8 +3,10 @@ import BuildInfo
 import Logging
 import Monitoring
 import Registry
+import Scheduler
 import Store
 import StoreCore
+import StrategyHost
 import Synchronization
 import Timeouts
 import Wire
@@ -30,6 +32,7 @@ final class MemberDirectory: OtherMembers {
     /// Nil if there can be no other members.
     private let records: (any MemberRecords)?
     private let settings: SharedSettings
+    private let strategies: InstalledLibraries
     private let encryption: EncryptionAtRest?
     private let time: SystemTime
     private let logger: Logger = Logger(label: "members")
@@ -48,6 +51,7 @@ final class MemberDirectory: OtherMembers {
         records = backend.makeMemberRecords()
         self.settings = SharedSettings(flags: settings.flags, authorityPEM: identity?.authorityPEM)
         encryption = settings.encryption?.encryption
+        strategies = InstalledLibraries(directory: settings.pluginDirectory)
         self.time = time
     }
 
@@ -64,6 +68,12 @@ final class MemberDirectory: OtherMembers {
             do { try compare(&state) } catch { logger.warning("the members' records cannot be read: \(error)") }
             return (state.id, state.comparison)
         }
+    }
+
+    /// A member that is down counts with the libraries that it published last.
+    func libraries() -> [MemberLibraries] {
+        let (id, members) = state.withLock { ($0.id, $0.comparison.members) }
+        return members.map { MemberLibraries(name: $0.name, digests: $0.id == id ? strategies.digests() : $0.facts?.strategies) }
     }
 
     var families: [MetricFamily] {
@@ -149,10 +159,12 @@ final class MemberDirectory: OtherMembers {
         var keys = state.withLock { $0.own.keys }
         keys.encryption = encryption?.fingerprints ?? EncryptionFingerprints()
         let values = settings.current(keys)
+        let digests = strategies.digests()
         let (id, facts) = state.withLock { [keys] state in
             if state.own.keys != keys { state.own.keysSince = store.revision.number }
             state.own.keys = keys
             state.own.settings = values
+            state.own.strategies = digests
             state.own.renewedAt = time.now.seconds
             return (state.id, state.own)
         }

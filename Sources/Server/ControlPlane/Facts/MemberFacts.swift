@@ -16,6 +16,8 @@ struct MemberFacts: Codable, Equatable, Sendable {
     var settings: [String: String] = [:]
     /// The fields of the SchedulingPolicy that it knows.
     var policyFields: Set<String> = []
+    /// The SHA-256 of its scheduling strategies, by name.
+    var strategies: [String: String]?
     /// Seconds since 1970, by its own clock.
     var renewedAt: Int64 = 0
     var isStopped: Bool = false

@@ -32,6 +32,8 @@ final class EngineDriver {
         var policies: [PolicyUpdates.Update] = []
         /// The result of ``Output/request``.
         var strategies: PreparedStrategies?
+        /// The libraries of all members, if they have changed.
+        var members: [MemberLibraries]?
         /// The result of ``Output/consultation``.
         var advice: ExtenderAdvice?
         /// Rebalancing's use of the engine, after the changes and before the decisions.
@@ -91,8 +93,7 @@ final class EngineDriver {
     private var generation = 0
     private var refusal: PluginRefusal?
     private var shadowRefusal: PluginRefusal?
-    /// The library of a shadow that runs in this process.
-    private var shadowSHA256: String?
+    private var members: [MemberLibraries] = []
     private var reported: PolicyStatus?
     private var reportedAt = Duration.zero
     private var lastDifference: ShadowDifference?
@@ -133,6 +134,7 @@ final class EngineDriver {
         for pod in input.pods { unschedulable.update(pod.name, pod.description) }
         var output = Output()
         if let policy = input.policy { output.request = strategyRequest(for: policy.description) }
+        members = input.members ?? members
         if let strategies = input.strategies { activate(strategies) }
         if let advice = input.advice, let step = engine.finishConsultation(advice, now: now) {
             record(step, in: &output)
@@ -225,7 +227,6 @@ extension EngineDriver {
         }
         let since = knownShadow?.sha256 == shadow?.sha256 ? knownShadow?.faultlessSinceSeconds : nil
         host.setShadow(shadow, faultlessSinceSeconds: since)
-        shadowSHA256 = shadow?.isContained == false ? shadow?.sha256 : nil
     }
 
     /// Promotes the shadow when it has worked long enough.
@@ -245,19 +246,21 @@ extension EngineDriver {
     /// Returns the policy's status if it has changed. Counters change with each decision, and are reported at
     /// intervals.
     private func changedPolicyStatus(_ output: inout Output, now: Duration) -> PolicyStatus? {
-        guard requested != nil, !isPreparing else { return nil }
+        guard let requested, !isPreparing else { return nil }
+        var libraries = LibraryComparison()
+        libraries.add(requested.strategy, loaded: host.active.id == requested.strategy ? host.active.sha256 : nil, members)
+        libraries.add(requested.shadow, loaded: host.shadow?.sha256, members)
         let report = PolicyStatus(
             generation: generation, active: host.active, refusal: refusal ?? host.failure,
             shadow: host.shadow, shadowRefusal: shadowRefusal ?? host.shadowFailure, lastDifference: lastDifference,
-            promotion: host.active.id == promotion?.strategy ? promotion : nil)
+            promotion: host.active.id == promotion?.strategy ? promotion : nil, libraries: libraries)
         guard report != reported else { return nil }
         if report.withoutCounters == reported?.withoutCounters, now < reportedAt + Self.reportInterval {
             output.wake(at: reportedAt + Self.reportInterval)
             return nil
         }
         (reported, reportedAt) = (report, now)
-        let libraries = [host.active.sha256, host.shadow == nil ? nil : shadowSHA256]
-        record?.keep(only: Set(libraries.compactMap { $0 }.filter { !$0.isEmpty }))
+        record?.keep(only: host.librariesInProcess)
         return report
     }
 }

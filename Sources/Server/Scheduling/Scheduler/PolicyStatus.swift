@@ -18,6 +18,7 @@ struct PolicyStatus: Equatable, Sendable {
     var lastDifference: ShadowDifference?
     /// The shadow that became the strategy, until the policy names another.
     var promotion: ShadowPromotion?
+    var libraries = LibraryComparison()
 
     /// What does not change with each decision.
     var withoutCounters: PolicyStatus {
@@ -58,6 +59,12 @@ struct PolicyStatus: Equatable, Sendable {
             policy.status.conditions.removeAll { $0.type == "ShadowActive" }
         } else {
             set("ShadowActive", shadowRefusal, in: &policy, now)
+        }
+        policy.status.libraries = libraries.libraries
+        if let condition = libraries.condition {
+            set(condition, in: &policy, now)
+        } else {
+            policy.status.conditions.removeAll { $0.type == LibraryComparison.conditionType }
         }
     }
 

@@ -14,6 +14,7 @@ public final class Scheduler: Sendable {
     private let configuration: SchedulerConfiguration
     private let placesGroups: Bool
     private let plugins: PluginLoader
+    private let members: MemberLibraries.Source?
     private let record: StrategyRecord?
     private let logger: Logger
     private let metrics: SchedulerMetrics
@@ -22,14 +23,14 @@ public final class Scheduler: Sendable {
     ///   - client: Has the scheduler's identity.
     ///   - placesGroups: Whether the pods of a PodGroup are placed together. The API must have PodGroups.
     ///   - pluginDirectory: Directory of the strategies' libraries.
-    ///   - worker: Runs strategies that did not come with Martlet while they do not decide; nil to run them in this
-    ///     process.
+    ///   - worker: Runs strategies that did not come with Martlet; nil to run them in this process.
     ///   - recordPath: File that records which strategies were in use when the process ended unexpectedly; nil
     ///     for none.
+    ///   - members: For the policy's status; nil outside of a control plane.
     public init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration = SchedulerConfiguration(),
         placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil, recordPath: String? = nil,
-        logger: Logger,
+        members: MemberLibraries.Source? = nil, logger: Logger,
         metrics: SchedulerMetrics = SchedulerMetrics()
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
@@ -44,6 +45,7 @@ public final class Scheduler: Sendable {
                 logger.warning("the strategies in use are not remembered: \($0)")
             }
         }
+        self.members = members
         plugins = PluginLoader(directory: pluginDirectory, worker: worker)
         HostServices.shared.setLog { level, line, strategy in
             logger.log(level: level.logLevel, "\(line)", metadata: ["strategy": "\(strategy)"])
@@ -56,7 +58,7 @@ public final class Scheduler: Sendable {
         repeat {
             let session = SchedulingSession(
                 client: client, time: time, configuration: configuration, placesGroups: placesGroups, plugins: plugins,
-                record: record, hung: hung, logger: logger, metrics: metrics)
+                record: record, hung: hung, members: members, logger: logger, metrics: metrics)
             hung = await session.run()
         } while hung != nil && !Task.isCancelled
         record?.keep(only: [])

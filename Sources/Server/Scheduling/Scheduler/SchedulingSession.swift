@@ -18,6 +18,8 @@ final class SchedulingSession: Sendable {
     private let thread: WatchedThread<EngineDriver>
     private let calls: StrategyCalls
     private let preparation: StrategyPreparation
+    private let members: MemberLibraries.Source?
+    private let changedMembers = Mutex<[MemberLibraries]?>(nil)
     private let client: any APIClient
     private let time: any TimeSource
     private let writer: SchedulingWriter
@@ -31,12 +33,13 @@ final class SchedulingSession: Sendable {
     /// - Parameter hung: A strategy that did not return in an earlier session.
     init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration, placesGroups: Bool = false,
-        plugins: PluginLoader, record: StrategyRecord?, hung: EngineDriver.HungStrategy?, logger: Logger,
-        metrics: SchedulerMetrics
+        plugins: PluginLoader, record: StrategyRecord?, hung: EngineDriver.HungStrategy?,
+        members: MemberLibraries.Source? = nil, logger: Logger, metrics: SchedulerMetrics
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
         let profiles = configuration.profiles
         self.profiles = profiles
+        self.members = members
         followsPolicy = configuration.strategy == nil
         feeds = ClusterFeeds(placesGroups: placesGroups, rules: configuration.rules, strategy: configuration.strategy)
         writer = SchedulingWriter(
@@ -70,6 +73,7 @@ final class SchedulingSession: Sendable {
         let notify: @Sendable () -> Void = { notifier.yield() }
         return await withDiscardingTaskGroup(returning: EngineDriver.HungStrategy?.self) { group in
             group.addTask { [self] in await feeds.run(client, time, logger, notify: notify) }
+            group.addTask { [self] in await followMembers(notify) }
             group.addTask { [writer] in await writer.events.run() }
             group.addTask { [writer] in await writer.extenders.run() }
             rebalancing.connect(notify)
@@ -104,12 +108,25 @@ final class SchedulingSession: Sendable {
         // What completes the lists is then among the updates.
         let isComplete = feeds.isComplete
         var input = feeds.drain(&progress.volumes)
+        input.members = changedMembers.withLock { $0.take() }
         progress.complete(&input, isListed: isComplete, now: time.uptime)
         rebalancing.exchange(&input, isListed: isComplete, volumes: progress.volumes)
         return await thread.perform { [input] in
             $0.advance(input)
         } unless: { [calls, time] in
             await HangDetector.detects(calls, time)
+        }
+    }
+
+    private func followMembers(_ notify: @Sendable () -> Void) async {
+        var known: [MemberLibraries] = []
+        while let current = members?() {
+            if current != known {
+                known = current
+                changedMembers.withLock { $0 = current }
+                notify()
+            }
+            do { try await time.sleep(for: .seconds(2)) } catch { return }
         }
     }
 

@@ -66,11 +66,10 @@ struct StrategyPreparation: Sendable {
                 calls.begin(role)
             }
             do throws(PluginRefusal) {
-                if role == .shadow { return .success(try plugins.loadContained(id, config: config, prepare: prepare)) }
-                if request.isChosenAnew {
+                if role == .active, request.isChosenAnew {
                     try plugins.tryContained(id, config: config, on: request.cluster) { time.uptime }
                 }
-                return .success(try plugins.load(id, config: config, prepare: prepare))
+                return .success(try plugins.loadContained(id, config: config, prepare: prepare))
             } catch { return .failure(error) }
         } unless: { [time] in
             await HangDetector.detects(calls, time)

@@ -75,14 +75,18 @@ public final class HostServices: Sendable {
         return unsafe UnsafePointer(host)
     }
 
+    static func isCounterName(_ name: String) -> Bool {
+        (1...nameBytesMax).contains(name.utf8.count)
+            && name.utf8.allSatisfy { (97...122).contains($0) || (48...57).contains($0) || $0 == 95 }
+    }
+
     /// Returns nil for a name that is no part of a metric.
     private static func name(_ start: UnsafePointer<CChar>?) -> String? {
         guard let start = unsafe start else { return nil }
         var name = ""
         for index in 0...nameBytesMax {
             let byte = UInt8(bitPattern: unsafe start[index])
-            if byte == 0 { return name.isEmpty ? nil : name }
-            guard (97...122).contains(byte) || (48...57).contains(byte) || byte == 95 else { return nil }
+            if byte == 0 { return isCounterName(name) ? name : nil }
             name.unicodeScalars.append(Unicode.Scalar(byte))
         }
         return nil

@@ -5,7 +5,7 @@ public import SchedulerEngine
 /// An instance of a strategy in this process, after validation and self-test.
 @safe public final class LoadedStrategy: PluginStrategy, @unchecked Sendable {
     private static let errorBytesMax = 256
-    private static let partsMax = 32
+    static let partsMax = 32
 
     private let copy: LibraryCopy
     private var image: PluginImage { copy.image }
@@ -13,6 +13,7 @@ public import SchedulerEngine
     public let isConfigured: Bool
     public let isContained = false
     public let fault: String? = nil
+    public let chargedTime: Duration? = nil
 
     public var id: String { image.id }
     public var version: String { image.version }
@@ -97,7 +98,7 @@ public import SchedulerEngine
     }
 
     /// Checks the length and the characters only.
-    private static func isLabelKey(_ key: String) -> Bool {
+    static func isLabelKey(_ key: String) -> Bool {
         (1...317).contains(key.utf8.count)
             && key.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "-_./".contains($0)) }
     }
@@ -116,6 +117,8 @@ public import SchedulerEngine
     }
 
     public var narrows: Bool { unsafe image.table.filter != nil }
+    var rescores: Bool { unsafe image.table.rescore != nil }
+    var explains: Bool { unsafe image.table.explain != nil }
     public var orders: Bool { unsafe image.table.order != nil }
     public var scoresDevices: Bool { unsafe image.table.score_devices != nil && reads & MARTLET_READS_DEVICES != 0 }
 

@@ -49,6 +49,7 @@ struct PluginFile: ~Copyable {
     private static let readBytes = 1 << 16
 
     let descriptor: Int32
+    let bytes: [UInt8]
     let sha256: String
 
     /// Opens a file and checks its owner and permissions.
@@ -64,13 +65,16 @@ struct PluginFile: ~Copyable {
         guard descriptor >= 0 else {
             throw refuse("can't be opened: \(Self.describe(errno))")
         }
+        let bytes: [UInt8]
         do {
             try Self.checkOwner(of: descriptor, refuse)
-            sha256 = try Self.hash(descriptor, refuse)
+            bytes = try Self.contents(descriptor, refuse)
         } catch {
             close(descriptor)
             throw error
         }
+        self.bytes = bytes
+        sha256 = SHA256.hexDigest(bytes)
         self.descriptor = descriptor
     }
 
@@ -95,9 +99,9 @@ struct PluginFile: ~Copyable {
         }
     }
 
-    private static func hash(
+    private static func contents(
         _ descriptor: Int32, _ refuse: (String) -> PluginRefusal
-    ) throws(PluginRefusal) -> String {
+    ) throws(PluginRefusal) -> [UInt8] {
         var bytes: [UInt8] = []
         var buffer = [UInt8](repeating: 0, count: readBytes)
         while true {
@@ -106,7 +110,7 @@ struct PluginFile: ~Copyable {
             }
             if count < 0, errno == EINTR { continue }
             guard count >= 0 else { throw refuse("can't be read: \(describe(errno))") }
-            if count == 0 { return SHA256.hexDigest(bytes) }
+            if count == 0 { return bytes }
             bytes += buffer[..<count]
             guard bytes.count <= bytesMax else { throw refuse("grows while it is read") }
         }

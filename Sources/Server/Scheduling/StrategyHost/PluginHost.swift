@@ -115,6 +115,11 @@ extension PluginHost {
         }
     }
 
+    /// The SHA-256 of the libraries in use that could crash this process.
+    public var librariesInProcess: Set<String> {
+        Set([strategy, shadowStrategy].compactMap { $0?.isContained == false ? $0?.sha256 : nil })
+    }
+
     private func restart() {
         epoch += 1
         active = Active(
@@ -186,11 +191,12 @@ extension PluginHost {
         unsafe nodes.label_count = UInt64(strategy.labelKeys.ofNodes.count)
         let isSuccess = call(strategy, .active) {
             unsafe withUnsafePointer(to: &nodes) {
-                unsafe strategy.order(WaitingPods(nodes: $0, pods: pods.pods, count: pods.count), into: &order)
+                unsafe strategy.order(WaitingPods(nodes: $0, pods: pods.pods, count: pods.count, changes: pods.changes), into: &order)
             }
         }
         let isValid = order.sorted().elementsEqual(0..<UInt32(pods.count))
         let problem = problem(isSuccess, of: strategy, since: start, point: nil)
+            .map { strategy.isContained ? "\($0) while it orders \(pods.count) pending pods" : $0 }
         guard let problem = problem ?? (isValid ? nil : "does not name each pod once when it orders them") else {
             return order.map(Int.init)
         }
@@ -215,6 +221,7 @@ extension PluginHost {
     /// Returns the parts of a node's score; nil if the strategy does not provide them.
     public func explain(_ node: Int, _ input: StrategyInput) -> [ScorePart]? {
         guard let strategy else { return nil }
+        defer { if let fault = strategy.fault { recordFailure(fault) } }
         return Activity.run(strategy: strategy.id) {
             Self.withLabels(of: strategy, in: input) { strategy.explain(node, $0) }
         }
@@ -238,7 +245,7 @@ extension PluginHost {
             let id = shadowStrategy.id
             setShadow(nil)
             shadowFailure = PluginRefusal(
-                id: id, reason: "strategy \(id) \(problem); it is not compared any more")
+                id: id, reason: "strategy \(id) \(problem)\(Self.trigger); it is not compared any more")
             return
         }
         shadowFailures.recordSuccess()
@@ -281,7 +288,7 @@ extension PluginHost {
             unsafe withUnsafePointer(to: &pod) { pod in
                 unsafe body(
                     StrategyInput(
-                        nodes: nodes, pod: pod, nodeCount: input.nodeCount, scores: input.scores, dirty: input.dirty))
+                        nodes: nodes, pod: pod, nodeCount: input.nodeCount, scores: input.scores, dirty: input.dirty, changes: input.changes))
             }
         }
     }
@@ -306,7 +313,7 @@ extension PluginHost {
         }
         if let fault = strategy.fault { return fault }
         if !isSuccess { return "fails to answer" }
-        return duration > callDurationMax ? "takes longer than \(callDurationMax) to answer" : nil
+        return strategy.chargedTime ?? duration > callDurationMax ? "takes longer than \(callDurationMax) to answer" : nil
     }
 
     /// Limits scores to the valid range. - Returns: whether those of feasible nodes were valid.
@@ -326,13 +333,19 @@ extension PluginHost {
         return outside == 0
     }
 
+    /// Names the pod that is being scheduled, if any.
+    private static var trigger: String {
+        guard let activity = Activity.current, activity.kind == "Pod" else { return "" }
+        return " for pod \(activity.namespace)/\(activity.name)"
+    }
+
     private func recordFailure(_ problem: String) {
         epoch += 1
         guard failures.add() >= Self.failuresMax || strategy?.fault != nil, let failed = strategy else { return }
         strategy = nil
         failure = PluginRefusal(
             id: failed.id,
-            reason: "strategy \(failed.id) \(problem); \(consequence)")
+            reason: "strategy \(failed.id) \(problem)\(Self.trigger); \(consequence)")
         restart()
     }
 }

@@ -15,7 +15,7 @@ public struct PluginLoader: Sendable {
         (self.directory, self.worker) = (directory, worker)
     }
 
-    /// Loads a strategy that does not decide. One that did not come with Martlet gets a process of its own.
+    /// Loads a strategy. One that did not come with Martlet gets a confined process of its own.
     ///
     /// - Parameter prepare: Called before any code of the library runs in this process.
     public func loadContained(
@@ -23,11 +23,10 @@ public struct PluginLoader: Sendable {
         prepare: (_ sha256: String) throws(PluginRefusal) -> Void = { _ in }
     ) throws(PluginRefusal) -> any PluginStrategy {
         guard let worker, !Self.included.contains(id) else { return try load(id, config: config, prepare: prepare) }
-        _ = try file(of: id)
         return try WorkerStrategy(id, directory: directory, config: config ?? Array("{}".utf8), program: worker)
     }
 
-    /// Loads, validates and tests a strategy. Takes milliseconds, and may be called on any thread.
+    /// Loads, validates and tests a strategy in this process. Takes milliseconds, and may be called on any thread.
     ///
     /// - Parameters:
     ///   - config: JSON for the strategy; nil for `{}`.
@@ -69,14 +68,16 @@ public struct PluginLoader: Sendable {
         }
     }
 
-    private func file(of id: String) throws(PluginRefusal) -> PluginFile {
+    func path(of id: String) -> String { "\(directory)/libmartlet-\(id).so" }
+
+    func file(of id: String) throws(PluginRefusal) -> PluginFile {
         guard Self.isValid(id) else {
             throw PluginRefusal(
                 id: id,
                 reason: "a strategy's name is made of at most 63 "
                     + "lower-case letters, digits and hyphens")
         }
-        let path = "\(directory)/libmartlet-\(id).so"
+        let path = path(of: id)
         guard unsafe access(path, F_OK) == 0 else {
             let known = available().joined(separator: ", ")
             throw PluginRefusal(

@@ -23,6 +23,8 @@ public protocol PluginStrategy: AnyObject, Sendable {
     var isContained: Bool { get }
     /// Why it cannot be called any more, such as `crashes`; nil if it can.
     var fault: String? { get }
+    /// How long the last call took, without the time that it waited for a core; nil if that is not measured.
+    var chargedTime: Duration? { get }
 
     /// May change ones to zeros in `feasible`. - Returns: Whether the strategy succeeded.
     func narrow(_ input: StrategyInput, _ feasible: UnsafeMutablePointer<UInt8>) -> Bool

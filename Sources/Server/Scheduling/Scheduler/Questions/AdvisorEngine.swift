@@ -20,7 +20,9 @@ final class AdvisorEngine {
     /// What claims ask for that are made from templates, by namespace and name of the template.
     private var claimTemplates: [PodName: DeviceClaimSpec] = [:]
     private var strategy = RequestedStrategies(nil)
-    private var isStrategyKnown = false
+    /// The digest of the scheduler's library; nil until there is a policy.
+    private var digest: String?
+    private var needsLoading = false
 
     /// - Parameters:
     ///   - calls: Shows other threads whether a strategy does not return.
@@ -38,25 +40,37 @@ final class AdvisorEngine {
         for service in input.services { services[service.name] = service.description }
         for template in input.devices.templates { claimTemplates[template.name] = template.description }
         engine.apply(input, now: time.uptime)
-        if let policy = input.policy { activateStrategy(of: policy.description) }
+        if let policy = input.policy { followStrategy(of: policy.description) }
     }
 
     /// Uses the strategy that decides according to the policy's status.
-    private func activateStrategy(of policy: MartletSchedulingV1.SchedulingPolicy?) {
+    private func followStrategy(of policy: MartletSchedulingV1.SchedulingPolicy?) {
         let wanted = RequestedStrategies(inUseBy: policy)
-        guard !isStrategyKnown || wanted != strategy else { return }
-        (strategy, isStrategyKnown) = (wanted, true)
-        // The scheduler reports why a strategy cannot be used; scores are then those of the built-in one.
-        do throws(PluginRefusal) { host.activate(try load(wanted.strategy, wanted.config)) } catch {
-            host.activate(nil)
+        let wantedDigest: String = policy?.status.active?.sha256 ?? ""
+        guard wanted != strategy || wantedDigest != digest else { return }
+        strategy = wanted
+        digest = wantedDigest
+        needsLoading = true
+        host.activate(nil)
+    }
+
+    /// A strategy that has failed for one pod, or was not installed yet, is tried again for the next explanation.
+    private func activateStrategy() {
+        guard needsLoading || host.failure != nil else { return }
+        do throws(PluginRefusal) {
+            host.activate(try load(strategy.strategy, strategy.config))
+            needsLoading = false
+        } catch {
+            // The explanation names the built-in strategy, and the policy's status has the reason.
+            needsLoading = true
         }
     }
 
-    private func load(_ id: String, _ config: [UInt8]?) throws(PluginRefusal) -> LoadedStrategy? {
+    private func load(_ id: String, _ config: [UInt8]?) throws(PluginRefusal) -> (any PluginStrategy)? {
         if id == PluginHost.builtInID { return nil }
         guard mayLoad else { throw .tooManySilent(id) }
         defer { calls.end() }
-        return try plugins.load(id, config: config) { _ throws(PluginRefusal) in calls.begin(.active) }
+        return try plugins.loadContained(id, config: config) { _ throws(PluginRefusal) in calls.begin(.active) }
     }
 
     // MARK: Explanations
@@ -66,10 +80,11 @@ final class AdvisorEngine {
     /// - Parameter uid: nil for any.
     func explain(_ name: PodName, uid: String?) -> MartletSchedulingV1.PodPlacementStatus? {
         guard let pod = engine.pod(named: name), uid == nil || pod.uid == uid else { return nil }
+        activateStrategy()
         var message = pod.demand.obstacle ?? pod.waitsForClaims
         if pod.isGated { message = message ?? "the pod has scheduling gates" }
         guard pod.nodeName != nil || message != nil || pod.isTerminating else {
-            return engine.explain(name).map { status($0, of: pod, message) }
+            return explanation(of: name).map { status($0, of: pod, message) }
         }
         // Its own requests and labels do not count against it.
         var asked = pod.nodeName == nil ? pod.successor : volumes.successor(of: pod)
@@ -85,7 +100,14 @@ final class AdvisorEngine {
             for entry in claims { engine.update(deviceClaim: entry.claim, named: entry.name, now: time.uptime) }
             engine.upsert(pod, now: time.uptime)
         }
-        return engine.explain(name).map { status($0, of: pod, message) }
+        return explanation(of: name).map { status($0, of: pod, message) }
+    }
+
+    private func explanation(of name: PodName) -> PlacementExplanation? {
+        let active: String = host.active.id
+        let explanation = engine.explain(name)
+        // A strategy that fails halfway leaves incomplete scores.
+        return host.active.id == active ? explanation : engine.explain(name)
     }
 
     private func status(

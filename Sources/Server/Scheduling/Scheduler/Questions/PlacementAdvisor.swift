@@ -47,7 +47,7 @@ public final class PlacementAdvisor: Sendable {
 
     /// - Parameters:
     ///   - pluginDirectory: Directory of the strategies' libraries.
-    ///   - worker: Runs the strategies of simulations that did not come with Martlet; nil to run them in this process.
+    ///   - worker: Runs the strategies that did not come with Martlet; nil to run them in this process.
     ///   - configuration: The scheduler's.
     public init(
         time: any TimeSource, pluginDirectory: String, worker: WorkerProgram? = nil,

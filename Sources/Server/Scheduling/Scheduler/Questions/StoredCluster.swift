@@ -15,7 +15,7 @@ public final class StoredCluster {
     public static let kinds = ClusterFeeds.kinds
 
     public init(time: any TimeSource, pluginDirectory: String) {
-        let plugins = PluginLoader(directory: pluginDirectory)
+        let plugins = PluginLoader(directory: pluginDirectory, worker: .martlet())
         strategies = SimulatedStrategies(plugins: plugins, time: time)
         engine = AdvisorEngine(time: time, plugins: plugins, calls: StrategyCalls(), mayLoad: true)
     }

@@ -4,6 +4,7 @@ internal import CSchedulerABI
 struct ClusterInputs {
     /// Increases with each change that may affect the scores of all nodes.
     private(set) var version: UInt64 = 0
+    private(set) var nodeChanges: NodeChanges?
     var labelKeys = LabelKeys()
     private var devices: DeviceInput?
     private var mix: MixInput?
@@ -33,6 +34,9 @@ struct ClusterInputs {
         } else if nodeLabels?.isCurrent(labelKeys.ofNodes, table) != true {
             nodeLabels = NodeLabelInput(labelKeys.ofNodes, table)
             version += 1
+        }
+        if nodeChanges?.update(table, inputsVersion: version) != true {
+            nodeChanges = NodeChanges(table, inputsVersion: version)
         }
         unsafe nodes.devices = devices?.base
         unsafe nodes.mix = mix?.base

@@ -62,7 +62,9 @@ extension SchedulerEngine {
         }
         let scores = cache.strategyScores(table)
         let dirty = isIncremental ? scores.outdatedNodes(scoresBasis, deviceChanges) : nil
-        return unsafe inputBuilder.input(nodes, description, scores: scores.scores, dirty: dirty)
+        var input = unsafe inputBuilder.input(nodes, description, scores: scores.scores, dirty: dirty)
+        input.changes = clusterInputs.nodeChanges
+        return input
     }
 
     private mutating func strategyNodes(reads: UInt64) -> martlet_nodes {
@@ -149,7 +151,7 @@ extension SchedulerEngine {
             unsafe descriptions.append(description)
         }
         let pods = unsafe CPointers(descriptions)
-        let waiting = unsafe WaitingPods(nodes: nodes.base, pods: pods.base, count: pods.count)
+        let waiting = unsafe WaitingPods(nodes: nodes.base, pods: pods.base, count: pods.count, changes: clusterInputs.nodeChanges)
         queue.putBack(window, in: waiting.count > 1 ? strategy.order(waiting) : nil)
         // The C structs point to the memory of these.
         unsafe withExtendedLifetime((nodes, pods, requests, feasible, notes)) {}

@@ -13,11 +13,14 @@ public import CSchedulerABI
     @unsafe public let scores: UnsafeMutablePointer<Int32>
     /// The nodes that changed since the last scores of this class; nil if all must be scored.
     public let dirty: [UInt32]?
+    /// How `nodes` differs from earlier inputs; nil if that is not known.
+    public var changes: NodeChanges?
 
     @unsafe public init(
         nodes: UnsafePointer<martlet_nodes>, pod: UnsafePointer<martlet_pod>, nodeCount: Int,
-        scores: UnsafeMutablePointer<Int32>, dirty: [UInt32]? = nil
+        scores: UnsafeMutablePointer<Int32>, dirty: [UInt32]? = nil, changes: NodeChanges? = nil
     ) {
+        self.changes = changes
         unsafe (self.nodes, self.pod, self.scores) = unsafe (nodes, pod, scores)
         (self.nodeCount, self.dirty) = (nodeCount, dirty)
     }
@@ -39,10 +42,13 @@ public struct LabelKeys: Equatable, Sendable {
     @unsafe public let nodes: UnsafePointer<martlet_nodes>
     @unsafe public let pods: UnsafePointer<UnsafePointer<martlet_pod>?>
     public let count: Int
+    public let changes: NodeChanges?
 
     @unsafe public init(
-        nodes: UnsafePointer<martlet_nodes>, pods: UnsafePointer<UnsafePointer<martlet_pod>?>, count: Int
+        nodes: UnsafePointer<martlet_nodes>, pods: UnsafePointer<UnsafePointer<martlet_pod>?>, count: Int,
+        changes: NodeChanges? = nil
     ) {
+        self.changes = changes
         unsafe self.nodes = unsafe nodes
         unsafe self.pods = unsafe pods
         self.count = count

@@ -1,3 +1,4 @@
+internal import CSandbox
 internal import CSchedulerABI
 internal import Glibc
 internal import SchedulerEngine
@@ -5,82 +6,111 @@ internal import Synchronization
 
 /// Runs one strategy for a server, which calls it through a socket and shared memory.
 public struct StrategyWorker {
-    private let socket: Int32
+    /// The first arguments of a worker process. The plugin directory and the strategy's name follow.
+    public static let command: [String] = ["scheduler", "worker"]
+
+    private let sandbox: Sandbox
     private let memory: SharedMemory
     private var strategy: LoadedStrategy?
 
-    /// Executes calls until the server closes the socket.
+    /// Executes calls until the server closes the socket. Call this before the process has a second thread.
     ///
     /// Expects the socket as descriptor 0 and the memory as descriptor 1.
     ///
     /// - Returns: false if there is no server.
-    public static func run(directory: String, id: String) -> Bool {
+    public static func run(arguments: [String]) -> Bool {
+        sandbox_close_inherited()
+        guard arguments.count == command.count + 2, let memory = SharedMemory(descriptor: 1) else { return false }
         // What a strategy reads and prints must not be mixed with requests and responses.
-        let (socket, file) = (fcntl(0, F_DUPFD_CLOEXEC, 3), fcntl(1, F_DUPFD_CLOEXEC, 3))
+        let socket = fcntl(0, F_DUPFD_CLOEXEC, 3)
         let nothing = unsafe open("/dev/null", O_RDONLY | O_CLOEXEC)
-        guard socket >= 0, file >= 0, dup2(nothing, 0) == 0, dup2(2, 1) == 1,
-            let memory = SharedMemory(descriptor: file)
-        else { return false }
+        guard socket >= 0, dup2(nothing, 0) == 0, dup2(2, 1) == 1 else { return false }
+        // Terminals and systemd signal all processes, while the server still schedules.
+        for number in [SIGINT, SIGTERM, SIGHUP, SIGPIPE] { signal(number, SIG_IGN) }
+        let sandbox = Sandbox(id: arguments[command.count + 1], directory: arguments[command.count], socket: socket)
+        var worker = StrategyWorker(sandbox: sandbox, memory: memory)
+        worker.serve(socket)
+        return true
+    }
+
+    private mutating func serve(_ socket: Int32) {
         let lines = Mutex<[WorkerReport.Line]>([])
         HostServices.shared.setLog { level, text, _ in
             lines.withLock { $0.count < WorkerReport.linesMax ? $0.append(.init(level: level, text: text)) : () }
         }
-        var worker = StrategyWorker(socket: socket, memory: memory)
-        var message = WorkerStrategy.Message(number: 0)
-        let size = MemoryLayout<WorkerStrategy.Message>.size
-        while unsafe recv(socket, &message, size, 0) == size {
+        let size = MemoryLayout<WorkerConnection.Response>.size
+        while let function = Self.nextRequest(socket) {
             var report = WorkerReport()
-            let isDone = worker.perform(SharedMemory.Call.Function(rawValue: message.number), directory, id, &report)
-            report.log = lines.withLock { lines in
-                defer { lines = [] }
-                return lines
-            }
+            let isDone = perform(function, memory.call, &report)
+            report.log = lines.withLock { exchange(&$0, with: []) }
             report.counters = HostServices.shared.takeCounters()
-            var response = WorkerStrategy.Message(number: isDone ? MARTLET_OK : MARTLET_FAILED)
-            response.textCount = Int32(memory.writeText(report.text))
-            guard unsafe send(socket, &response, size, Int32(MSG_NOSIGNAL)) == size else { break }
+            var response = WorkerConnection.Response(
+                result: isDone ? MARTLET_OK : MARTLET_FAILED, textCount: Int32(memory.writeText(report.text)),
+                address: memory.address)
+            guard unsafe write(socket, &response, size) == size else { return }
         }
-        return true
+    }
+
+    private static func nextRequest(_ socket: Int32) -> WorkerConnection.Function? {
+        var request: UInt8 = 0
+        while true {
+            let count = unsafe read(socket, &request, 1)
+            if count == 1 { return WorkerConnection.Function(rawValue: request) }
+            guard count < 0, errno == EINTR else { return nil }
+        }
     }
 
     private mutating func perform(
-        _ function: SharedMemory.Call.Function?, _ directory: String, _ id: String, _ report: inout WorkerReport
+        _ function: WorkerConnection.Function, _ call: SharedMemory.Call, _ report: inout WorkerReport
     ) -> Bool {
         switch function {
         case .create:
-            let call = memory.call
             let bytes = unsafe UnsafeBufferPointer<UInt8>(start: memory.array(at: call.data), count: call.dataCount)
-            do throws(PluginRefusal) {
-                let loaded = try PluginLoader(directory: directory).load(id, config: unsafe Array(bytes))
-                report.facts = WorkerReport.Facts(
-                    version: loaded.version, sha256: loaded.sha256, reads: loaded.reads, narrows: loaded.narrows,
-                    orders: loaded.orders, scoresDevices: loaded.scoresDevices, weights: loaded.weights,
-                    labelKeys: loaded.labelKeys)
-                strategy = loaded
-                return true
-            } catch {
+            do throws(PluginRefusal) { strategy = try sandbox.load(config: unsafe Array(bytes)) } catch {
                 report.refusal = error.reason
-                return false
             }
-        case .score, .narrow, .order, .scoreDevices: return decide(function, memory.readCall())
-        case nil: return false
+            report.facts = strategy.map {
+                WorkerReport.Facts(
+                    version: $0.version, sha256: $0.sha256, reads: $0.reads, narrows: $0.narrows, orders: $0.orders,
+                    scoresDevices: $0.scoresDevices, rescores: $0.rescores, explains: $0.explains, weights: $0.weights,
+                    labelKeys: $0.labelKeys)
+            }
+            return strategy != nil
+        case .destroy:
+            strategy = nil
+            return true
+        case .score, .narrow, .order, .scoreDevices, .explain: return decide(function, call, &report)
         }
     }
 
-    private func decide(_ function: SharedMemory.Call.Function?, _ call: SharedMemory.Call) -> Bool {
+    private func decide(
+        _ function: WorkerConnection.Function, _ call: SharedMemory.Call, _ report: inout WorkerReport
+    ) -> Bool {
         guard let strategy, let nodes = unsafe call.nodes, let pods = unsafe call.pods, let pod = unsafe pods.pointee
         else { return false }
+        let dirty = unsafe call.dirty.map { unsafe Array(UnsafeBufferPointer(start: $0, count: call.dirtyCount)) }
         let input = unsafe StrategyInput(
-            nodes: nodes, pod: pod, nodeCount: Int(nodes.pointee.node_count), scores: memory.array(at: call.data))
+            nodes: nodes, pod: pod, nodeCount: Int(nodes.pointee.node_count), scores: memory.array(at: call.data),
+            dirty: dirty)
+        // The interface promises zeros after the last node.
+        let padding = unsafe Int(nodes.pointee.node_stride) - input.nodeCount
         switch function {
-        case .score: return strategy.score(input)
-        case .narrow: return unsafe strategy.narrow(input, memory.array(at: call.data))
+        case .score:
+            unsafe (input.scores + input.nodeCount).update(repeating: 0, count: padding)
+            return strategy.score(input)
+        case .narrow:
+            let feasible: UnsafeMutablePointer<UInt8> = unsafe memory.array(at: call.data)
+            unsafe (feasible + input.nodeCount).update(repeating: 0, count: padding)
+            return unsafe strategy.narrow(input, feasible)
         case .order:
             let waiting = unsafe WaitingPods(nodes: nodes, pods: pods, count: call.podCount)
             return unsafe strategy.order(waiting, into: memory.array(at: call.data))
         case .scoreDevices:
             return unsafe strategy.scoreDevices(on: call.node, count: call.dataCount, input, into: input.scores)
-        case .create, nil: return false
+        case .explain:
+            report.parts = strategy.explain(call.node, input) ?? []
+            return !report.parts.isEmpty
+        case .create, .destroy: return false
         }
     }
 }
