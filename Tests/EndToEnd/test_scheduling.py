@@ -155,30 +155,10 @@ def test_strategies_are_exchanged_and_replaced_when_they_fail(plane_with_strateg
     assert status(kubectl)["active"]["id"] == "bin-packing"
     assert plane.process.poll() is None
 
-    # One that hangs is left behind; pods are placed all the same.
-    use(kubectl, "misbehaving", {"do": "hang-later"})
-    place("patient", cpu="123m")
-    assert refusal(kubectl).startswith("strategy misbehaving does not answer, so the built-in strategy has taken over")
-
-    # One that crashes later ends the server twice, and is not used a third time.
+    # One that crashes later is replaced; pods are placed all the same.
     use(kubectl, "misbehaving", {"do": "crash-later"})
-    kubectl.run("apply", "-f", "-", stdin=deployment("steady", 1, {"cpu": "123m"}))
-    assert plane.process.wait(60) != 0
-    plane.launch()
-    assert plane.process.wait(60) != 0
-    plane.start()
-    blamed = "in the scheduling strategy misbehaving, working on Pod default/steady-"
-    assert f"crash {blamed}" in (plane.folder / "stderr.txt").read_text()
-    assert (plane.data / "crashes").read_text().count("\tmisbehaving\n") == 2
-    eventually(lambda: all(found := nodes_of(kubectl, "default", "steady")) and found)
-    said = "strategy misbehaving was in use when the server ended unexpectedly twice within ten minutes"
+    place("steady", cpu="123m")
+    said = "strategy misbehaving crashes with signal 6 for pod default/steady-"
     assert refusal(kubectl).startswith(said)
     eventually(lambda: said in kubectl("get", "events", "--field-selector", "reason=StrategyNotUsed"))
-
-    # It stays out of use until somebody chooses again.
-    assert plane.stop() == 0
-    plane.start()
-    kubectl("scale", "deployment", "steady", "--replicas", "2")
-    eventually(lambda: len(found := nodes_of(kubectl, "default", "steady")) == 2 and all(found))
-    assert refusal(kubectl).startswith(said)
     use(kubectl, "spread")

@@ -1,6 +1,5 @@
 """Writing a strategy with nothing but the binary: `martlet scheduler new` and `martlet scheduler test`."""
 import json
-import os
 import subprocess
 from pathlib import Path
 
@@ -9,9 +8,7 @@ from plane import BIN, ROOT
 
 def scheduler(directory: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
     command = [str(BIN / "martlet"), "scheduler", *arguments]
-    # On a busy machine, Swift's backtrace of a crash takes so long that the strategy seems to hang.
-    environment = os.environ | {"SWIFT_BACKTRACE": "enable=no"}
-    return subprocess.run(command, cwd=directory, env=environment, capture_output=True, text=True, check=False)
+    return subprocess.run(command, cwd=directory, capture_output=True, text=True, check=False)
 
 
 def build_and_test(directory: Path, name: str, *arguments: str) -> subprocess.CompletedProcess[str]:

@@ -1,6 +1,6 @@
-import ControlPlane
 import Foundation
 @testable import martlet
+import Scheduler
 import SchedulerEngine
 @testable import StrategyHost
 import Testing
@@ -59,6 +59,35 @@ struct StrategyWorkerTests {
         #expect(host.shadow?.decisions == 300)
         #expect(host.shadow?.differences == 0)
         #expect(host.shadowFailure == nil)
+    }
+
+    @Test(
+        "decides and explains as in this process while nodes and pods come and go",
+        arguments: ["bin-packing", "affinity", "released-1-0", "released-1-1", "released-1-2"])
+    func sameWithChanges(id: String) throws {
+        defer { removeDirectory() }
+        func play(_ strategy: any PluginStrategy) -> (steps: [SchedulingStep], parts: [[ScorePart]]?) {
+            let host = PluginHost(clock: { .zero }, wallSeconds: { 0 })
+            host.activate(strategy)
+            var engine = cluster(host)
+            var steps: [SchedulingStep] = []
+            for number in 0..<300 {
+                if number % 5 == 0 { engine.upsert(TrialScenario.node(100 + number)) }
+                if number % 17 == 0 { engine.remove(node: TrialScenario.node(number / 3).name) }
+                if number % 7 == 6 { engine.remove(pod: TrialScenario.pod(number / 2).name) }
+                engine.upsert(TrialScenario.pod(number), now: .zero)
+                steps.append(engine.next(now: .zero))
+            }
+            engine.upsert(TrialScenario.pod(300), now: .zero)
+            let explanation = engine.explain(TrialScenario.pod(300).name)
+            #expect(host.failure == nil)
+            return (steps, explanation?.nodes.map(\.scores))
+        }
+        let (worker, loader) = try start(id)
+        let expected = play(try loader.load(id))
+        let contained = play(worker)
+        #expect(contained.steps == expected.steps)
+        #expect(contained.parts == expected.parts)
     }
 
     @Test("gets labels, devices and the mix, and orders pods, as in this process")
