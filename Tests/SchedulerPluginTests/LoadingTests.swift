@@ -10,7 +10,7 @@ import Testing
         let directory = try PluginDirectory(id)
         let strategy = try directory.load(id)
         #expect(strategy.id == id)
-        #expect(strategy.version == (id == "spread" ? "1.0.0" : "1.1.0"))
+        #expect(strategy.version == ["spread": "1.0.0", "bin-packing": "1.2.0", "affinity": "1.1.0"][id])
         #expect(strategy.sha256.count == 64)
         #expect(PluginLoader(directory: directory.path).available() == [id])
     }

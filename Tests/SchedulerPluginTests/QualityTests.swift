@@ -33,6 +33,16 @@ import Testing
         #expect(Set(bindings.map(\.last)).count == 2)
     }
 
+    /// 96 and 64 cores would leave 32, which no pod of this cluster can use.
+    @Test func aLargeClusterAvoidsRemaindersThatNoPodFits() throws {
+        var lines: [String] = (0..<402).map { "node n\($0) cpu=192 memory=1024Gi gpu=2" }
+        lines += (0..<600).map { "pod default/third\($0) cpu=64 memory=320Gi node=n\($0 / 3)" }
+        lines += (400...800).map { "pod default/half\($0) cpu=96 memory=480Gi node=n\($0 / 2)" }
+        lines += ["pod default/third cpu=64 memory=320Gi", "pod default/half cpu=96 memory=480Gi", "run"]
+        let answers = try Script.play(lines, host: host(try PluginDirectory("bin-packing").load("bin-packing")))
+        #expect(answers.filter { $0.hasPrefix("bind") } == ["bind default/third n401", "bind default/half n400"])
+    }
+
     /// The node of each pod of ten shops with 11 services of three replicas, by shop and service.
     private func shops(_ id: String, nodes: Int, cores: Int, config: String? = nil, _ words: (Int) -> String) throws
         -> [[[Substring]]]

@@ -22,11 +22,15 @@ struct Scarcity {
     }
 
     private var rows: [Row] = []
+    /// For the scarcer one of cpu and memory, with the worth of one unit of it.
+    private var common: (sizes: CommonSizes, worth: Double)?
 
     /// The weight of a plentiful resource, relative to the scarcest. Idle GPUs and memory are not worthless.
     private static var weightMin: Double { 0.25 }
     /// Many pods need less cpu and memory than the average, so this part of it keeps a GPU usable.
     private static var neededPart: Double { 0.75 }
+    /// Using another node to avoid a remainder pays off only if many pods follow.
+    private static var manyPods: Double { 1000 }
 
     init() {}
 
@@ -56,6 +60,16 @@ struct Scarcity {
         }
         let sum = rows.reduce(0) { $0 + $1.weight }
         for index in rows.indices { rows[index].weight /= sum }
+        if canStrand { learnCommonSizes(mix, pods: pods) }
+    }
+
+    private mutating func learnCommonSizes(_ mix: StrategyInput.Mix, pods: Double) {
+        let scarcer = mix.utilization(1) > mix.utilization(0) ? 1 : 0
+        guard let row = rows.first(where: { $0.index == scarcer }), let sizes = CommonSizes(row: scarcer, mix) else {
+            return
+        }
+        common = (sizes, min(pods / Self.manyPods, 1) * row.scarcity / row.largest)
+        for index in rows.indices where !rows[index].isExtended { rows[index].needs = [] }
     }
 
     /// A resource that is a little less in demand than another does not run out. The more pods there are, the more
@@ -142,6 +156,7 @@ struct Scarcity {
                 + rows[index].scarcity * fragmented(rows[index], node, input)
             effect.stranded += units / largest
         }
+        if let common { effect.stranded += common.worth * common.sizes.stranded(on: node, input) }
         return effect
     }
 
