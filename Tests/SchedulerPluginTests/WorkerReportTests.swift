@@ -7,7 +7,8 @@ import Testing
         var report = WorkerReport()
         var weights = ScoreWeights()
         (weights.leastAllocated, weights.taintToleration, weights.imageLocality) = (7, 9, 0)
-        report.facts = WorkerReport.Facts(version: "1.0 beta", sha256: "ab12", reads: 9, narrows: true, weights: weights)
+        report.facts = WorkerReport.Facts(
+            version: "1.0 beta", sha256: "ab12", reads: 9, narrows: true, weights: weights)
         report.facts?.orders = true
         report.facts?.labelKeys = LabelKeys(ofNodes: ["example.com/price", "rack"], ofPods: ["team"])
         report.facts?.explains = true
@@ -20,7 +21,8 @@ import Testing
     }
 
     @Test func hasLimitsOnAllNumbersAndLengths() {
-        let invalid = "strategy ab 0 false\nweights 1 1 1 1 1 2000000000\ncount a\"b 1\npart 9 0 \(Int.max) x\npod-label ?\n"
+        let invalid =
+            "strategy ab 0 false\nweights 1 1 1 1 1 2000000000\ncount a\"b 1\npart 9 0 \(Int.max) x\npod-label ?\n"
         let report = WorkerReport(invalid + String(repeating: "node-label a\nlog 1 x\npart 1 1 1 x\n", count: 100))
         let keys = LabelKeys(ofNodes: Array(repeating: "a", count: 8))
         #expect(report.facts == WorkerReport.Facts(sha256: "ab", labelKeys: keys))

@@ -73,7 +73,9 @@ final class MemberDirectory: OtherMembers {
     /// A member that is down counts with the libraries that it published last.
     func libraries() -> [MemberLibraries] {
         let (id, members) = state.withLock { ($0.id, $0.comparison.members) }
-        return members.map { MemberLibraries(name: $0.name, digests: $0.id == id ? strategies.digests() : $0.facts?.strategies) }
+        return members.map {
+            MemberLibraries(name: $0.name, digests: $0.id == id ? strategies.digests() : $0.facts?.strategies)
+        }
     }
 
     var families: [MetricFamily] {

@@ -5,6 +5,7 @@
 #include <linux/capability.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -24,7 +25,10 @@ int sandbox_create_memory(int64_t bytes) {
     return -1;
 }
 
-void sandbox_close_inherited(void) { closefrom(STDERR_FILENO + 1); }
+void sandbox_prepare_streams(void) {
+    closefrom(STDERR_FILENO + 1);
+    setlinebuf(stdout);
+}
 
 static int lower(int resource, rlim_t value) {
     struct rlimit limit;

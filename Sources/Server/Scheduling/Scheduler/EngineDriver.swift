@@ -248,7 +248,8 @@ extension EngineDriver {
     private func changedPolicyStatus(_ output: inout Output, now: Duration) -> PolicyStatus? {
         guard let requested, !isPreparing else { return nil }
         var libraries = LibraryComparison()
-        libraries.add(requested.strategy, loaded: host.active.id == requested.strategy ? host.active.sha256 : nil, members)
+        libraries.add(
+            requested.strategy, loaded: host.active.id == requested.strategy ? host.active.sha256 : nil, members)
         libraries.add(requested.shadow, loaded: host.shadow?.sha256, members)
         let report = PolicyStatus(
             generation: generation, active: host.active, refusal: refusal ?? host.failure,

@@ -191,7 +191,8 @@ extension PluginHost {
         unsafe nodes.label_count = UInt64(strategy.labelKeys.ofNodes.count)
         let isSuccess = call(strategy, .active) {
             unsafe withUnsafePointer(to: &nodes) {
-                unsafe strategy.order(WaitingPods(nodes: $0, pods: pods.pods, count: pods.count, changes: pods.changes), into: &order)
+                unsafe strategy.order(
+                    WaitingPods(nodes: $0, pods: pods.pods, count: pods.count, changes: pods.changes), into: &order)
             }
         }
         let isValid = order.sorted().elementsEqual(0..<UInt32(pods.count))
@@ -288,7 +289,8 @@ extension PluginHost {
             unsafe withUnsafePointer(to: &pod) { pod in
                 unsafe body(
                     StrategyInput(
-                        nodes: nodes, pod: pod, nodeCount: input.nodeCount, scores: input.scores, dirty: input.dirty, changes: input.changes))
+                        nodes: nodes, pod: pod, nodeCount: input.nodeCount, scores: input.scores, dirty: input.dirty,
+                        changes: input.changes))
             }
         }
     }
@@ -313,7 +315,8 @@ extension PluginHost {
         }
         if let fault = strategy.fault { return fault }
         if !isSuccess { return "fails to answer" }
-        return strategy.chargedTime ?? duration > callDurationMax ? "takes longer than \(callDurationMax) to answer" : nil
+        return strategy.chargedTime ?? duration > callDurationMax
+            ? "takes longer than \(callDurationMax) to answer" : nil
     }
 
     /// Limits scores to the valid range. - Returns: whether those of feasible nodes were valid.

@@ -8,8 +8,8 @@
 /// Creates a file in memory whose size no process can change. Returns its descriptor.
 int sandbox_create_memory(int64_t bytes);
 
-/// Closes all descriptors except the standard streams.
-void sandbox_close_inherited(void);
+/// Closes all descriptors except the standard streams. Output is written line by line, since the process may be killed.
+void sandbox_prepare_streams(void);
 
 /// Limits private memory, turns off core dumps, and makes this process the first victim if the machine runs out of memory.
 int sandbox_limit_resources(uint64_t memory_bytes);

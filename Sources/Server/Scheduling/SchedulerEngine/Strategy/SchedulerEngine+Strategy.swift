@@ -151,7 +151,8 @@ extension SchedulerEngine {
             unsafe descriptions.append(description)
         }
         let pods = unsafe CPointers(descriptions)
-        let waiting = unsafe WaitingPods(nodes: nodes.base, pods: pods.base, count: pods.count, changes: clusterInputs.nodeChanges)
+        let waiting = unsafe WaitingPods(
+            nodes: nodes.base, pods: pods.base, count: pods.count, changes: clusterInputs.nodeChanges)
         queue.putBack(window, in: waiting.count > 1 ? strategy.order(waiting) : nil)
         // The C structs point to the memory of these.
         unsafe withExtendedLifetime((nodes, pods, requests, feasible, notes)) {}

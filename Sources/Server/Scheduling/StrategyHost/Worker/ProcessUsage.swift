@@ -28,7 +28,8 @@ extension ProcessUsage {
             let pages = Int(field(24))
         else { return nil }
         self.init(
-            isActive: field(3) == "R" || field(3) == "D", cpuTime: .seconds(user + system) / sysconf(Int32(_SC_CLK_TCK)),
+            isActive: field(3) == "R" || field(3) == "D",
+            cpuTime: .seconds(user + system) / sysconf(Int32(_SC_CLK_TCK)),
             threads: threads, residentBytes: pages * Int(getpagesize()))
     }
 }

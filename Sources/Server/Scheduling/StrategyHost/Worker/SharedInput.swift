@@ -195,7 +195,9 @@ internal import SchedulerEngine
 
     /// - Parameter move: Replaces the pointers within a private copy of each element.
     private func array<Element>(_ field: inout UnsafePointer<Element>?, _ count: Int, _ move: (inout Element) -> Void) {
-        guard let source = unsafe field, let offset = reserve(bytes: count * MemoryLayout<Element>.stride) else { return }
+        guard let source = unsafe field, let offset = reserve(bytes: count * MemoryLayout<Element>.stride) else {
+            return
+        }
         let target: UnsafeMutablePointer<Element> = unsafe memory.array(at: offset)
         for index in 0..<count {
             var element = unsafe source[index]

@@ -19,7 +19,7 @@ public struct StrategyWorker {
     ///
     /// - Returns: false if there is no server.
     public static func run(arguments: [String]) -> Bool {
-        sandbox_close_inherited()
+        sandbox_prepare_streams()
         guard arguments.count == command.count + 2, let memory = SharedMemory(descriptor: 1) else { return false }
         // What a strategy reads and prints must not be mixed with requests and responses.
         let socket = fcntl(0, F_DUPFD_CLOEXEC, 3)

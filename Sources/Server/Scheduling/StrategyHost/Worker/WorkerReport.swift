@@ -113,7 +113,7 @@ extension ScoreWeights {
     /// Returns nil unless there are as many numbers as the interface has weights, each from 0 to 100.
     fileprivate init?(numbers: [Int32]) {
         self.init()
-        guard numbers.count == self.numbers.count, numbers.allSatisfy((0...100).contains) else { return nil }
+        guard numbers.count == self.numbers.count, numbers.allSatisfy({ (0...100).contains($0) }) else { return nil }
         (leastAllocated, balancedAllocation, podTopologySpread) = (numbers[0], numbers[1], numbers[2])
         (interPodAffinity, nodeAffinity, taintToleration) = (numbers[3], numbers[4], numbers[5])
         imageLocality = 0

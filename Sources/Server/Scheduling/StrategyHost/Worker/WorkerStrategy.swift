@@ -62,7 +62,8 @@ internal import Threads
 
     func score(_ input: StrategyInput) -> Bool {
         let dirty: [UInt32]? = facts.rescores ? input.dirty : nil
-        guard unsafe compute(.score, about: input, dirty: dirty, into: input.scores, count: input.nodeCount) != nil else {
+        guard unsafe compute(.score, about: input, dirty: dirty, into: input.scores, count: input.nodeCount) != nil
+        else {
             return false
         }
         unsafe input.pod.pointee.notes.update(from: connection.memory.array(at: shared.notes), count: input.nodeCount)
@@ -125,7 +126,9 @@ internal import Threads
     }
 
     /// Reads a report, and passes its log lines and counters on.
-    private static func report(of response: WorkerConnection.Response?, in memory: SharedMemory, from id: String) -> WorkerReport {
+    private static func report(of response: WorkerConnection.Response?, in memory: SharedMemory, from id: String)
+        -> WorkerReport
+    {
         guard let response, response.textCount > 0 else { return WorkerReport() }
         let report = WorkerReport(memory.readText(count: Int(response.textCount)))
         for line in report.log { HostServices.shared.log(line.level, line.text, id) }
