@@ -39,6 +39,32 @@ struct RandomObjectTests {
         }
     }
 
+    @Test("has the members of its JSON, as a tree and as bytes")
+    func members() throws {
+        func freeForm(_ value: Value) -> Value {
+            switch value {
+            case .list(let items): .list(items.map(freeForm))
+            case .message(let message):
+                .map(
+                    ValueMap(
+                        message.jsonMemberNames.compactMap { name in
+                            message.jsonMember(name).map { (name, freeForm($0)) }
+                        }))
+            default: value
+            }
+        }
+        for (index, type) in Self.types.enumerated() {
+            var random = RandomObject(seed: UInt64(index))
+            let tree = random.object(type)
+            for object in [tree, try ObjectCodec.message(ObjectCodec.bytes(tree), as: type), Message(type)] {
+                let expected = try Value(json: Value.message(object).json)
+                try #require(freeForm(.message(object)) == expected, "\(type.name)")
+                let absent = Set(type.fields.map(\.name)).subtracting(object.jsonMemberNames)
+                try #require(absent.allSatisfy { object.jsonMember($0) == nil }, "\(type.name)")
+            }
+        }
+    }
+
     @Test("is the same after a way through YAML", arguments: UInt64(0)..<4)
     func yaml(seed: UInt64) throws {
         for (index, type) in Self.kinds.enumerated() {

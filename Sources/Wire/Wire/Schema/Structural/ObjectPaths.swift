@@ -106,20 +106,10 @@ extension JSONPath {
         case "metadata"?:
             guard names.count > 1, let metadata else { break }
             guard let value = metadata.type.field(names[1]).flatMap({ metadata[$0.number] }) else { return [] }
-            return try values(in: value.freeForm, after: 2)
+            return try values(in: value.fullyOpened, after: 2)
         default: break
         }
         return try values(in: .map(content))
-    }
-}
-
-extension Value {
-    /// The value as it is in JSON.
-    var freeForm: Value {
-        switch self {
-        case .null, .bool, .int, .double, .string: self
-        default: (try? Value(json: json)) ?? .null
-        }
     }
 }
 

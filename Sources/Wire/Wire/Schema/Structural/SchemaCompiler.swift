@@ -63,8 +63,10 @@ struct SchemaCompiler {
         let children =
             record.propertyRange.map { tables.properties[$0].node }
             + [record.items, record.additionalProperties]
-        let isDefaulted = children.contains { $0 != 0 && tables.nodes[Int($0)].flags.contains(.hasDefaultsWithin) }
-        if isDefaulted || record.flags.contains(.hasDefault) { record.flags.insert(.hasDefaultsWithin) }
+        for child in children where child != 0 {
+            record.flags.formUnion(tables.nodes[Int(child)].flags.intersection(.propagated))
+        }
+        record.setPropagatedFlags(rules: own.rules)
         tables.nodes[index] = record
         if record.flags.contains(.preservesUnknownFields) {
             for inner in index..<tables.nodes.count { tables.nodes[inner].flags.insert(.withinPreserved) }
@@ -171,6 +173,14 @@ extension StructuralSchema {
 }
 
 extension NodeRecord {
+    fileprivate mutating func setPropagatedFlags(rules: [SchemaRule]) {
+        if flags.contains(.hasDefault) { flags.insert(.hasDefaultsWithin) }
+        if flags.contains(.embeddedResource) { flags.insert(.hasResourcesWithin) }
+        if listType == .set || listType == .map { flags.insert(.hasUniqueListsWithin) }
+        if !rules.isEmpty { flags.insert(.hasRulesWithin) }
+        if rules.contains(where: { $0.rule.contains("oldSelf") }) { flags.insert(.hasTransitionRulesWithin) }
+    }
+
     fileprivate mutating func set(_ flag: Flags, _ value: Value) {
         if value == .bool(true) { flags.insert(flag) }
     }

@@ -118,9 +118,12 @@ private struct SchemaPruner {
 
     /// Returns false if the field must be removed: it is null, must not be, and has no default.
     private mutating func prune(_ key: String, _ value: inout Value, _ index: Int32?) -> Bool {
-        if value == .null {
+        switch value {
+        case .null:
             guard dropsNulls, let index else { return true }
             return !tables.nodes[Int(index)].flags.isDisjoint(with: [.nullable, .hasDefault])
+        case .map, .list: break
+        default: return true
         }
         enter(.key(key))
         defer { leave() }
@@ -149,7 +152,7 @@ private struct SchemaPruner {
             for case .unknownField(let field) in result.issues where reportsUnknown {
                 unknownMetadata.append(path("metadata") + "." + field)
             }
-            if !keepsMetadata { value = try Value(json: Value.message(result.message).json) }
+            if !keepsMetadata { value = .map(result.message.jsonMembers) }
         } catch { fail(key, value, "\(error)") }
         return true
     }

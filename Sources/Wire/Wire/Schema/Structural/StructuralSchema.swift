@@ -63,6 +63,15 @@ public struct SchemaNode: Sendable {
     /// `x-kubernetes-map-type: atomic`: server-side apply replaces the whole object.
     public var isAtomicMap: Bool { record.flags.contains(.atomicMap) }
 
+    /// Whether this node or one below it has CEL rules.
+    package var hasRulesWithin: Bool { record.flags.contains(.hasRulesWithin) }
+    /// Whether one of those rules mentions `oldSelf`.
+    package var hasTransitionRulesWithin: Bool { record.flags.contains(.hasTransitionRulesWithin) }
+    /// Whether this node or one below it is a list of type `set` or `map`.
+    package var hasUniqueListsWithin: Bool { record.flags.contains(.hasUniqueListsWithin) }
+    /// Whether this node or one below it is an embedded resource.
+    package var hasResourcesWithin: Bool { record.flags.contains(.hasResourcesWithin) }
+
     /// `x-kubernetes-list-map-keys`: the fields that identify an item of a list of type `.map`.
     public var listMapKeys: [String] {
         for case .listMapKeys(let keys) in keywords { return keys }
@@ -168,6 +177,14 @@ struct NodeRecord: Sendable {
         static let hasDefaultsWithin = Flags(rawValue: 64)
         static let forbidsAdditionalProperties = Flags(rawValue: 128)
         static let withinPreserved = Flags(rawValue: 256)
+        static let hasRulesWithin = Flags(rawValue: 512)
+        static let hasTransitionRulesWithin = Flags(rawValue: 1024)
+        static let hasUniqueListsWithin = Flags(rawValue: 2048)
+        static let hasResourcesWithin = Flags(rawValue: 4096)
+        /// The flags that a node gets from the nodes below it.
+        static let propagated: Flags = [
+            .hasDefaultsWithin, .hasRulesWithin, .hasTransitionRulesWithin, .hasUniqueListsWithin, .hasResourcesWithin,
+        ]
     }
 
     var kind = SchemaNode.Kind.any
