@@ -116,7 +116,7 @@ public struct Program: Sendable {
         let result: Result<CELValue, EvaluationError>
         do {
             result = try Budget.nested(steps: stepsMax) {
-                Result { () throws(EvaluationError) in try evaluator.value(of: expression) }
+                Result { () throws(EvaluationError) in try evaluator.run(expression) }
             }
         } catch {
             guard error == .steps else { throw EvaluationError(error) }

@@ -2,13 +2,19 @@ internal import Wire
 
 /// Evaluates an expression once, and measures its cost.
 struct Evaluator {
-    private var variables: [(name: String, value: CELValue)]
+    /// Spending from the ``Budget`` takes longer than a step, so steps are collected.
+    private static let unpaidStepsMax: Int = 32
+
+    private let globals: [String: CELValue]
+    /// The variables of comprehensions, innermost last.
+    private var variables: [(name: String, value: CELValue)] = []
+    private var unpaidSteps: Int = 0
     private let costMax: Int
     /// In units of about 50 ns, as in cel-go.
     private(set) var cost = 0
 
     init(_ variables: [String: CELValue], costMax: Int) {
-        self.variables = variables.map { ($0.key, $0.value) }
+        globals = variables
         self.costMax = costMax
     }
 
@@ -17,10 +23,25 @@ struct Evaluator {
         if cost > costMax { throw .overBudget }
     }
 
-    mutating func value(of expression: Expression) throws(EvaluationError) -> CELValue {
+    private mutating func charge(steps: Int) throws(EvaluationError) {
+        unpaidSteps += steps
+        guard unpaidSteps >= Self.unpaidStepsMax else { return }
+        try EvaluationError.charge(steps: exchange(&unpaidSteps, with: 0))
+    }
+
+    /// The caller checks the ``Budget`` before it uses the result.
+    mutating func run(_ expression: Expression) throws(EvaluationError) -> CELValue {
+        defer { _ = Budget.spend(steps: unpaidSteps) }
+        return try value(of: expression)
+    }
+
+    private mutating func value(of expression: Expression) throws(EvaluationError) -> CELValue {
         let value = try evaluate(expression)
-        if value.depth > InputLimits.depthMax { Budget.exceed(.depth) }
-        try EvaluationError.charge(steps: 1 + value.textBytes / 64)
+        guard value.depth <= InputLimits.depthMax else {
+            Budget.exceed(.depth)
+            throw EvaluationError(.depth)
+        }
+        try charge(steps: 1 + value.textBytes / 64)
         return value
     }
 
@@ -29,12 +50,13 @@ struct Evaluator {
         case .literal(let value): return value
         case .identifier(let name):
             try spend(1)
-            guard let value = variables.last(where: { $0.name == name })?.value else {
+            guard let value = variables.last(where: { $0.name == name })?.value ?? globals[name] else {
                 throw EvaluationError("no such attribute(s): \(name)")
             }
             return value
         case .select(let operand, let field, let isTest, let isOptional):
-            return try select(operand, field, isTest: isTest, isOptional: isOptional)
+            return try select(
+                operand, field, unescaped: expression.unescapedField, isTest: isTest, isOptional: isOptional)
         case .call(let name, let target, let arguments): return try call(name, target, arguments, expression)
         case .list(let elements, let optional): return try list(elements, optional)
         case .map(let entries): return try map(entries)
@@ -45,7 +67,9 @@ struct Evaluator {
 
     // MARK: Fields
 
-    private mutating func select(_ operand: Expression, _ field: String, isTest: Bool, isOptional: Bool)
+    private mutating func select(
+        _ operand: Expression, _ field: String, unescaped: String?, isTest: Bool, isOptional: Bool
+    )
         throws(EvaluationError) -> CELValue
     {
         var value = try value(of: operand)
@@ -57,7 +81,7 @@ struct Evaluator {
         }
         let found: CELValue?
         switch value {
-        case .map(let map): found = try map.field(field)
+        case .map(let map): found = try map.field(field, unescaped: unescaped)
         case .object(let object): found = object.fields[field]
         case .list: throw EvaluationError("unsupported index type 'string' in list")
         default: found = nil  // as null, all other values have no fields
@@ -113,10 +137,11 @@ struct Evaluator {
         }
         guard let function = expression.function else { throw .noSuchOverload }
         var values: [CELValue] = []
+        values.reserveCapacity(arguments.count + 1)
         if let target { values.append(try value(of: target)) }
         for argument in arguments { values.append(try value(of: argument)) }
         // Costs that grow with the size of the result are charged before the call.
-        try EvaluationError.charge(steps: CallCost.steps(name, values))
+        try charge(steps: CallCost.steps(name, values))
         try spend(CallCost.before(name, values))
         var result = try function.evaluate(values)
         // The sum of an empty list has the type of its items.

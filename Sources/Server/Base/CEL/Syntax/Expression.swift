@@ -35,6 +35,8 @@ final class Expression: @unchecked Sendable {
     let offset: Int
     /// Depth of the tree below this expression.
     let depth: Int
+    /// The field of a selection, without escapes.
+    let unescapedField: String?
     private(set) var kind: Kind
     private(set) var type = CELType.dyn
     /// The function that a call executes.
@@ -45,6 +47,7 @@ final class Expression: @unchecked Sendable {
     init(_ kind: Kind, at offset: Int) {
         self.kind = kind
         self.offset = offset
+        unescapedField = if case .select(_, let field, _, _) = kind { FieldName.unescaped(field) } else { nil }
         depth = 1 + (Self.children(of: kind).map(\.depth).max() ?? 0)
     }
 

@@ -126,7 +126,7 @@ public enum FieldName {
     }
 
     static func unescaped(_ name: String) -> String {
-        guard name.contains("__") else { return name }
+        guard name.utf8.contains(UInt8(ascii: "_")) else { return name }
         if name.hasPrefix("__"), name.hasSuffix("__"), name.count > 4 {
             let inside = String(name.dropFirst(2).dropLast(2))
             if reserved.contains(inside) { return inside }

@@ -100,11 +100,14 @@ public struct CELMap: Sendable {
     }
 
     /// Returns the value of a field by its name in expressions.
-    func field(_ name: String) throws(EvaluationError) -> CELValue? {
+    ///
+    /// - Parameter unescaped: The name without escapes, if the caller has it.
+    func field(_ name: String, unescaped: String? = nil) throws(EvaluationError) -> CELValue? {
         if case .lazy(let fields) = storage { return try fields.value(name) }
         guard case .data(let map, let node, let hasFields) = storage else { return try value(.string(name)) }
-        let plain = hasFields ? FieldName.unescaped(name) : name
-        guard let value = map[plain], !hasFields || value != .null else { return nil }
+        let plain = hasFields ? unescaped ?? FieldName.unescaped(name) : name
+        guard let value = map[plain] else { return nil }
+        if hasFields, case .null = value { return nil }
         return try CELValue(value, node?.field(plain))
     }
 

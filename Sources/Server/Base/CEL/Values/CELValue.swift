@@ -1,7 +1,7 @@
 public import Wire
 
 /// A value during the evaluation of an expression.
-public indirect enum CELValue: Sendable {
+public enum CELValue: Sendable {
     case null
     case bool(Bool)
     case int(Int64)
@@ -11,22 +11,22 @@ public indirect enum CELValue: Sendable {
     case bytes([UInt8])
     /// In nanoseconds.
     case duration(Int64)
-    case timestamp(ZonedTime)
-    case list(CELList)
-    case map(CELMap)
-    case optional(CELValue?)
+    indirect case timestamp(ZonedTime)
+    indirect case list(CELList)
+    indirect case map(CELMap)
+    indirect case optional(CELValue?)
     case type(CELType)
-    case quantity(Quantity)
-    case url(WebURL)
-    case ip(IPAddress)
-    case cidr(AddressRange)
-    case semver(SemanticVersion)
-    case format(NamedFormat)
+    indirect case quantity(Quantity)
+    indirect case url(WebURL)
+    indirect case ip(IPAddress)
+    indirect case cidr(AddressRange)
+    indirect case semver(SemanticVersion)
+    indirect case format(NamedFormat)
     /// An object that the expression has created.
-    case object(CELObject)
+    indirect case object(CELObject)
     /// A question about the rights of a user, or a part of one.
-    case authorization(AuthorizationQuestion)
-    case decision(AuthorizationDecision)
+    indirect case authorization(AuthorizationQuestion)
+    indirect case decision(AuthorizationDecision)
 
     /// The result of `type(x)`.
     var type: CELType {
@@ -59,7 +59,7 @@ public indirect enum CELValue: Sendable {
     /// The size that determines the cost of operations.
     var size: Int {
         switch self {
-        case .string(let text): text.unicodeScalars.count
+        case .string(let text): text.utf8.count { !UTF8.isContinuation($0) }
         case .bytes(let bytes): bytes.count
         case .list(let list): list.count
         case .map(let map): map.count

@@ -14,19 +14,19 @@ extension AdmissionRequest {
         if verb != .delete { new = try await converted(object, to: type) }
         if let old { before = try await converted(old, to: type) }
         let kind = (new ?? before)?.type ?? operation.bodyType
-        let values: [String: CELValue] = [
-            "object": try Self.value(new), "oldObject": try Self.value(before), "namespaceObject": .null,
-            "request": try Self.value(description(of: kind, as: type).tree),
-        ]
-        return values.merging(authorizerValues) { $1 }
+        var values: [String: CELValue] = Dictionary(minimumCapacity: 8)
+        values["object"] = Self.value(new)
+        values["oldObject"] = Self.value(before)
+        values["namespaceObject"] = .null
+        values["request"] = CELValue(reading: { description(of: kind, as: type).tree })
+        addAuthorizers(to: &values)
+        return values
     }
 
-    /// Converts an object to a CEL value; null for nil.
-    static func value(_ tree: Message?) throws(APIError) -> CELValue {
+    /// Returns an object as a CEL value; null for nil.
+    static func value(_ tree: Message?) -> CELValue {
         guard let tree else { return .null }
-        do { return try CELValue(Value(json: ObjectCodec.encode(tree, .json))) } catch {
-            throw .internalError("\(error)")
-        }
+        return CELValue(reading: { tree })
     }
 
     /// Whether to call a webhook: none of its matchConditions is false.
@@ -36,7 +36,8 @@ extension AdmissionRequest {
         let webhook = match.webhook
         guard try webhook.selector.selects(self) else { return false }
         if webhook.conditions.isEmpty { return true }
-        switch webhook.conditions.verdict(ExpressionInput(try await variables(as: match.type))) {
+        let values: [String: CELValue] = try await variables(as: match.type)
+        switch webhook.conditions.verdict(ExpressionInput(values)) {
         case .matches: return true
         case .doesNotMatch: return false
         case .failed(let why):

@@ -6,8 +6,8 @@ import Kubernetes
 import Wire
 
 extension AdmissionRequest {
-    /// The values of `authorizer` and `authorizer.requestResource`, which ask about the rights of users.
-    var authorizerValues: [String: CELValue] {
+    /// Sets `authorizer` and `authorizer.requestResource`, which ask about the rights of users.
+    func addAuthorizers(to values: inout [String: CELValue]) {
         let (registry, caller) = (registry, operation.caller)
         let decide: AuthorizationQuestion.Decide = { subject in
             let asked = Attributes(subject, by: caller)
@@ -20,10 +20,8 @@ extension AdmissionRequest {
         own.subresource = shownSubresource
         own.namespace = isOfNamespace ? object.metadata.name : namespace
         own.name = operation.name ?? object.metadata.name
-        return [
-            "authorizer": .authorization(AuthorizationQuestion(decide)),
-            "authorizer.requestResource": .authorization(AuthorizationQuestion(resource: own, decide)),
-        ]
+        values["authorizer"] = .authorization(AuthorizationQuestion(decide))
+        values["authorizer.requestResource"] = .authorization(AuthorizationQuestion(resource: own, decide))
     }
 }
 

@@ -17,7 +17,9 @@ struct MatchConditions: Sendable {
 
     var isEmpty: Bool { expressions.isEmpty }
 
-    func verdict(_ input: ExpressionInput) -> Verdict {
+    func verdict(_ makeInput: @autoclosure () -> ExpressionInput) -> Verdict {
+        if isEmpty { return .matches }
+        let input: ExpressionInput = makeInput()
         var budget = AdmissionExpression.conditionsBudget
         var failures: [AdmissionExpression.Failure] = []
         for expression in expressions {

@@ -29,7 +29,7 @@ struct PolicyValues {
                 known[invocation.type] = values
             }
             if invocation.policy.parameterKind != nil {
-                values["params"] = try AdmissionRequest.value(invocation.parameter)
+                values["params"] = AdmissionRequest.value(invocation.parameter)
             }
             return PolicyValues(all: values)
         }
@@ -40,9 +40,12 @@ extension AdmissionRequest {
     /// The namespace of the object; null for cluster-scoped ones.
     fileprivate func namespaceValue() throws(APIError) -> CELValue {
         guard !isOfNamespace, !namespace.isEmpty else { return .null }
-        var found: CoreV1.Namespace = try registry.existing(nil, namespace)
-        found.metadata.managedFields = []
-        found.metadata.ownerReferences = []
-        return try Self.value(found.tree)
+        let found: CoreV1.Namespace = try registry.existing(nil, namespace)
+        return CELValue(reading: {
+            var shown: CoreV1.Namespace = found
+            shown.metadata.managedFields = []
+            shown.metadata.ownerReferences = []
+            return shown.tree
+        })
     }
 }
