@@ -6,6 +6,7 @@ internal import Wire
 struct CompiledRule: Sendable {
     let source: SchemaRule
     let program: Result<Program, CompilationError>
+    let usesOldSelf: Bool
     /// Computes the message; nil if the rule has no valid messageExpression.
     let messageProgram: Program?
     let messageError: CompilationError?
@@ -15,6 +16,8 @@ struct CompiledRule: Sendable {
     init(_ source: SchemaRule, _ environment: Environment, _ node: SchemaNode) {
         self.source = source
         do { program = .success(try Program(source.rule, in: environment)) } catch { program = .failure(error) }
+        usesOldSelf =
+            if case .success(let program) = program { program.usedVariables.contains("oldSelf") } else { false }
         (messageProgram, messageError) = Self.compile(source.messageExpression, environment)
         fieldPath = source.fieldPath.isEmpty ? nil : String(source.fieldPath.drop { $0 == "." })
     }
@@ -22,10 +25,6 @@ struct CompiledRule: Sendable {
     private static func compile(_ text: String, _ environment: Environment) -> (Program?, CompilationError?) {
         if text.isEmpty { return (nil, nil) }
         do { return (try Program(text, in: environment), nil) } catch { return (nil, error) }
-    }
-
-    var usesOldSelf: Bool {
-        if case .success(let program) = program { program.usedVariables.contains("oldSelf") } else { false }
     }
 
     /// The rule's text in errors.
@@ -42,17 +41,6 @@ final class CompiledRules: Sendable {
     }
 
     private let known = Mutex<[Key: [CompiledRule]]>([:])
-    private let places = Mutex<[SchemaNode: Bool]>([:])
-
-    /// Whether the schema has rules for a value or its descendants. Others need not be visited.
-    func stand(in node: SchemaNode) -> Bool {
-        if let known = places.withLock({ $0[node] }) { return known }
-        let isSo =
-            !node.rules.isEmpty || node.items.map(stand) ?? false
-            || node.additionalProperties.map(stand) ?? false || node.properties.contains { stand(in: $0.node) }
-        places.withLock { $0[node] = isSo }
-        return isSo
-    }
 
     func rules(of node: SchemaNode, isResource: Bool) -> [CompiledRule] {
         let sources = node.rules

@@ -11,22 +11,35 @@ struct CustomExpressions {
 
     private let rules: CompiledRules
     private var errors: [FieldError] = []
-    private var costLeft: Int
+    private var costLeft: Int = CustomExpressions.costMax
+    /// Nil if all rules run.
+    private let outcomes: RuleOutcomes?
+    /// At least the cost of the skipped rules.
+    private var skippedCost: Int = 0
+    /// Whether the old value of the current top-level field has passed its rules.
+    private var hasOldPassed: Bool = false
 
     /// - Parameters:
     ///   - old: The value before an update. Rules with `oldSelf` are evaluated only if there is one.
     ///   - base: The field that contains the value, if the value is not an object itself.
+    ///   - skipsUnchanged: Whether to skip rules whose result is known from an earlier write. The errors are the same.
     static func check(
-        _ value: Value, old: Value?, _ node: SchemaNode, isResource: Bool = true, base: String = ""
+        _ value: Value, old: Value?, _ node: SchemaNode, isResource: Bool = true, base: String = "",
+        skipsUnchanged: Bool = false
     ) -> [FieldError] {
-        let rules = node.schema.derived { _ in SchemaDerivatives() }.rules
-        var check = CustomExpressions(rules: rules, costLeft: costMax)
+        let derived = node.schema.derived { _ in SchemaDerivatives() }
+        var check = CustomExpressions(rules: derived.rules, outcomes: skipsUnchanged ? derived.outcomes : nil)
         let unchanged = old.map { $0 == value } ?? false
         check.check(value, old: old, node, Place(path: base, isResource: isResource, isUnchanged: unchanged))
-        return check.errors
+        guard check.skippedCost > 0, check.skippedCost > check.costLeft else { return check.errors }
+        // Only running all rules shows whether one exceeds the limit, and which.
+        return Self.check(value, old: old, node, isResource: isResource, base: base)
     }
 
-    private init(rules: CompiledRules, costLeft: Int) { (self.rules, self.costLeft) = (rules, costLeft) }
+    private init(rules: CompiledRules, outcomes: RuleOutcomes?) {
+        self.rules = rules
+        self.outcomes = outcomes
+    }
 
     /// The position of a value in the object.
     private struct Place {
@@ -36,39 +49,69 @@ struct CustomExpressions {
         let isUnchanged: Bool
 
         func field(_ name: String) -> String { path.isEmpty ? name : "\(path).\(name)" }
+
+        func inside(_ path: String, _ value: Value, old: Value?, _ node: SchemaNode) -> Place {
+            Place(path: path, isResource: node.isEmbeddedResource, isUnchanged: isUnchanged || old == value)
+        }
     }
 
     private mutating func check(_ value: Value, old: Value?, _ node: SchemaNode, _ place: Place) {
         if !Budget.spend(steps: 3 + place.path.utf8.count / 256) { costLeft = -1 }
-        guard costLeft >= 0, value != .null, rules.stand(in: node) else { return }
+        let isKnown: Bool = hasOldPassed && place.isUnchanged
+        guard costLeft >= 0, !value.isNull, needsVisit(node, in: place) else { return }
         for rule in rules.rules(of: node, isResource: place.isResource) where costLeft >= 0 && Budget.spend(steps: 2) {
-            check(rule, value, old: old, node, place)
+            if !isKnown || rule.usesOldSelf { check(rule, value, old: old, node, place) }
         }
         switch value {
         case .map(let map):
             var former: ValueMap?
             if case .map(let map)? = old { former = map }
             for entry in map.entries where costLeft >= 0 {
-                let isNamed = node.property(entry.key) != nil
-                guard let inner = node.field(entry.key) else { continue }
-                let path = isNamed ? place.field(entry.key) : "\(place.path)[\(entry.key)]"
-                descend(entry.value, old: former?[entry.key], inner, path, place)
+                let named: SchemaNode? = node.property(entry.key)
+                guard let inner = named ?? node.additionalProperties, needsVisit(inner, in: place) else { continue }
+                let old: Value? = former?[entry.key]
+                let path = named != nil ? place.field(entry.key) : "\(place.path)[\(entry.key)]"
+                let inside: Place = place.inside(path, entry.value, old: old, inner)
+                if let outcomes, node == node.schema.root {
+                    check(topLevel: entry, old: old, inner, inside, outcomes)
+                } else {
+                    check(entry.value, old: old, inner, inside)
+                }
             }
         case .list(let list):
-            guard let items = node.items else { return }
+            guard let items = node.items, needsVisit(items, in: place) else { return }
             let former = FormerItems(old, node)
             for (index, item) in list.enumerated() where costLeft >= 0 {
-                descend(item, old: former?.item(like: item), items, "\(place.path)[\(index)]", place)
+                let old: Value? = former?.item(like: item)
+                check(item, old: old, items, place.inside("\(place.path)[\(index)]", item, old: old, items))
             }
         default: break
         }
     }
 
-    private mutating func descend(_ value: Value, old: Value?, _ node: SchemaNode, _ path: String, _ around: Place) {
-        let isUnchanged = around.isUnchanged || old.map { $0 == value } ?? false
-        check(
-            value, old: old, node,
-            Place(path: path, isResource: node.isEmbeddedResource, isUnchanged: isUnchanged))
+    private func needsVisit(_ node: SchemaNode, in place: Place) -> Bool {
+        hasOldPassed && place.isUnchanged ? node.hasTransitionRulesWithin : node.hasRulesWithin
+    }
+
+    /// Checks a top-level field with what is known of its old value, and records the outcome for the next write.
+    private mutating func check(
+        topLevel field: ValueMap.Entry, old: Value?, _ node: SchemaNode, _ place: Place, _ outcomes: RuleOutcomes
+    ) {
+        let known: RuleOutcomes.Outcome? = old.flatMap { outcomes.outcome(of: outcomes.key(field.key, $0)) }
+        let knownCost: Int = Int(known?.cost ?? 0)
+        skippedCost += knownCost
+        if place.isUnchanged, known?.coversTransitions == true { return }
+        let errorCount: Int = errors.count
+        let costLeftBefore: Int = costLeft
+        hasOldPassed = known != nil
+        check(field.value, old: old, node, place)
+        hasOldPassed = false
+        // The bound grows with each change. Without a record, the next write finds the exact cost.
+        let cost: Int = knownCost + costLeftBefore - costLeft
+        guard errors.count == errorCount, costLeft >= 0, cost <= Self.costMax / 8, Budget.spend() else { return }
+        outcomes.record(
+            RuleOutcomes.Outcome(cost: Int32(cost), coversTransitions: place.isUnchanged),
+            of: outcomes.key(field.key, field.value))
     }
 
     // MARK: One rule

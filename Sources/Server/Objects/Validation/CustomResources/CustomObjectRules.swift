@@ -38,6 +38,18 @@ extension ErrorCollector {
         CustomObjectRules.check(
             CustomObject(new), old: old.map(CustomObject.init), schema, subresource: subresource, &self)
     }
+
+    /// Adds the errors of a check that skips unchanged values. Debug builds trap if the whole check has other errors.
+    fileprivate mutating func addSkippingUnchanged(since old: CustomObject?, _ check: (_ skips: Bool) -> [FieldError]) {
+        let found: [FieldError] = check(true)
+        #if DEBUG
+            if old != nil, Budget.spend(), let all = Budget.separate({ check(false) }) {
+                precondition(
+                    all.map(\.description) == found.map(\.description), "skipping gives \(found) in place of \(all)")
+            }
+        #endif
+        for error in found { add(error) }
+    }
 }
 
 /// Preparation and validation of custom objects, except for their metadata.
@@ -81,17 +93,22 @@ enum CustomObjectRules {
         let isStatus = subresource == "status"
         let count = errors.all.count
         let (value, oldValue) = (new.value, old?.value)
-        if isStatus {
-            checkStatus(new.content["status"], old: old?.content["status"], schema, &errors)
-        } else {
-            var check = SchemaCheck(schema)
-            check.check(value, schema.root, old: oldValue)
-            for error in check.report.errors { errors.add(error) }
+        errors.addSkippingUnchanged(since: old) { skips in
+            var check = SchemaCheck(schema, base: isStatus ? "status" : nil, skipsUnchanged: skips)
+            if !isStatus {
+                check.check(value, schema.root, old: oldValue)
+            } else if let status = new.content["status"], let node = schema.root.property("status") {
+                check.check(status, node, old: old?.content["status"])
+            }
+            return check.report.errors
         }
         if let scale = schema.scale { checkScale(new.content, scale, isStatus: isStatus, &errors) }
         if !isStatus { errors.embeddedResources(in: new.content, schema.root) }
-        if old.map({ listErrors(in: $0, schema).isEmpty }) ?? true {
-            for error in listErrors(in: new, schema) { errors.add(error) }
+        errors.addSkippingUnchanged(since: old) { skips in
+            // Kubernetes accepts all duplicates if the old object has one, so unchanged lists never cause an error.
+            let found: [FieldError] = listErrors(in: new, skipping: skips ? old : nil, schema)
+            guard let old, !found.isEmpty else { return found }
+            return listErrors(in: old, skipping: nil, schema).isEmpty ? found : []
         }
         guard schema.hasRules else { return }
         let isBlocked = errors.all[count...].contains { error in
@@ -104,23 +121,18 @@ enum CustomObjectRules {
                     detail: "some validation rules were not checked because the object was invalid; "
                         + "correct the existing errors to complete validation"))
         } else {
-            for error in CustomExpressions.check(value, old: oldValue, schema.root) { errors.add(error) }
+            errors.addSkippingUnchanged(since: old) {
+                CustomExpressions.check(value, old: oldValue, schema.root, skipsUnchanged: $0)
+            }
         }
     }
 
-    private static func listErrors(in object: CustomObject, _ schema: StructuralSchema) -> [FieldError] {
+    private static func listErrors(in object: CustomObject, skipping old: CustomObject?, _ schema: StructuralSchema)
+        -> [FieldError]
+    {
         var lists = ListUniqueness()
-        lists.check(object.content, schema.root)
+        lists.check(object.content, skipping: old?.content, schema.root)
         return lists.errors
-    }
-
-    private static func checkStatus(
-        _ status: Value?, old: Value?, _ schema: StructuralSchema, _ errors: inout ErrorCollector
-    ) {
-        guard let status, let node = schema.root.property("status") else { return }
-        var check = SchemaCheck(schema, base: "status")
-        check.check(status, node, old: old)
-        for error in check.report.errors { errors.add(error) }
     }
 
     // MARK: Scale

@@ -4,6 +4,7 @@ internal import Wire
 /// Validates embedded objects, whose schema has `x-kubernetes-embedded-resource`.
 extension ErrorCollector {
     mutating func embeddedResources(in map: ValueMap, _ node: SchemaNode) {
+        guard node.hasResourcesWithin else { return }
         if node.isEmbeddedResource { embeddedResource(map) }
         for entry in map.entries {
             if let property = node.property(entry.key) {
@@ -18,7 +19,9 @@ extension ErrorCollector {
         switch value {
         case .map(let map): embeddedResources(in: map, node)
         case .list(let list):
-            guard let items = node.items, items.kind == .object || items.kind == .array else { return }
+            guard let items = node.items, items.hasResourcesWithin, items.kind == .object || items.kind == .array else {
+                return
+            }
             for (index, item) in list.enumerated() { at(index) { $0.embeddedResources(in: item, items) } }
         default: break
         }

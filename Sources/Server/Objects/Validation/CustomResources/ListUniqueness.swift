@@ -5,29 +5,35 @@ internal import Wire
 struct ListUniqueness {
     private(set) var errors: [FieldError] = []
 
-    mutating func check(_ map: ValueMap, _ node: SchemaNode, _ path: String = "") {
-        if let others = node.additionalProperties {
+    /// - Parameter old: Fields that have the same value in it are skipped.
+    mutating func check(_ map: ValueMap, skipping old: ValueMap? = nil, _ node: SchemaNode, _ path: String = "") {
+        if let others = node.additionalProperties, others.hasUniqueListsWithin {
             for entry in map.entries where Budget.spend(steps: 1 + path.utf8.count / 256) {
-                check(entry.value, others, "\(path)[\(entry.key)]")
+                check(entry.value, skipping: old?[entry.key], others, "\(path)[\(entry.key)]")
             }
         }
-        guard node.hasProperties else { return }
-        for entry in map.entries where Budget.spend(steps: 1 + path.utf8.count / 256) {
-            guard let property = node.property(entry.key) else { continue }
-            check(entry.value, property, path.isEmpty ? entry.key : "\(path).\(entry.key)")
+        guard node.hasProperties, node.hasUniqueListsWithin,
+            Budget.spend(steps: map.count * (1 + path.utf8.count / 256))
+        else { return }
+        for entry in map.entries {
+            guard let property = node.property(entry.key), property.hasUniqueListsWithin else { continue }
+            check(entry.value, skipping: old?[entry.key], property, path.isEmpty ? entry.key : "\(path).\(entry.key)")
         }
     }
 
-    private mutating func check(_ value: Value, _ node: SchemaNode, _ path: String) {
+    private mutating func check(_ value: Value, skipping old: Value? = nil, _ node: SchemaNode, _ path: String) {
+        guard old != value else { return }
         switch value {
-        case .map(let map): check(map, node, path)
+        case .map(let map):
+            let former: ValueMap? = if case .map(let former)? = old { former } else { nil }
+            check(map, skipping: former, node, path)
         case .list(let list):
             switch node.listType {
             case .set: report(list, path)
             case .map: checkKeys(list, node.listMapKeys, path)
             case .unset, .atomic: break
             }
-            guard let items = node.items, items.kind == .object || items.kind == .array else { return }
+            guard let items = node.items, items.hasUniqueListsWithin else { return }
             for (index, item) in list.enumerated() where Budget.spend(steps: 2 + path.utf8.count / 256) {
                 check(item, items, "\(path)[\(index)]")
             }

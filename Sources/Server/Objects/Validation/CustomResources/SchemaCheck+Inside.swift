@@ -137,6 +137,10 @@ extension Value {
         }
     }
 
+    var isNull: Bool {
+        if case .null = self { true } else { false }
+    }
+
     var isInt: Bool {
         if case .int = self { true } else { false }
     }

@@ -9,18 +9,21 @@ internal import Wire
 /// updated. Kubernetes calls this ratcheting.
 struct SchemaCheck {
     private let patterns: SchemaPatterns
+    private var skipsUnchanged: Bool
     var report: SchemaReport
 
-    init(_ schema: StructuralSchema, base: String? = nil) {
+    init(_ schema: StructuralSchema, base: String? = nil, skipsUnchanged: Bool = false) {
+        self.skipsUnchanged = skipsUnchanged
         patterns = schema.derived { _ in SchemaDerivatives() }.patterns
         report = SchemaReport(base: base)
     }
 
     /// - Parameter old: The previous value at the same position; nil if there is none.
     mutating func check(_ value: Value, _ node: SchemaNode, old: Value? = nil) {
+        if skipsUnchanged, let old, old == value { return }
         guard !report.isFull, Budget.spend(steps: 4 + value.passSteps) else { return }
         let count = report.errors.count
-        if value == .null {
+        if value.isNull {
             checkType(of: value, node)
             for case .enumeration(let values) in node.keywords where !values.isEmpty { check(value, isIn: values) }
         } else {
@@ -78,6 +81,10 @@ struct SchemaCheck {
 
     @discardableResult
     private mutating func checkType(of value: Value, _ node: SchemaNode) -> Bool {
+        switch (node.kind, value) {
+        case (.string, .string), (.object, .map), (.array, .list), (.integer, .int), (.boolean, .bool): return true
+        default: break
+        }
         let expected = node.kind.typeNames
         let (name, format) = Self.type(of: value)
         if value == .null {
@@ -131,7 +138,8 @@ struct SchemaCheck {
     private mutating func check(_ text: String, _ keyword: SchemaKeyword, _ isWrong: inout Bool) {
         if isWrong, !keyword.isFormat { return }
         switch keyword {
-        case .maxLength(let countMax) where text.unicodeScalars.count > countMax: report.tooLong(countMax)
+        case .maxLength(let countMax) where text.utf8.count > countMax && text.unicodeScalars.count > countMax:
+            report.tooLong(countMax)
         case .minLength(let countMin) where text.unicodeScalars.count < countMin:
             report.invalid(text, "should be at least \(countMin) chars long")
         case .pattern(let pattern) where !patterns.matches(text, pattern):
@@ -146,7 +154,7 @@ struct SchemaCheck {
 
     private mutating func check(number value: Value, _ keyword: SchemaKeyword, _ node: SchemaNode) {
         guard let number = Double(value) else { return }
-        let shown = Verbatim(rendered: value.isInt ? value.jsonText : goText(number))
+        var shown: Verbatim { Verbatim(rendered: value.isInt ? value.jsonText : goText(number)) }
         switch keyword {
         case .multipleOf(let factor):
             let limit = self.limit(factor, "MultipleOf", value, node)
@@ -167,13 +175,19 @@ struct SchemaCheck {
         }
     }
 
+    private struct Limit {
+        let number: Double
+        let isWhole: Bool
+
+        var text: String { (isWhole ? Int64(exactly: number) : nil).map { String($0) } ?? goText(number) }
+    }
+
     /// Returns the limit that applies to a number. For whole numbers, Kubernetes ignores its fraction.
     private mutating func limit(
         _ limit: Double, _ role: String, _ value: Value, _ node: SchemaNode
-    ) -> (number: Double, text: String) {
-        guard checkRange(of: .double(limit), node, role), value.isInt else { return (limit, goText(limit)) }
-        let whole = limit.rounded(.towardZero)
-        return (whole, Int64(exactly: whole).map { String($0) } ?? goText(whole))
+    ) -> Limit {
+        let isWhole: Bool = checkRange(of: .double(limit), node, role) && value.isInt
+        return Limit(number: isWhole ? limit.rounded(.towardZero) : limit, isWhole: isWhole)
     }
 
     private mutating func check(_ list: [Value], _ keyword: SchemaKeyword) {
@@ -249,6 +263,8 @@ struct SchemaCheck {
         for index in indices where Budget.spend(steps: 4) {
             var other = self
             other.report = report.emptied
+            // Unchanged values count in the choice of the best alternative.
+            other.skipsUnchanged = false
             other.check(value, node[index], old: old)
             results.append(other.report)
             if stopsAtFirst, other.report.errors.isEmpty { break }
@@ -266,6 +282,7 @@ struct SchemaCheck {
 final class SchemaDerivatives: Sendable {
     let patterns = SchemaPatterns()
     let rules = CompiledRules()
+    let outcomes = RuleOutcomes()
 }
 
 /// The regular expressions of a schema, each compiled on first use.

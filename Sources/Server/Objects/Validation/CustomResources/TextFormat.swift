@@ -11,7 +11,7 @@ enum TextFormat {
     static func isKept(_ name: String, _ text: String) -> Bool { checks[normalized(name)]?(text) ?? true }
 
     private static func normalized(_ name: String) -> String {
-        name.contains("-") ? name.filter { $0 != "-" } : name
+        String(decoding: name.utf8.filter { $0 != UInt8(ascii: "-") }, as: UTF8.self)
     }
 
     private static let checks: [String: @Sendable (String) -> Bool] = [
@@ -93,6 +93,8 @@ enum TextFormat {
         #"^([01]\d|2[0-3]):[0-5]\d:[0-5]\d(.\d+)?(z|[+-]\d{2}:\d{2})$"#)
 
     private static func isDateTime(_ text: String) -> Bool {
+        // Kubernetes' own form, which conditions have.
+        if (try? Timestamp(parsing: text))?.rfc3339 == text { return true }
         let parts = text.lowercased().split(separator: "t", omittingEmptySubsequences: false)
         return parts.count >= 2 && isDate(String(parts[0])) && time(String(parts[1]))
     }
