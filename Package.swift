@@ -219,7 +219,7 @@ targets += group(
         module(
             "Authorization",
             uses: "APIErrors Authentication Encodings Kubernetes Monitoring Threads Wire", onCallersExecutor),
-        module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire"),
+        module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire", onCallersExecutor),
         module("AuditBackends", uses: "Audit KubeClient Posix Timeouts Transport Wire", onCallersExecutor),
         module(
             "AuthorizationWebhooks",

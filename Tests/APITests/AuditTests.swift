@@ -106,6 +106,22 @@ struct AuditTests {
         #expect(!events.text.contains("\n") && !events.text.contains("\u{2028}"))
     }
 
+    @Test(
+        "has each patch on one line",
+        arguments: [
+            (
+                "merge-patch+json", "{ \"data\":\r\n\t{\"v\": \"a <é\u{2028}\"} }\n",
+                #"{"data":{"v":"a \u003cé\u2028"}}"#
+            ),
+            ("apply-patch+yaml", "data:\n  v: a\n", #"{"data":{"v":"a"}}"#),
+            ("merge-patch+json", "{}\n,\"verb\":1", #""{}\n,\"verb\":1""#), ("merge-patch+json", "", #""""#),
+        ])
+    func patches(type: String, body: String, logged: String) async throws {
+        let (world, events) = try await world("{level: Request, verbs: [patch]}")
+        _ = try await world.ask(.merge("\(maps)/m?fieldManager=a", body).with("content-type", "application/\(type)"))
+        #expect(events.text.contains(#""requestObject":\#(logged),"#) && !events.text.contains("\n"))
+    }
+
     @Test("names the user behind an impersonated one")
     func impersonation() async throws {
         let (world, events) = try await world("{level: Metadata, users: [admin], verbs: [list]}")

@@ -13,7 +13,7 @@ struct AuditEncodingTests {
         var event = AuditEvent(
             level: .request, id: "1", requestURI: "/api/v1/namespaces/a/pods", asked, by: asked.user,
             received: Timestamp(seconds: 1_800_000_000))
-        event.requestObject = .string(String(repeating: "x", count: 1000))
+        event.requestObject = JSONText(.string(String(repeating: "x", count: 1000)))
         event.sourceIPs = ["10.0.0.1"]
         return event
     }

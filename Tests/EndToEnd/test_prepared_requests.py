@@ -94,3 +94,30 @@ def test_changes_of_roles_tokens_definitions_and_flow_schemas_apply_at_once(tmp_
         regular.token = token or regular.token
     assert statuses >= {200, 401, 403, 404}
     assert plane.stop() == 0
+
+
+def test_repeated_requests_have_the_audit_events_of_the_first(tmp_path):
+    policy, log = tmp_path / "policy.json", tmp_path / "audit.log"
+    rules = [{"level": "RequestResponse", "namespaces": ["default"], "resources": [{"resources": ["pods"]}]}]
+    policy.write_text(json.dumps({"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": rules}))
+    flags = ["--disable", "controllers,scheduler", "--audit-policy-file", policy, "--audit-log-path", log]
+    plane = ControlPlane(tmp_path, *flags).start()
+    client = Client(plane, "admin-token")
+    client.send("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "default"}})
+    names, spec = [f"pod-{number}" for number in range(10, 40)], {"containers": [{"name": "a", "image": "a:1"}]}
+    responses = [client.send("POST", f"{CORE}/pods", {"metadata": {"name": name}, "spec": spec}) for name in names]
+    for method, body in [("GET", None), ("PATCH", {"metadata": {"labels": {"a": "b"}}})]:
+        responses += [client.send(method, f"{CORE}/pods/{name}?timeout=50s", body) for name in names]
+    assert plane.stop() == 0
+
+    events = [json.loads(line) for line in log.read_text().splitlines()]
+    assert [event["stage"] for event in events] == ["RequestReceived", "ResponseComplete"] * len(responses)
+    assert len({event.pop("auditID") for event in events}) == len(responses)
+    first = {}
+    for name, (status, body, _), event in zip(names * 3, responses, events[1::2], strict=True):
+        assert status < 300 and event.pop("responseObject") == json.loads(body)
+        assert event["objectRef"]["name"] == name and event["sourceIPs"] == ["127.0.0.1"]
+        del event["requestReceivedTimestamp"], event["stageTimestamp"]
+        event["annotations"].pop("apiserver.latency.k8s.io/total", None)
+        text = json.dumps(event).replace(name, "NAME")
+        assert text == first.setdefault(event["verb"], text)

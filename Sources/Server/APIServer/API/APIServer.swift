@@ -3,6 +3,7 @@ public import Audit
 import Authentication
 import Authorization
 import Crashes
+import Encodings
 import Kubernetes
 public import Registry
 public import Threads
@@ -63,7 +64,7 @@ public final class APIServer: Sendable {
     public func stop() { registry.hub.endAll() }
 }
 
-// Requests come in through three functions: ``respond(to:)-(APIRequest)`` over HTTP, with a short form for a
+// Requests come in through three functions: ``respond(to:)-(APIRequest)`` over HTTP, which parses less for a
 // ``PreparedRequest``, ``respond(to:)-(ObjectRequest)`` over gRPC, and ``execute(_:)`` from components of this
 // process. They differ in how they read requests and write responses.
 // ``execute(_:by:_:)`` stands behind all of them.
@@ -71,25 +72,27 @@ public final class APIServer: Sendable {
 extension APIServer {
     /// Returns the response to a client's request, in a format that the client accepts.
     public func respond(to request: APIRequest) async -> APIResponse {
-        let arrival = metrics.begin(method: request.method)
         var context = RequestContext(request, registry.resources.current)
+        return await respond(in: &context)
+    }
+
+    /// Takes an HTTP request through all its steps.
+    func respond(in context: inout RequestContext) async -> APIResponse {
+        let arrival = metrics.begin(method: context.request.method)
         beginAudit(of: &context)
         var response: APIResponse
         do throws(APIError) { response = try await responseOrRefusal(to: &context) } catch {
             context.request.audit?.record(error)
-            response = ResponseEncoder.encode(error, accept: request.header("accept"))
+            response = ResponseEncoder.encode(error, accept: context.request.header("accept"))
         }
-        if let warning = request.credentials.warning { response.warn(warning) }
+        if let warning = context.request.credentials.warning { response.warn(warning) }
         if let admission = context.place?.admission { response.add(admission) }
         let audit = context.request.audit
-        response.addCommonHeaders {
-            let asked = request.headers.values("audit-id").first ?? ""
-            return asked.isEmpty ? audit?.id ?? registry.environment.makeUID() : asked
-        }
-        if request.wantsIndentation(context.query) { response.indent() }
+        response.addCommonHeaders { audit?.id ?? context.options.auditID ?? registry.environment.makeUID() }
+        if context.options.wantsIndentation { response.indent() }
         if let place = context.place.take() { response.charge(to: responseMemory, place) }
         response.asksToReconnect = response.status == 429 && registry.cutOffProblem != nil
-        response.isForUnauthenticated = ["", UserInfo.Name.anonymous].contains(context.caller.name)
+        response.isForUnauthenticated = context.caller.name.isEmpty || context.caller.name == UserInfo.Name.anonymous
         response.hold(metrics.observe(requestClass(of: context), code: response.status, since: arrival))
         // The audit log may wait for its webhook.
         if audit != nil, case .bytes = response.body { context.slot?.release() }
@@ -99,9 +102,7 @@ extension APIServer {
 
     /// Authenticates, limits and authorizes a request before it is answered.
     private func responseOrRefusal(to context: inout RequestContext) async throws(APIError) -> APIResponse {
-        context.caller = try await RequestActivity(context.target, by: nil).run { () async throws(APIError) in
-            try await identity(of: context.request)  // 401
-        }
+        context.caller = try await caller(of: context)  // 401
         observeCertificate(of: context.request.credentials)
         context.place = await admit(context.target, by: context.caller, context.query)
         context.slot = context.place?.slot
@@ -121,13 +122,32 @@ extension APIServer {
         return response
     }
 
-    func observeCertificate(of credentials: Credentials) {
+    private func caller(of context: RequestContext) async throws(APIError) -> UserInfo {
+        let impersonation = context.options.impersonation
+        // A prepared request has no escapes in its path, and its credentials have been read before without a crash.
+        guard context.prepared == nil else {
+            return try await identity(of: context.request, path: context.target.path, impersonation)
+        }
+        return try await RequestActivity(context.target, by: nil).run { () async throws(APIError) in
+            try await identity(of: context.request, path: PercentEncoding.decode(context.request.path), impersonation)
+        }
+    }
+
+    private func observeCertificate(of credentials: Credentials) {
         guard let end = credentials.certificate?.notAfterSeconds else { return }
         metrics.observeCertificate(secondsLeft: end - registry.environment.now().seconds)
     }
 
     /// Returns the response to an authorized request.
     func response(to context: inout RequestContext) async throws(APIError) -> APIResponse {
+        guard let prepared = context.prepared else { return try await routedResponse(to: &context) }
+        var operation: Operation = prepared.operation
+        let body: [UInt8] = context.request.upload == nil ? [] : try await context.request.body()
+        operation.reuse(by: context.caller, name: context.target.name, body: body)
+        return try await response(to: &operation, by: prepared.handler, prepared.form, accept: prepared.accept, context)
+    }
+
+    private func routedResponse(to context: inout RequestContext) async throws(APIError) -> APIResponse {
         switch Endpoint(context.target, context.catalog) {
         case .resource: break
         case .operators:
@@ -158,22 +178,23 @@ extension APIServer {
         let form = try ResponseFormat(context.request, for: route)  // 406
         var operation = try await Operation(  // 400, 413, 415, 422
             route, context.target, by: context.caller, request: context.request, query: context.query)
-        operation.slot = context.slot
-        operation.write.wantsJSON = form == .json
         context.counted?.add(operation.write)
-        return try await response(
-            to: operation, by: handler, form, accept: context.request.header("accept"), context.request.audit?.ifLogged)
+        return try await response(to: &operation, by: handler, form, accept: context.request.header("accept"), context)
     }
 
     /// Returns the response to an authorized operation.
-    func response(
-        to operation: Operation, by handler: OperationHandler, _ form: ResponseFormat, accept: String,
-        _ record: AuditRecord?
+    private func response(
+        to operation: inout Operation, by handler: OperationHandler, _ form: ResponseFormat, accept: String,
+        _ context: RequestContext
     ) async throws(APIError) -> APIResponse {
+        let record: AuditRecord? = context.request.audit?.ifLogged
+        operation.audit = record
+        operation.slot = context.slot
+        operation.write.wantsJSON = form == .json || record?.hasResponseObject == true
         guard registry.mayTakeLong(operation) else {
             return try await responseHere(to: operation, by: handler, form, accept: accept, record)
         }
-        return try await longRequests.run(holding: operation.slot) { [self] () throws(APIError) in
+        return try await longRequests.run(holding: operation.slot) { [self, operation] () throws(APIError) in
             try await responseHere(to: operation, by: handler, form, accept: accept, record)
         }
     }
@@ -250,9 +271,10 @@ extension APIServer {
         }
         var operation = operation
         operation.audit = record
+        operation.write.wantsJSON = record.hasResponseObject
         let result: Result<Outcome, APIError>
         do throws(APIError) {
-            try await permit(target, operation.caller, operation.slot)
+            try await authorize(target, operation.caller, record, operation.slot)
             result = .success(try await execute(operation, by: handler, record))
         } catch {
             record.record(error)
@@ -270,7 +292,7 @@ extension APIServer {
     ) async throws(APIError) -> Outcome {
         RequestActivity.trapIfInjected()
         record?.record(patchOf: operation)
-        let outcome: Outcome
+        var outcome: Outcome
         do throws(APIError) {
             switch handler {
             case .registry(let action): outcome = try await registry.execute(action, operation)
@@ -288,7 +310,7 @@ extension APIServer {
             record?.record(error)
             throw error
         }
-        await record?.record(outcome, of: operation)
+        await record?.record(&outcome, of: operation)
         return outcome
     }
 }

@@ -24,8 +24,9 @@ struct HTTPAdapter: RequestHandler {
         for head in known.heads {
             guard let (name, path) = head.match(request), server.isCurrent(head.prepared) else { continue }
             return HTTPResponse(
-                await server.respond(to: head.prepared, name: name, path: path) { slow async throws(APIError) in
-                    try await Self.collect(request.body) { slow.begin(bytes: $0) }
+                await server.respond(to: head.prepared, name: name, path: path) {
+                    [body = request.body] slow async throws(APIError) in
+                    try await Self.collect(body) { slow.begin(bytes: $0) }
                 })
         }
         return await respond(toUnprepared: request, known)

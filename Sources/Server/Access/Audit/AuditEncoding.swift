@@ -13,22 +13,24 @@ public struct AuditEncoding: Sendable {
 
     public init() {}
 
-    /// Returns an event without a line end; nil if it is too large without its objects.
-    public func bytes(_ event: AuditEvent) -> [UInt8]? {
-        let bytes = encoded(event)
-        guard let eventBytesMax, bytes.count > eventBytesMax else { return bytes }
+    /// Returns an event; nil if it is too large without its objects.
+    ///
+    /// - Parameter endsLine: Whether to append a line break, which does not count toward the limit.
+    public func bytes(_ event: AuditEvent, endsLine: Bool = false) -> [UInt8]? {
+        if let bytes = fitting(event, endsLine: endsLine) { return bytes }
         guard event.requestObject != nil || event.responseObject != nil else { return nil }
         var rest = event
         (rest.requestObject, rest.responseObject) = (nil, nil)
-        rest.annotations["audit.k8s.io/truncated"] = "true"
-        let restBytes = encoded(rest)
-        return restBytes.count > eventBytesMax ? nil : restBytes
+        rest.annotate("audit.k8s.io/truncated", "true")
+        return fitting(rest, endsLine: endsLine)
     }
 
-    private func encoded(_ event: AuditEvent) -> [UInt8] {
-        switch format {
-        case .json: event.json
-        case .legacy: Array(event.text.utf8)
-        }
+    private func fitting(_ event: AuditEvent, endsLine: Bool) -> [UInt8]? {
+        let bytes: [UInt8] =
+            switch format {
+            case .json: event.json(endsLine: endsLine)
+            case .legacy: Array((event.text + (endsLine ? "\n" : "")).utf8)
+            }
+        return bytes.count - (endsLine ? 1 : 0) <= eventBytesMax ?? .max ? bytes : nil
     }
 }

@@ -10,8 +10,7 @@ extension AuditEvent {
         let groups = user.map { Self.list($0.groups) } ?? ""
         let namespace = object?.namespace ?? ""
         let actingGroups = impersonatedUser.map { Self.list($0.groups) }
-        var code = "<deferred>"
-        if case .int(let number)? = responseStatus?["code"] { code = "\(number)" }
+        let code: String = responseCode.map { "\($0)" } ?? "<deferred>"
         let fields: [(name: String, value: String)] = [
             ("id", id), ("stage", stage.rawValue), ("ip", sourceIPs.first ?? "<unknown>"), ("method", verb),
             ("user", user?.name ?? "<none>"), ("groups", groups.isEmpty ? "<none>" : groups),

@@ -45,15 +45,17 @@ public struct AuditEvent: Sendable {
     }
     /// Nil for paths that are no resource's.
     public var object: ObjectReference?
-    /// The fields of a Status.
+    /// Nil until the response begins.
+    public var responseCode: Int?
+    /// The other fields of a Status.
     public var responseStatus: ValueMap?
-    public var requestObject: Value?
-    public var responseObject: Value?
+    public var requestObject: JSONText?
+    public var responseObject: JSONText?
     public let received: Timestamp
     public var stage = AuditPolicy.Stage.requestReceived
     /// When the request came to this stage.
     public var stageTime: Timestamp
-    public var annotations: [String: String] = [:]
+    public private(set) var annotations: ValueMap = ValueMap()
 
     public init(
         level: AuditPolicy.Level, id: String, requestURI: String, _ asked: Attributes, by user: UserInfo?,
@@ -64,53 +66,8 @@ public struct AuditEvent: Sendable {
         object = asked.isResourceRequest ? ObjectReference(asked) : nil
     }
 
-    /// The event in the version v1 of its API.
-    public var json: [UInt8] {
-        var fields = ValueMap()
-        fields["kind"] = .string("Event")
-        fields["apiVersion"] = .string("audit.k8s.io/v1")
-        fields["level"] = .string(level.rawValue)
-        fields["auditID"] = .string(id)
-        fields["stage"] = .string(stage.rawValue)
-        fields["requestURI"] = .string(requestURI)
-        fields["verb"] = .string(verb)
-        fields["user"] = .map(user?.fields ?? ValueMap())
-        fields["impersonatedUser"] = impersonatedUser.map { .map($0.fields) }
-        fields["authenticationMetadata"] = impersonationConstraint.map {
-            .map(ValueMap([("impersonationConstraint", .string($0))]))
-        }
-        fields["sourceIPs"] = sourceIPs.isEmpty ? nil : .list(sourceIPs.map { .string($0) })
-        fields["userAgent"] = userAgent.isEmpty ? nil : .string(userAgent)
-        fields["objectRef"] = object.map { .map($0.fields) }
-        fields["responseStatus"] = responseStatus.map { .map($0) }
-        fields["requestObject"] = requestObject
-        fields["responseObject"] = responseObject
-        fields["requestReceivedTimestamp"] = .string(received.rfc3339Micro)
-        fields["stageTimestamp"] = .string(stageTime.rfc3339Micro)
-        fields["annotations"] =
-            annotations.isEmpty ? nil : .map(ValueMap(annotations.map { ($0.key, .string($0.value)) }))
-        return Value.map(fields).json
-    }
-}
-
-extension AuditEvent.ObjectReference {
-    fileprivate var fields: ValueMap {
-        ValueMap(
-            [
-                ("resource", resource), ("subresource", subresource), ("namespace", namespace), ("name", name),
-                ("uid", uid), ("apiGroup", apiGroup), ("apiVersion", apiVersion), ("resourceVersion", resourceVersion),
-            ].filter { !$0.1.isEmpty }.map { ($0.0, .string($0.1)) })
-    }
-}
-
-extension UserInfo {
-    fileprivate var fields: ValueMap {
-        var fields = ValueMap()
-        fields["username"] = .string(name)
-        fields["uid"] = uid.isEmpty ? nil : .string(uid)
-        fields["groups"] = groups.isEmpty ? nil : .list(groups.map { .string($0) })
-        guard !extra.isEmpty else { return fields }
-        fields["extra"] = .map(ValueMap(extra.map { ($0.key, .list($0.value.map { .string($0) })) }))
-        return fields
+    /// Adds an annotation, unless there is one with this key.
+    public mutating func annotate(_ key: String, _ value: String) {
+        if case nil = annotations[key] { annotations[key] = .string(value) }
     }
 }

@@ -30,7 +30,7 @@ public final class AuditLog: Sendable {
     /// Returns what the policy says about a request, which is counted.
     public func decision(on asked: Attributes) -> AuditPolicy.Decision {
         let decision = policy.decision(on: asked)
-        for (level, count) in requests where level == decision.level { count.increment() }
+        requests[decision.level.rank].count.increment()
         return decision
     }
 

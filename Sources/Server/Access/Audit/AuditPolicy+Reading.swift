@@ -24,10 +24,11 @@ extension AuditPolicy {
         }
         var reader = PolicyReader()
         reader.checkFields(fields, known: Self.policyFields, at: "")
-        omittedStages = reader.stages(fields["omitStages"], at: "omitStages")
-        omitsManagedFields = reader.bool(fields["omitManagedFields"], at: "omitManagedFields") ?? false
-        rules = reader.maps(fields["rules"], at: "rules").enumerated().map { index, rule in
-            reader.rule(rule, at: "rules[\(index)]")
+        var common = Decision()
+        common.omittedStages = reader.stages(fields["omitStages"], at: "omitStages")
+        common.omitsManagedFields = reader.bool(fields["omitManagedFields"], at: "omitManagedFields") ?? false
+        let rules: [Rule] = reader.maps(fields["rules"], at: "rules").enumerated().map { index, rule in
+            reader.rule(rule, common, at: "rules[\(index)]")
         }
         guard reader.problems.isEmpty else {
             let problems = reader.problems
@@ -35,6 +36,7 @@ extension AuditPolicy {
                 description: problems.count == 1 ? problems[0] : "[\(problems.joined(separator: ", "))]")
         }
         guard !rules.isEmpty else { throw AuditPolicyError(description: "loaded illegal policy with 0 rules") }
+        self.rules = RuleIndex(rules)
         unknownFields = reader.unknownFields
     }
 }
@@ -50,18 +52,20 @@ private struct PolicyReader {
     ]
     private static let resourceFields: Set = ["group", "resourceNames", "resources"]
 
-    mutating func rule(_ fields: ValueMap, at path: String) -> AuditPolicy.Rule {
+    mutating func rule(_ fields: ValueMap, _ common: AuditPolicy.Decision, at path: String) -> AuditPolicy.Rule {
         checkFields(fields, known: Self.ruleFields, at: path)
         var rule = AuditPolicy.Rule()
-        rule.level = level(fields["level"], at: "\(path).level")
+        rule.decision.level = level(fields["level"], at: "\(path).level")
         rule.users = strings(fields["users"], at: "\(path).users")
         rule.userGroups = strings(fields["userGroups"], at: "\(path).userGroups")
         rule.verbs = strings(fields["verbs"], at: "\(path).verbs")
         rule.namespaces = strings(fields["namespaces"], at: "\(path).namespaces")
         rule.nonResourceURLs = paths(fields["nonResourceURLs"], at: "\(path).nonResourceURLs")
         rule.resources = maps(fields["resources"], at: "\(path).resources").map { resources($0, at: path) }
-        rule.omittedStages = stages(fields["omitStages"], at: "\(path).omitStages")
-        rule.omitsManagedFields = bool(fields["omitManagedFields"], at: "\(path).omitManagedFields")
+        let omitted = common.omittedStages + stages(fields["omitStages"], at: "\(path).omitStages")
+        rule.decision.omittedStages = AuditPolicy.Stage.allCases.filter { omitted.contains($0) }
+        rule.decision.omitsManagedFields =
+            bool(fields["omitManagedFields"], at: "\(path).omitManagedFields") ?? common.omitsManagedFields
         if !rule.nonResourceURLs.isEmpty, !rule.resources.isEmpty || !rule.namespaces.isEmpty {
             refuse(
                 "\(path).nonResourceURLs", rule.nonResourceURLs.quoted,
@@ -101,7 +105,7 @@ private struct PolicyReader {
         checkFields(fields, known: Self.resourceFields, at: path)
         let found = AuditPolicy.GroupResources(
             group: string(fields["group"], at: "\(path).group"),
-            resources: strings(fields["resources"], at: "\(path).resources"),
+            resources: strings(fields["resources"], at: "\(path).resources").map { AuditPolicy.ResourcePattern($0) },
             names: strings(fields["resourceNames"], at: "\(path).resourceNames"))
         if !found.group.isEmpty, found.group != "*" {
             let errors = Syntax.dnsSubdomain(found.group)

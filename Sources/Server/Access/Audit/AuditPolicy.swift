@@ -10,7 +10,15 @@ public struct AuditPolicy: Sendable {
         case request = "Request"
         case requestResponse = "RequestResponse"
 
-        private var rank: Int { Self.allCases.firstIndex(of: self) ?? 0 }
+        /// The index in `allCases`.
+        var rank: Int {
+            switch self {
+            case .none: 0
+            case .metadata: 1
+            case .request: 2
+            case .requestResponse: 3
+            }
+        }
 
         public static func < (a: Level, b: Level) -> Bool { a.rank < b.rank }
     }
@@ -28,34 +36,36 @@ public struct AuditPolicy: Sendable {
     /// What applies to one request.
     public struct Decision: Sendable, Equatable {
         public var level = Level.none
-        public var omittedStages: Set<Stage> = []
+        public var omittedStages: [Stage] = []
         public var omitsManagedFields = false
 
         public init() {}
     }
 
     struct Rule: Sendable {
-        var level = Level.none
+        /// Includes the settings of the whole policy.
+        var decision = Decision()
         var users: [String] = []
         var userGroups: [String] = []
         var verbs: [String] = []
         var resources: [GroupResources] = []
         var namespaces: [String] = []
         var nonResourceURLs: [String] = []
-        var omittedStages: [Stage] = []
-        /// Nil if the policy's own setting applies.
-        var omitsManagedFields: Bool?
     }
 
     struct GroupResources: Sendable {
         var group = ""
-        var resources: [String] = []
+        var resources: [ResourcePattern] = []
         var names: [String] = []
     }
 
-    var rules: [Rule] = []
-    var omittedStages: [Stage] = []
-    var omitsManagedFields = false
+    /// `*`, `pods`, `pods/log`, `pods/*` or `*/scale`.
+    struct ResourcePattern: Sendable {
+        let resource: String
+        let subresource: String?
+    }
+
+    var rules: RuleIndex = RuleIndex([])
     /// Fields of the file that a policy does not have, and that have no effect.
     public internal(set) var unknownFields: [String] = []
 
@@ -63,12 +73,9 @@ public struct AuditPolicy: Sendable {
     ///
     /// - Parameter asked: With the authenticated user, who may impersonate another one.
     public func decision(on asked: Attributes) -> Decision {
-        var decision = Decision()
-        guard let rule = rules.first(where: { $0.matches(asked) }) else { return decision }
-        decision.level = rule.level
-        decision.omittedStages = Set(omittedStages + rule.omittedStages)
-        decision.omitsManagedFields = rule.omitsManagedFields ?? omitsManagedFields
-        return decision
+        let candidates: [Rule] = rules.candidates(for: asked)
+        for index in candidates.indices where candidates[index].matches(asked) { return candidates[index].decision }
+        return Decision()
     }
 }
 
@@ -96,10 +103,20 @@ extension AuditPolicy.GroupResources {
         guard group == "*" || group == asked.apiGroup else { return false }
         if resources.isEmpty { return true }
         guard names.isEmpty || names.contains(asked.name) else { return false }
-        let full = asked.subresource.isEmpty ? asked.resource : "\(asked.resource)/\(asked.subresource)"
-        return resources.contains { pattern in
-            pattern == "*" || pattern == full || pattern == "\(asked.resource)/*"
-                || !asked.subresource.isEmpty && pattern == "*/\(asked.subresource)"
-        }
+        return resources.contains { $0.matches(asked) }
+    }
+}
+
+extension AuditPolicy.ResourcePattern {
+    init(_ text: String) {
+        let parts: [Substring] = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
+        self.init(resource: String(parts[0]), subresource: parts.count > 1 ? String(parts[1]) : nil)
+    }
+
+    func matches(_ asked: Attributes) -> Bool {
+        guard let subresource else { return resource == "*" || asked.subresource.isEmpty && resource == asked.resource }
+        if subresource == "*", resource == asked.resource { return true }
+        return !subresource.isEmpty && subresource == asked.subresource
+            && (resource == "*" || resource == asked.resource)
     }
 }

@@ -88,11 +88,11 @@ package final class AuditLogWriter: AuditBackend {
     package func flush() async { _ = await wait(for: []) }
 
     private func line(_ event: AuditEvent) -> [UInt8]? {
-        guard let bytes = settings.encoding.bytes(event) else {
+        guard let bytes = settings.encoding.bytes(event, endsLine: true) else {
             lost.lose(because: "an event is too large without its objects")
             return nil
         }
-        return bytes + [UInt8(ascii: "\n")]
+        return bytes
     }
 
     private func wait(for line: [UInt8]) async -> Bool {

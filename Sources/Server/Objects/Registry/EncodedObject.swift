@@ -16,7 +16,7 @@ public struct EncodedObject: Sendable {
     /// Whether the bytes of a custom object are known to be decodable. They never count as canonical.
     private(set) var isValidCustom = false
     /// The response with the object in JSON, if the write that made it has it at hand.
-    package internal(set) var json: [UInt8]?
+    package var json: [UInt8]?
 
     public init(type: MessageType, bytes: [UInt8], revision: Revision) {
         self.type = type

@@ -14,7 +14,7 @@ package protocol OperationAudit: AnyObject, Sendable {
 
 extension Value {
     /// JSON, or the text of what is none.
-    package init(loggedJSON bytes: [UInt8]) {
+    init(loggedJSON bytes: [UInt8]) {
         do throws(JSONError) { self = try Value(json: bytes) } catch {
             self = .string(String(decoding: bytes, as: UTF8.self))
         }

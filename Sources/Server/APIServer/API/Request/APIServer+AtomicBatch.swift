@@ -87,7 +87,8 @@ extension ExecutedRequest {
     fileprivate func stored(at revisions: AtomicBatch.StoredRevisions) -> ExecutedRequest {
         guard case .success(.object(var object, let status)) = result else { return self }
         object.revision = revisions[object.revision]
-        record?.record(resourceVersion: "\(object.revision)")
+        object.json = nil
+        record?.record(response: &object)
         var stored = self
         stored.result = .success(.object(object, status: status))
         return stored

@@ -12,16 +12,23 @@ extension APIServer {
     ///
     /// - Throws: 401, or 403 for an impersonation that is not allowed.
     public func identity(of request: APIRequest) async throws(APIError) -> UserInfo {
+        try await identity(of: request, path: PercentEncoding.decode(request.path), request.impersonation)
+    }
+
+    /// - Parameter path: The decoded path of the request.
+    func identity(
+        of request: APIRequest, path: String, _ impersonation: [(name: String, value: String)]
+    ) async throws(APIError) -> UserInfo {
         let caller: UserInfo
         do throws(APIError) {
             caller = try await authenticator.identity(
-                of: request.credentials, path: PercentEncoding.decode(request.path), now: registry.environment.now())
+                of: request.credentials, path: path, now: registry.environment.now())
         } catch {
             request.audit?.refuse(request.credentials)
             throw error
         }
         try await request.audit?.begin(by: caller)
-        guard let wanted = try Impersonation(headers: request.impersonation) else { return caller }
+        guard !impersonation.isEmpty, let wanted = try Impersonation(headers: impersonation) else { return caller }
         let (user, constraint) = try await impersonated(wanted, by: caller, request)
         request.audit?.record(impersonated: user, constraint: constraint)
         return user
@@ -70,14 +77,10 @@ extension APIServer {
         _ target: RequestTarget, _ caller: UserInfo, _ record: AuditRecord?, _ slot: (any RequestSlot)?
     ) async throws(APIError) {
         guard let record else { return try await permit(target, caller, slot) }
-        let decision = await decision(on: target, caller, slot)
+        let asked = Attributes(of: target, by: caller)
+        let decision = await registry.authorizer.decision(on: asked, under: registry.policy.current, pausing: slot)
         record.record(decision)
-        try Attributes(of: target, by: caller).check(decision)
-    }
-
-    func decision(on target: RequestTarget, _ caller: UserInfo, _ slot: (any RequestSlot)? = nil) async -> Verdict {
-        await registry.authorizer.decision(
-            on: Attributes(of: target, by: caller), under: registry.policy.current, pausing: slot)
+        try asked.check(decision)
     }
 
     /// - Throws: 403; 500 if that could not be decided.

@@ -22,7 +22,8 @@ final class AuditRecord: OperationAudit {
 
     /// What the client gives to the request, beside its target.
     struct Source: Sendable {
-        var requestURI = ""
+        /// Without the question mark.
+        var query: Substring = ""
         var sourceIPs: [String] = []
         var userAgent = ""
     }
@@ -53,9 +54,11 @@ final class AuditRecord: OperationAudit {
 
     private var level: AuditPolicy.Level { state.withLock { $0.decision.level } }
     /// Nil if the policy leaves the request out, which is known when the user is.
-    var ifLogged: AuditRecord? { level == .none ? nil : self }
+    var ifLogged: AuditRecord? { level > .none ? self : nil }
     /// Whether the log has what the client sent.
     var hasRequestObject: Bool { level >= .request }
+    /// Whether the log has what the client receives.
+    var hasResponseObject: Bool { level >= .requestResponse }
 
     // MARK: Stages
 
@@ -71,26 +74,31 @@ final class AuditRecord: OperationAudit {
     /// Logs a request whose credentials are refused, when it is answered.
     func refuse(_ credentials: Credentials) {
         decide(nil)
-        change { $0.responseStatus = ValueMap([("message", .string(credentials.attempts))]) }
-        state.withLock { $0.lastStage = .responseStarted }
+        state.withLock { state in
+            state.event?.responseStatus = ValueMap([("message", .string(credentials.attempts))])
+            state.lastStage = .responseStarted
+        }
     }
 
     private func decide(_ user: UserInfo?) {
         let asked = Attributes(of: target, by: user ?? UserInfo(name: ""))
         let decision = log.decision(on: asked)
-        guard decision.level != .none else { return }
-        var event = AuditEvent(
-            level: decision.level, id: id, requestURI: source.requestURI, asked, by: user, received: received)
-        (event.sourceIPs, event.userAgent) = (source.sourceIPs, source.userAgent)
-        state.withLock { [event] in ($0.event, $0.decision) = (event, decision) }
+        guard decision.level > .none else { return }
+        state.withLock { state in
+            var event = AuditEvent(
+                level: decision.level, id: id, requestURI: target.uri(query: source.query), asked, by: user,
+                received: received)
+            (event.sourceIPs, event.userAgent) = (source.sourceIPs, source.userAgent)
+            state.event = event
+            state.decision = decision
+        }
     }
 
     /// Logs that the response begins or, if it is a whole, that it is complete. The record of any other response is
     /// complete when its body is.
     func answer(_ response: inout APIResponse) async {
         record(status: response.status)
-        let isRefused = state.withLock { $0.lastStage == .responseStarted }
-        if target.isLongRunning, !isRefused { await write(.responseStarted) }
+        if target.isLongRunning, state.withLock({ $0.lastStage != .responseStarted }) { await write(.responseStarted) }
         switch response.body {
         case .bytes: await complete()
         case .stream(let write):
@@ -119,8 +127,8 @@ final class AuditRecord: OperationAudit {
 
     private func takeLastEvent() -> AuditEvent? {
         state.withLock { state in
-            defer { state.lastStage = nil }
-            return state.lastStage.flatMap { event(at: $0, state) }
+            guard let stage = state.lastStage.take() else { return nil }
+            return event(at: stage, state)
         }
     }
 
@@ -132,14 +140,14 @@ final class AuditRecord: OperationAudit {
     }
 
     private func event(at stage: AuditPolicy.Stage, _ state: State) -> AuditEvent? {
-        guard var event = state.event, !state.decision.omittedStages.contains(stage) else { return nil }
+        guard !state.decision.omittedStages.contains(stage), var event = state.event else { return nil }
         event.stage = stage
         if stage != .requestReceived { event.stageTime = now() }
         if stage == .responseComplete {
             let latency = event.stageTime - received
             if latency > Self.latencyMin {
                 let nanoseconds = Int64(latency / .nanoseconds(1))
-                event.annotations["apiserver.latency.k8s.io/total"] = GoDuration(nanoseconds: nanoseconds).text
+                event.annotate("apiserver.latency.k8s.io/total", GoDuration(nanoseconds: nanoseconds).text)
             }
         }
         return event
@@ -147,19 +155,8 @@ final class AuditRecord: OperationAudit {
 
     // MARK: Contents
 
-    private func change(_ body: (inout AuditEvent) -> Void) {
-        state.withLock { state in
-            guard var event = state.event else { return }
-            state.event = nil
-            body(&event)
-            state.event = event
-        }
-    }
-
     /// Adds an annotation, unless there is one with this key.
-    func annotate(_ key: String, _ value: String) {
-        change { if $0.annotations[key] == nil { $0.annotations[key] = value } }
-    }
+    func annotate(_ key: String, _ value: String) { state.withLock { $0.event?.annotate(key, value) } }
 
     func record(_ verdict: Verdict) {
         annotate("authorization.k8s.io/decision", verdict.decision == .allow ? "allow" : "forbid")
@@ -168,112 +165,129 @@ final class AuditRecord: OperationAudit {
 
     /// - Parameter constraint: The verb of constrained impersonation; nil without.
     func record(impersonated user: UserInfo, constraint: String?) {
-        change { ($0.impersonatedUser, $0.impersonationConstraint) = (user, constraint) }
-    }
-
-    private func record(status code: Int) {
-        change { event in
-            var status = event.responseStatus ?? ValueMap()
-            status["metadata"] = status["metadata"] ?? .map(ValueMap())
-            status["code"] = .int(Int64(code))
-            event.responseStatus = status
+        state.withLock { state in
+            state.event?.impersonatedUser = user
+            state.event?.impersonationConstraint = constraint
         }
     }
+
+    private func record(status code: Int) { state.withLock { $0.event?.responseCode = code } }
 
     /// Records an object of the request. The first is the client's; others are made of it.
     func record(request object: Message) {
-        guard level != .none else { return }
-        let metadata = object.type.isCustom || object.type.field("metadata") != nil ? object.metadata : nil
-        let value = hasRequestObject ? shown(object.asJSON) : nil
-        change { event in
-            if event.requestObject == nil { event.requestObject = value }
-            guard let metadata, var reference = event.object else { return }
-            if reference.namespace.isEmpty { reference.namespace = metadata.namespace }
-            if reference.name.isEmpty { reference.name = metadata.name }
-            if reference.uid.isEmpty { reference.uid = metadata.uid }
-            if reference.resourceVersion.isEmpty { reference.resourceVersion = metadata.resourceVersion }
-            event.object = reference
+        if object.type.isCustom || object.type.field("metadata") != nil {
+            state.withLock { $0.event?.object?.complete(from: object.metadata) }
         }
+        guard state.withLock({ $0.decision.level >= .request && $0.event?.requestObject == nil }) else { return }
+        let json: JSONText? = shown(ObjectCodec.encode(object, .json), isList: false)
+        state.withLock { $0.event?.requestObject = json }
     }
 
     func record(patchOf operation: Operation) {
-        guard hasRequestObject, operation.verb == .patch, case .encoded(let bytes, _) = operation.body else { return }
-        let patch = operation.write.patch == .apply ? Value(loggedYAML: bytes) : Value(loggedJSON: bytes)
-        change { $0.requestObject = patch }
+        guard case .patch = operation.verb, hasRequestObject, case .encoded(let bytes, _) = operation.body else {
+            return
+        }
+        let patch: JSONText = JSONText(patch: bytes, mayBeYAML: operation.write.patch == .apply)
+        state.withLock { $0.event?.requestObject = patch }
     }
 
     func record(_ error: APIError) {
+        guard level > .none else { return }
         let status = error.status.tree
         record(status: status)
-        if level == .requestResponse { change { $0.responseObject = status.asJSON } }
+        if hasResponseObject { record(response: ObjectCodec.encode(status, .json), isList: false) }
     }
 
     private func record(status: Message) {
-        guard level != .none, case .map(var fields) = status.asJSON else { return }
-        (fields["kind"], fields["apiVersion"]) = (nil, nil)
         // The text about refused credentials stays.
-        change { $0.responseStatus = $0.responseStatus ?? fields }
+        state.withLock { if $0.event?.responseStatus == nil { $0.event?.responseStatus = status.jsonMembers } }
     }
 
     /// Replaces the result of a request that succeeded, and is refused after all.
     func replace(with error: APIError) {
-        change { ($0.responseStatus, $0.responseObject) = (nil, nil) }
+        state.withLock { $0.event?.responseStatus = nil }
         record(error)
     }
 
-    /// Sets the version of the object that the client receives.
-    func record(resourceVersion: String) {
-        change { event in
-            guard case .map(var object)? = event.responseObject, case .map(var metadata)? = object["metadata"] else {
-                return
-            }
-            metadata["resourceVersion"] = .string(resourceVersion)
-            object["metadata"] = .map(metadata)
-            event.responseObject = .map(object)
-        }
+    /// Records the object that the client receives, and leaves its JSON in it for the response.
+    func record(response object: inout EncodedObject) {
+        guard hasResponseObject else { return }
+        do throws(APIError) {
+            let json: [UInt8] = try object.jsonResponse()
+            object.json = json
+            record(response: json, isList: false)
+        } catch { markTruncated() }
     }
 
     /// Records the object or the list that the client receives.
-    func record(_ outcome: Outcome, of operation: Operation) async {
+    func record(_ outcome: inout Outcome, of operation: Operation) async {
         if case .tree(let tree, _) = outcome, tree.type === MetaV1.Status.messageType { record(status: tree) }
-        if case .watch = outcome { return }
-        guard level == .requestResponse else { return }
-        do throws(APIError) {
-            let response = try ResponseEncoder(form: .json, operation: operation, now: now).encode(outcome)
-            let object = shown(try await response.json(upTo: Self.responseBytesMax))
-            change { $0.responseObject = object }
-        } catch { annotate("audit.k8s.io/truncated", "true") }
-    }
-
-    private func shown(_ object: Value) -> Value {
-        state.withLock { $0.decision.omitsManagedFields } ? object.withoutManagedFields : object
-    }
-}
-
-extension Message {
-    fileprivate var asJSON: Value {
-        var writer = ByteWriter()
-        ObjectCodec.encode(self, .json, into: &writer)
-        return Value(loggedJSON: writer.array())
-    }
-}
-
-extension Value {
-    fileprivate init(loggedYAML bytes: [UInt8]) {
-        do throws(YAMLError) { self = try Value(yaml: bytes) } catch {
-            self = .string(String(decoding: bytes, as: UTF8.self))
+        guard hasResponseObject else { return }
+        switch outcome {
+        case .object(var object, let status):
+            record(response: &object)
+            outcome = .object(object, status: status)
+        case .tree(let tree, _): record(response: ObjectCodec.encode(tree, .json), isList: !tree.type.hasObjectMeta)
+        case .list(let list):
+            do {
+                let response = try ResponseEncoder(form: .json, operation: operation, now: now).list(list)
+                record(response: try await response.bytes(upTo: Self.responseBytesMax), isList: true)
+            } catch { markTruncated() }
+        case .watch: break
         }
     }
 
-    /// An object, or a list of objects, without their managed fields.
-    fileprivate var withoutManagedFields: Value {
-        guard case .map(var fields) = self else { return self }
-        if case .map(var metadata)? = fields["metadata"] {
-            metadata["managedFields"] = nil
-            fields["metadata"] = .map(metadata)
+    private func record(response bytes: [UInt8], isList: Bool) {
+        guard bytes.count <= Self.responseBytesMax else { return markTruncated() }
+        let json: JSONText? = shown(bytes, isList: isList)
+        state.withLock { $0.event?.responseObject = json }
+    }
+
+    private func shown(_ bytes: [UInt8], isList: Bool) -> JSONText? {
+        let json: JSONText = JSONText(written: bytes)
+        guard state.withLock({ $0.decision.omitsManagedFields }) else { return json }
+        do throws(JSONError) { return try json.withoutManagedFields(isList: isList) } catch {
+            markTruncated()
+            return nil
         }
-        if case .list(let items)? = fields["items"] { fields["items"] = .list(items.map(\.withoutManagedFields)) }
-        return .map(fields)
+    }
+
+    private func markTruncated() { annotate("audit.k8s.io/truncated", "true") }
+}
+
+extension AuditEvent.ObjectReference {
+    /// Adds what the request's path does not say.
+    fileprivate mutating func complete(from metadata: MetaV1.ObjectMeta) {
+        if namespace.isEmpty { namespace = metadata.namespace }
+        if name.isEmpty { name = metadata.name }
+        if uid.isEmpty { uid = metadata.uid }
+        if resourceVersion.isEmpty { resourceVersion = metadata.resourceVersion }
+    }
+}
+
+extension JSONText {
+    /// A malformed patch becomes a string. The request itself reports the error.
+    fileprivate init(patch bytes: [UInt8], mayBeYAML: Bool) {
+        if let json = try? JSONText(checking: bytes) {
+            self = json
+        } else if mayBeYAML, let document = bytes.withRawSpan({ try? YAMLAsJSON.first(of: $0) }),
+            let json = try? JSONText(checking: document.json)
+        {
+            self = json
+        } else {
+            self.init(.string(String(decoding: bytes, as: UTF8.self)))
+        }
+    }
+}
+
+extension RequestTarget {
+    /// A request that does not come over HTTP gets the URI that it would have there.
+    fileprivate func uri(query: Substring) -> String {
+        guard path.isEmpty, isResource else { return query.isEmpty ? path : "\(path)?\(query)" }
+        var parts = group.isEmpty ? ["", "api", version] : ["", "apis", group, version]
+        if let namespace, resource != "namespaces" { parts += ["namespaces", namespace] }
+        parts += [resource] + [name, subresource].compactMap { $0 }
+        return parts.joined(separator: "/") + (verb == "watch" ? "?watch=true" : "")
     }
 }
 

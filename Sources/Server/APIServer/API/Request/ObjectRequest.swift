@@ -162,13 +162,14 @@ extension APIServer {
             let target = request.target
             record = try await beginAudit(of: target, by: request.caller, userAgent: request.userAgent)
             slot = try request.place?.get()  // 429
-            try await permit(target, request.caller, slot)  // 403
+            try await authorize(target, request.caller, record, slot)  // 403
             let routed = try await routed(request, &counted)
             var operation = routed.operation
             (operation.audit, operation.batch, operation.slot) = (record, batch, slot)
             warnings = operation.warnings
             operation.write.requestID = request.requestID
             operation.write.requiresKind = false
+            operation.write.wantsJSON = record?.hasResponseObject == true
             if let object = request.undeleted {
                 operation.body = .tree(object)
                 operation.write.isUndelete = true

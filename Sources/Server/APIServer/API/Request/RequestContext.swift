@@ -4,7 +4,18 @@ import Registry
 
 /// What is known of an HTTP request while it is answered.
 struct RequestContext: Sendable {
+    /// What the headers and the query ask for, on any path.
+    struct Options: Sendable {
+        /// The ID that the client has chosen.
+        let auditID: String?
+        let wantsIndentation: Bool
+        let impersonation: [(name: String, value: String)]
+    }
+
     var request: APIRequest
+    let options: Options
+    /// Nil if the request's route, parameters and formats still have to be parsed.
+    let prepared: PreparedRequest?
     let target: RequestTarget
     let query: QueryParameters
     /// What is served, as at the start of the request.
@@ -22,6 +33,24 @@ struct RequestContext: Sendable {
         (self.request, self.catalog) = (request, catalog)
         query = QueryParameters(request.query)
         target = RequestTarget(method: request.method, path: String(request.path), query: query)
+        options = Options(
+            auditID: request.headers.values("audit-id").first.flatMap { $0.isEmpty ? nil : $0 },
+            wantsIndentation: request.wantsIndentation(query), impersonation: request.impersonation)
+        prepared = nil
+    }
+
+    init(_ prepared: PreparedRequest, name: String?, path: String, _ catalog: ResourceCatalog) {
+        var target: RequestTarget = prepared.target
+        target.name = name
+        target.path = path
+        self.target = target
+        self.prepared = prepared
+        self.catalog = catalog
+        request = prepared.request
+        options = prepared.options
+        query = prepared.query
+        counted = prepared.counted
+        request.path = path[...]
     }
 }
 

@@ -45,8 +45,8 @@ struct ResponseEncoder: Sendable {
                 try appendTable([object], of: nil, to: &writer)
             }
         }
-        if let json = object.json, form == .json {
-            return APIResponse(status: status, contentType: contentType, body: .bytes(json))
+        if form == .json {
+            return APIResponse(status: status, contentType: contentType, body: .bytes(try object.jsonResponse()))
         }
         var writer = ByteWriter(capacity: object.bytes.count * 2 + 256)
         try append(object, to: &writer)
@@ -151,6 +151,15 @@ extension EncodedObject {
     public func encoded(as encoding: ResponseFormat.Encoding) throws(APIError) -> [UInt8] {
         var writer = ByteWriter(capacity: bytes.count * 2 + 256)
         try write(encoding, to: &writer)
+        return writer.array()
+    }
+
+    /// Returns the body of a JSON response, which ends with a line break.
+    func jsonResponse() throws(APIError) -> [UInt8] {
+        if let json { return json }
+        var writer = ByteWriter(capacity: bytes.count * 2 + 256)
+        try write(.json, to: &writer)
+        writer.append(UInt8(ascii: "\n"))
         return writer.array()
     }
 
