@@ -303,7 +303,7 @@ targets += group(
             "Scheduler",
             uses: """
                 APIClient APIErrors CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI Posix
-                SchedulerEngine StrategyHost Threads Transport Wire
+                SchedulerEngine StrategyHost Threads Timeouts Transport Wire
                 """),
     ])
 

@@ -42,13 +42,19 @@ struct Advice {
     /// Whether every node has a price.
     private(set) var isCostComplete = true
     private(set) var pending: [PendingPods] = []
-    private(set) var notes: [String]
+    /// What is missing from the input.
+    private(set) var gaps: [String]
+    private(set) var notes: [String] = []
+    /// Nodes without a workload, except those of the control plane.
+    let idleNodes: Int
+    /// The best strategy's plan if all obstacles were removed; nil without obstacles.
+    var remedied: Simulation?
 
     var now: MartletSchedulingV1.ClusterUse { best.plan.summary.before }
 
     /// - Precondition: There is a forecast.
     init(
-        of read: ClusterObjects, _ forecasts: [Forecast], _ cluster: StoredCluster, pricedNodes: Set<String>,
+        of read: ClusterObjects, _ forecasts: [Forecast], _ cluster: StoredCluster, _ simulator: StoredCluster.Simulator,
         expectsPrices: Bool
     ) {
         source = read.source
@@ -64,9 +70,11 @@ struct Advice {
             uniquingKeysWith: { $1 }
         ).filter { !["Succeeded", "Failed"].contains($0.value.status.phase) }
         runningPods = pods.values.count { !$0.spec.nodeName.isEmpty }
-        notes = read.gaps
-        notes += gaps(in: read, Array(pods.values))
-        if expectsPrices, let note = missingPrices(pricedNodes) {
+        idleNodes = simulator.idleNodeCount
+        gaps = read.gaps
+        gaps = gaps(in: read, Array(pods.values)) + gaps
+        notes = Self.notes(on: pods, read)
+        if expectsPrices, let note = missingPrices(simulator.pricedNodes) {
             notes.append(note)
             isCostComplete = false
         } else if now.cost.isEmpty, let type = instanceTypes.values.filter({ !$0.isEmpty }).min() {
@@ -110,19 +118,33 @@ struct Advice {
         return groups
     }
 
-    /// What the objects suggest is missing.
-    private func gaps(in read: ClusterObjects, _ pods: [CoreV1.Pod]) -> [String] {
-        let kinds = Set(read.objects.map(\.type))
+    private static func notes(on pods: [PodName: CoreV1.Pod], _ read: ClusterObjects) -> [String] {
         var notes: [String] = []
-        let homeless: Int = pods.count { !$0.spec.nodeName.isEmpty && instanceTypes[$0.spec.nodeName] == nil }
-        if homeless > 0 { notes.append("Pods on nodes that are not listed are ignored (\(homeless)).") }
-        let others: [String] = pods.map(\.spec.schedulerName).filter {
+        let others: [String] = pods.values.map(\.spec.schedulerName).filter {
             !["", SchedulerProfile.defaultName].contains($0)
         }
         for (name, pods) in Dictionary(grouping: others, by: { $0 }).sorted(by: { $0.key < $1.key }) {
             notes.append(
                 "Pods of the scheduler \(name) are not moved (\(pods.count)). --scheduler-name \(name) includes them.")
         }
+        let measured = Set(
+            read.objects.compactMap(MetricsV1beta1.PodMetrics.init).map { PodName($0.metadata.namespace, $0.metadata.name) })
+        let unknown: Int = pods.count { name, pod in
+            !measured.contains(name) && pod.spec.resources?.requests["memory"] == nil
+                && pod.spec.containers.allSatisfy { $0.resources.requests["memory"] == nil }
+        }
+        guard unknown > 0 else { return notes }
+        let remedy: String = read.isDump ? "add pods.metrics.k8s.io to the dump" : "install metrics-server"
+        let subject = "Pods without a memory request or metrics count as using none (\(unknown) of \(pods.count))"
+        return notes + ["\(subject). Set requests, or \(remedy)."]
+    }
+
+    /// What the objects suggest is missing.
+    private func gaps(in read: ClusterObjects, _ pods: [CoreV1.Pod]) -> [String] {
+        let kinds = Set(read.objects.map(\.type))
+        var notes: [String] = []
+        let homeless: Int = pods.count { !$0.spec.nodeName.isEmpty && instanceTypes[$0.spec.nodeName] == nil }
+        if homeless > 0 { notes.append("Pods on nodes that are not listed are ignored (\(homeless)).") }
         guard read.isDump else { return notes }
         let namespaces = Set(pods.map(\.metadata.namespace))
         if namespaces.count == 1, let only = namespaces.first {
@@ -130,13 +152,18 @@ struct Advice {
                 "All pods are in the namespace \(only). If the dump was made without -A, the nodes are fuller than shown."
             )
         }
+        if !kinds.isSuperset(of: [AppsV1.Deployment.messageType, AppsV1.ReplicaSet.messageType]),
+            pods.contains(where: { $0.metadata.label("pod-template-hash") != nil })
+        {
+            notes.append("Deployments or ReplicaSets are missing, so single replicas stay. Add deploy and rs to the dump.")
+        }
         if !kinds.contains(PolicyV1.PodDisruptionBudget.messageType) {
             notes.append("The dump has no PodDisruptionBudgets. If the cluster has some, add pdb to it.")
         }
         if !kinds.isSuperset(of: [CoreV1.PersistentVolume.messageType, CoreV1.PersistentVolumeClaim.messageType]),
             pods.contains(where: { $0.spec.volumes.contains { $0.volumeSource.persistentVolumeClaim != nil } })
         {
-            notes.append("Pods use persistent volumes, whose nodes and zones are unknown. Add pv and pvc to the dump.")
+            notes.append("Pods use persistent volumes, which are missing, so they cannot move and count as pending when recreated. Add pv and pvc to the dump.")
         }
         if !kinds.contains(ResourceV1.ResourceSlice.messageType),
             pods.contains(where: { !$0.spec.resourceClaims.isEmpty })
@@ -162,7 +189,9 @@ struct Advice {
         fields.add("bestStrategy", best.strategy)
         fields.add("strategies", json: JSONFields.list(forecasts.map(\.json)))
         fields.add("pendingPods", json: JSONFields.list(pending.map(\.json)))
-        fields.add("notes", json: JSONFields.list(notes.map(JSONFields.quoted)))
+        fields.add("notes", json: JSONFields.list((gaps + notes).map(JSONFields.quoted)))
+        fields.add("gaps", json: JSONFields.list(gaps.map(JSONFields.quoted)))
+        if let remedied { fields.add("withRemedies", json: remedied.summary.tree.jsonText) }
         return fields.object
     }
 }

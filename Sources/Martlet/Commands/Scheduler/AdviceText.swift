@@ -23,7 +23,8 @@ struct AdviceText {
 
     var lines: [String] {
         let sections: [[String]] = [
-            summary, comparison, freedNodes, keptNodes, listsAll ? moves : [], pendingPods, lostRedundancy,
+            advice.gaps.isEmpty ? [] : ["The input may be partial"] + advice.gaps.map { "  \($0)" },
+            summary, losses, comparison, freedNodes, risks, obstacles, keptNodes, listsAll ? moves : [], pendingPods, lostRedundancy,
             advice.notes.isEmpty ? [] : ["Notes"] + advice.notes.map { "  \($0)" },
         ]
         return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
@@ -50,16 +51,40 @@ struct AdviceText {
                 "\(helped.count.counting("eviction")) would make room for \(Set(helped).count.counting("pending pod"))."
             )
         }
-        let idle: Int = before.nodes - before.nodesInUse
+        if !plan.openedNodes.isEmpty {
+            lines.append("The plan starts to use \(plan.openedNodes.count.counting("empty node")).")
+        }
+        if let withRemedies { lines.append(withRemedies) }
+        let idle: Int = advice.idleNodes
         if idle > 0 { lines.append("\(idle.counting("node")) already \(idle == 1 ? "has" : "have") no workload.") }
         return lines + ["The pods' requests alone need \(plan.summary.minNodes.counting("node"))."]
     }
 
     private var freeing: String {
-        guard !plan.freedNodes.isEmpty else { return "No node can be freed." }
+        guard !plan.freedNodes.isEmpty else { return "No node can be freed today." }
         let evictions: String = plan.moves.count { $0.makesRoomFor.isEmpty }.counting("eviction")
         let nodes = "\(plan.freedNodes.count) of \(advice.now.nodesInUse.counting("node")) in use"
         return "With \(advice.best.strategy), \(evictions) would free \(nodes)."
+    }
+
+    private var withRemedies: String? {
+        guard let after: Use = advice.remedied?.summary.after else { return nil }
+        let cost: Double = Double(after.cost) ?? 0
+        guard (cost, after.nodesInUse) < (Double(plan.summary.after.cost) ?? 0, plan.summary.after.nodesInUse) else {
+            return "The remedies below would save nothing more."
+        }
+        let nodes = "\(advice.remedied?.freedNodes.count ?? 0) of \(advice.now.nodesInUse.counting("node"))"
+        let saving: String = Double(advice.now.cost).map { ", and the cost would fall by \(price($0 - cost))" } ?? ""
+        return "With the remedies below, \(nodes) could be freed\(saving)."
+    }
+
+    private var losses: [String] {
+        let checks: [(String, MartletSchedulingV1.LossCheck?)] = [("any node", plan.nodeLoss), ("any zone", plan.zoneLoss)]
+        var rows: [[String]] = [["SURVIVES THE LOSS OF", "NOW", "AFTER THE PLAN"]]
+        for case (let name, let check?) in checks {
+            rows.append([name, check.survivesBefore ? "yes" : "no", check.survives ? "yes" : "no: \(check.message)"])
+        }
+        return Self.table(rows, indent: "")
     }
 
     /// Rounds to two decimals, unless the whole cluster costs less than 1.
@@ -97,6 +122,9 @@ struct AdviceText {
         rows += row("  memory requested", if: withUtilization) { "\($0.memoryUtilization) %" }
         rows += row("workloads on one node") { "\($0.workloadsOnOneNode)" }
         rows += row("workloads in one zone", if: advice.hasZones) { "\($0.workloadsInOneZone)" }
+        let hasReplicas: Bool = withUtilization && now.maxNodeSharePercent > 0
+        rows += row("largest share on a node", if: hasReplicas) { "\($0.maxNodeSharePercent) %" }
+        rows += row("largest share in a zone", if: hasReplicas && advice.hasZones) { "\($0.maxZoneSharePercent) %" }
         return rows + [["pending pods", "\(pendingCount)"] + results.map { "\($0.unschedulable)" }]
     }
 
@@ -111,6 +139,28 @@ struct AdviceText {
         }
         return list(
             "Nodes that \(advice.best.strategy) frees", ["NODE", "EVICTIONS"] + (hasTypes ? ["TYPE"] : []), rows)
+    }
+
+    private var risks: [String] {
+        list("Risks of the plan", ["WORKLOAD", "RISK"], plan.risks.map { [$0.workload, $0.message] })
+    }
+
+    private var obstacles: [String] {
+        let all: [MartletSchedulingV1.PlanObstacle] = plan.obstacles
+        guard !all.isEmpty else { return [] }
+        var lines: [String] = ["Obstacles, by what removing them would save"]
+        for obstacle in all.prefix(listsAll ? .max : Self.shownMax) {
+            let saving: String = Double(obstacle.cost).map { " and saves \(price($0))" } ?? ""
+            let effect: String = obstacle.soleNodes > 0 ? "; the remedy frees \(obstacle.soleNodes)\(saving)" : ""
+            lines += [
+                "  \(obstacle.workload), on \(obstacle.nodes.counting("node"))\(effect)", "    Cause:  \(obstacle.message)",
+                "    Remedy: \(obstacle.remedy)\(obstacle.allow.isEmpty ? "" : ", or use --allow \(obstacle.allow)")",
+            ]
+        }
+        lines += rest(of: all.count)
+        let flags: [String] = all.map(\.allow).filter { !$0.isEmpty }
+        guard flags.count > 1 else { return lines }
+        return lines + ["  --allow \(Set(flags).sorted().joined(separator: ",")) removes \(flags.count) of the \(all.count) obstacles."]
     }
 
     private var keptNodes: [String] {
@@ -135,11 +185,11 @@ struct AdviceText {
     private var moves: [String] {
         let rows: [[String]] = plan.moves.map {
             [
-                "\($0.namespace)/\($0.name)", $0.from, $0.to,
+                "\($0.namespace)/\($0.name)", $0.from, $0.to, $0.surge ? "surge" : "eviction",
                 $0.makesRoomFor.isEmpty ? "" : "makes room for \($0.makesRoomFor)",
             ]
         }
-        return list("Moves, in order", ["POD", "FROM", "TO", ""], rows)
+        return list("Moves, in order", ["POD", "FROM", "TO", "BY", ""], rows)
     }
 
     private var pendingPods: [String] {

@@ -16,7 +16,7 @@ import Wire
 /// The objects that scheduling depends on, from files or from an API server.
 struct ClusterObjects {
     /// Writes all that is read of a cluster.
-    static let dumpCommand = "kubectl get nodes,namespaces,pods,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
+    static let dumpCommand = "kubectl get nodes,namespaces,pods,deploy,rs,sts,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
 
     /// The files or the server.
     let source: String
@@ -69,7 +69,7 @@ struct ClusterObjects {
         guard !listing.unreadable.isEmpty else { return }
         let effect: String = listing.unreadable.contains("poddisruptionbudgets") ? "evict protected pods" : "differ"
         gaps = [
-            "You may not list \(listing.unreadable.joined(separator: ", ")), so they count as empty and the plans may \(effect)."
+            "You cannot list \(listing.unreadable.joined(separator: ", ")), so they count as empty and the plans may \(effect)."
         ]
     }
 

@@ -42,8 +42,7 @@ extension SchedulerCommand {
             help: ArgumentHelp(
                 "Configuration of the strategies, as in spec.config of a SchedulingPolicy.", valueName: "json"))
         var config: String?
-        @Option(help: ArgumentHelp("Maximum number of evictions in a plan. (default: no limit)", valueName: "n"))
-        var maxEvictions: Int32?
+        @OptionGroup var plan: PlanFlags
         @Option(help: ArgumentHelp("Price of an instance type, in any unit. May be repeated.", valueName: "type=price"))
         var price: [String] = []
         @Option(help: ArgumentHelp("Node label that has the node's price.", valueName: "label")) var priceLabel: String?
@@ -51,18 +50,17 @@ extension SchedulerCommand {
         var schedulerName: [String] = []
         @Option(help: ArgumentHelp("Only explain on which nodes this pod fits.", valueName: "namespace/name")) var pod:
             String?
-        @Flag(help: "List every move of the best plan, and every node that stays.") var moves = false
+        @Flag(help: "List every move, risk and obstacle of the best plan, and every node that stays.") var moves = false
         @Option(help: "Directory with the libraries of scheduling strategies.") var pluginDir: String?
         @Flag(help: "Print JSON, with the complete plan of each strategy.") var json = false
 
         func validate() throws {
-            if let maxEvictions, maxEvictions < 0 { throw ValidationError("--max-evictions must not be negative") }
             if !from.isEmpty, cluster.isSet { throw ValidationError("--from excludes --kubeconfig and --context") }
             if strategy.contains("") { throw ValidationError("--strategy needs the name of a strategy") }
             if config != nil, strategy.isEmpty {
                 throw ValidationError("--config needs --strategy to name its strategy")
             }
-            if pod != nil, !strategy.isEmpty || maxEvictions != nil || !price.isEmpty || priceLabel != nil || moves {
+            if pod != nil, !strategy.isEmpty || plan.isSet || !price.isEmpty || priceLabel != nil || moves {
                 throw ValidationError("--pod makes no plan, so it excludes the flags for strategies, prices and moves")
             }
             _ = try pricing()
@@ -83,9 +81,12 @@ extension SchedulerCommand {
             } else {
                 let simulator: StoredCluster.Simulator = stored.simulator(pricing: try pricing())
                 StatusLine.show("Planning")
-                let advice = Advice(
-                    of: read, try await forecasts(simulator), stored, pricedNodes: simulator.pricedNodes,
+                var advice = Advice(
+                    of: read, try await forecasts(simulator), stored, simulator,
                     expectsPrices: !price.isEmpty || priceLabel != nil)
+                if !advice.best.plan.obstacles.isEmpty {
+                    advice.remedied = try await simulate(advice.best.strategy, try plan.spec(), simulator, assumingRemedies: true).value
+                }
                 lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
             }
             StatusLine.clear()
@@ -118,23 +119,29 @@ extension SchedulerCommand {
             return pod.tree
         }
 
+        /// - Parameter plan: nil to schedule all pods again.
+        private func simulate(
+            _ id: String, _ plan: MartletSchedulingV1.ConsolidationSpec?, _ simulator: StoredCluster.Simulator,
+            assumingRemedies: Bool = false
+        ) -> Task<Advice.Simulation, any Error> {
+            let spec = MartletSchedulingV1.SchedulingSimulationSpec {
+                $0.strategy = id
+                $0.config = config.map { RawJSON(bytes: Array($0.utf8)) }
+                $0.consolidate = plan
+            }
+            return Task.detached {
+                do throws(APIError) { return try simulator.simulate(spec, assumingRemedies: assumingRemedies) } catch {
+                    throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message)
+                }
+            }
+        }
+
         /// Runs two simulations for each strategy, on all cores.
         private func forecasts(_ simulator: StoredCluster.Simulator) async throws -> [Advice.Forecast] {
             var ids: [String] = []
             for id in strategy.isEmpty ? Self.shippedStrategies : strategy where !ids.contains(id) { ids.append(id) }
-            func simulation(_ id: String, isPlan: Bool) -> Task<Advice.Simulation, any Error> {
-                let spec = MartletSchedulingV1.SchedulingSimulationSpec {
-                    $0.strategy = id
-                    $0.config = config.map { RawJSON(bytes: Array($0.utf8)) }
-                    if isPlan { $0.consolidate = .init { $0.maxEvictions = maxEvictions.map(Int.init) } }
-                }
-                return Task.detached {
-                    do throws(APIError) { return try simulator.simulate(spec) } catch {
-                        throw StoreCommandError(description: error.details?.causes.first?.message ?? error.message)
-                    }
-                }
-            }
-            let running = ids.map { (id: $0, plan: simulation($0, isPlan: true), fresh: simulation($0, isPlan: false)) }
+            let spec: MartletSchedulingV1.ConsolidationSpec = try plan.spec()
+            let running = ids.map { (id: $0, plan: simulate($0, spec, simulator), fresh: simulate($0, nil, simulator)) }
             var forecasts: [Advice.Forecast] = []
             for (id, plan, fresh) in running {
                 forecasts.append(

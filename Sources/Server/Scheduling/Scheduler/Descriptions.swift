@@ -21,6 +21,7 @@ extension NodeDescription {
             image.names.map { NodeImage(ImageNames.shared.unique($0), sizeBytes: Int64(image.sizeBytes)) }
         }
         isOptedOut = node.isOptedOutOfMoves
+        createdAtSeconds = node.metadata.creationTimestamp?.seconds ?? 0
     }
 }
 
@@ -96,6 +97,7 @@ extension PodDescription {
                 attached: Set(volumes.compactMap { AttachedVolume($0.volumeSource) }),
                 disks: volumes.compactMap { InlineDisk($0.volumeSource) }))
         images = traits.images
+        alwaysRestarts = isReplica || ["Always", ""].contains(spec.restartPolicy) && owner?.kind != "Job"
         group = spec.schedulingGroup?.podGroupName
         deviceClaims = PodDeviceClaims(pod)
         containerDevices = traits.containerDevices

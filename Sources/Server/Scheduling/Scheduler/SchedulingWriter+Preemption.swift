@@ -90,5 +90,6 @@ extension DisruptionBudget {
             disruptionsAllowed: Int32(clamping: budget.status.disruptionsAllowed),
             disruptedPods: Set(budget.status.disruptedPods.keys))
         desiredHealthy = budget.status.desiredHealthy
+        releasesUnreadyPods = budget.spec.unhealthyPodEvictionPolicy == "AlwaysAllow"
     }
 }

@@ -153,6 +153,8 @@ extension SchedulerEngine {
     ///   - budget: nil if it was deleted.
     public mutating func update(_ budget: DisruptionBudget?, named name: PodName) {
         budgets[name] = budget
+        addRelevantLabels(budget?.selector?.requirements.map(\.key) ?? [])
+        interPod.update(budget: name, budget?.selector)
         preemptionDryRuns = PreemptionDryRuns()
     }
 

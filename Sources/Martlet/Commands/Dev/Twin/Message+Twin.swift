@@ -24,6 +24,13 @@ extension Message {
             pod.status.phase = "Pending"
             return pod.tree
         }
+        // Kubernetes before v1.20 has no dual-stack fields.
+        if var service = CoreV1.Service(self), service.spec.clusterIPs.isEmpty, !service.spec.clusterIP.isEmpty {
+            service.spec.clusterIPs = [service.spec.clusterIP]
+            service.spec.ipFamilies = [service.spec.clusterIP.contains(":") ? "IPv6" : "IPv4"]
+            service.spec.ipFamilyPolicy = "SingleStack"
+            return service.tree
+        }
         guard var definition = ApiextensionsV1.CustomResourceDefinition(self) else { return self }
         guard ObjectIdentity(apiVersion: "\(definition.spec.group)/v1", kind: "").isCustom else { return nil }
         if definition.status.conditions.isEmpty {

@@ -121,6 +121,7 @@ extension BootstrapPolicy {
           patch,update scheduling.martlet.dev: schedulingpolicies/status
           create core: pods/eviction
           read resource.k8s.io: resourceclaimtemplates
+          list metrics.k8s.io: pods
         clusterrole system:scheduling.martlet.dev:view
           label view
           get scheduling.martlet.dev: podplacements

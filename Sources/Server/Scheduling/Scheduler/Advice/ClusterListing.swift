@@ -6,7 +6,7 @@ public import Wire
 /// The objects that scheduling depends on, as any Kubernetes API server lists them. Needs no other verb than `list`.
 public struct ClusterListing: Sendable {
     public private(set) var objects: [Message] = []
-    /// Names of the resources that the client may not list.
+    /// Names of the resources that the client cannot list.
     public private(set) var unreadable: [String] = []
 
     /// Resources that the server does not have count as empty.
@@ -14,7 +14,7 @@ public struct ClusterListing: Sendable {
     /// - Parameter progress: Called after each page, with the resource and the number of its objects so far.
     /// - Throws: The first failure. Only for nodes and pods, a missing permission is one.
     public init(from client: any APIClient, progress: (String, Int) -> Void = { _, _ in }) async throws(APIError) {
-        for type in StoredCluster.kinds {
+        for type in StoredCluster.kinds where type !== MetricsV1beta1.PodMetrics.messageType {
             let resource: String = type.resource?.name ?? type.kind
             let isRequired: Bool = type === CoreV1.Node.messageType || type === CoreV1.Pod.messageType
             do throws(APIError) {
@@ -27,6 +27,9 @@ public struct ClusterListing: Sendable {
                     unreadable.append(resource)
                 }
             }
+        }
+        do throws(APIError) { objects += try await MetricsV1beta1.PodMetrics.all(from: client).map(\.tree) } catch {
+            unreadable.append("pods.metrics.k8s.io")
         }
     }
 }

@@ -14,6 +14,8 @@ struct ClusterSnapshot: Sendable {
     /// The strategy that decides at that moment.
     var strategy: RequestedStrategies
     var pricing = NodePricing()
+    /// Why the usage of pods could not be read.
+    var usageFailure: String?
 
     /// Returns what would happen.
     ///
@@ -46,6 +48,10 @@ struct ClusterSnapshot: Sendable {
         var plan = ConsolidationPlan()
         if let limits = request.consolidation {
             (plan, outcomes) = simulation.consolidate(limits, prices: prices) { [volumes] in volumes.successor(of: $0) }
+        }
+        if let usageFailure, !plan.moves.isEmpty {
+            let message = "the plan uses only requests, because pod metrics cannot be read: \(usageFailure)"
+            plan.risks.insert(PlanRisk(.unknownUsage, workload: "all workloads", message), at: 0)
         }
         if let failure = strategy.failure { throw .unusableStrategy(failure) }
         return MartletSchedulingV1.SchedulingSimulationStatus(

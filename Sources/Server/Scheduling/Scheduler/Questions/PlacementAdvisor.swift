@@ -34,6 +34,8 @@ public final class PlacementAdvisor: Sendable {
         var lastQuestionAt = Duration.zero
         var hungThreads = 0
         var hasStopped = false
+        /// Set while the advisor runs.
+        var client: (any APIClient)?
     }
 
     private let time: any TimeSource
@@ -85,7 +87,11 @@ public final class PlacementAdvisor: Sendable {
     ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulation {
         let request = try SimulationRequest(simulation.spec, templates: pods)
         let status = try await simulations.run(request) { () async throws(APIError) in
-            try await ask { $0.snapshot }
+            var snapshot: ClusterSnapshot = try await ask { $0.snapshot }
+            if request.consolidation != nil, let client = state.withLock({ $0.client }) {
+                await snapshot.readUsage(from: client, now: time.now)
+            }
+            return snapshot
         }
         var answer = simulation
         answer.status = MartletSchedulingV1.SchedulingSimulationStatus(unchecked: status)
@@ -127,6 +133,8 @@ public final class PlacementAdvisor: Sendable {
     ///
     /// - Parameter client: Has the scheduler's identity.
     public func run(_ client: any APIClient) async {
+        state.withLock { $0.client = client }
+        defer { state.withLock { $0.client = nil } }
         for await _ in notifications {
             while !Task.isCancelled, state.withLock({ !$0.questions.isEmpty }) { await follow(client) }
         }

@@ -15,6 +15,11 @@ extension MartletSchedulingV1.SchedulingSimulationStatus {
         moves = plan.moves.map(MartletSchedulingV1.PodMove.init)
         freedNodes = plan.freedNodes
         keptNodes = plan.keptNodes.map(MartletSchedulingV1.KeptNode.init)
+        openedNodes = plan.openedNodes
+        risks = plan.risks.map(MartletSchedulingV1.PlanRisk.init)
+        nodeLoss = plan.nodeLoss.map { MartletSchedulingV1.LossCheck($0, of: "node") }
+        zoneLoss = plan.zoneLoss.map { MartletSchedulingV1.LossCheck($0, of: "zone") }
+        obstacles = plan.obstacles.map { MartletSchedulingV1.PlanObstacle($0, prices: prices) }
         lostRedundancy = after.redundancyLost(since: before).map(MartletSchedulingV1.ConcentratedWorkload.init)
         summary = MartletSchedulingV1.SimulationSummary {
             $0.placed = outcomes.count { $0.node != nil }
@@ -47,6 +52,8 @@ extension MartletSchedulingV1.PodMove {
         from = move.from
         to = move.to
         makesRoomFor = move.makesRoomFor?.description ?? ""
+        surge = move.surges
+        opensNode = move.opensNode
     }
 }
 
@@ -56,6 +63,8 @@ extension PodMove {
         self.init(
             pod: PodName(move.namespace, move.name), uid: move.uid, from: move.from, to: move.to,
             makesRoomFor: waiting.count == 2 ? PodName(waiting[0], waiting[1]) : nil)
+        surges = move.surge
+        opensNode = move.opensNode
     }
 }
 
@@ -93,6 +102,44 @@ extension MartletSchedulingV1.ClusterUse {
         gpusRequested = Int(use.gpus.requested)
         workloadsOnOneNode = use.workloads.values.count { $0.onlyNode != nil }
         workloadsInOneZone = use.workloads.values.count { $0.onlyZone != nil }
+        maxNodeSharePercent = use.workloads.values.map(\.nodePercent).max() ?? 0
+        maxZoneSharePercent = use.workloads.values.map(\.zonePercent).max() ?? 0
         if !prices.isEmpty { cost = NodePricing.text(use.nodesInUse.reduce(0) { $0 + (prices[$1] ?? 0) }) }
+    }
+}
+
+extension MartletSchedulingV1.PlanRisk {
+    fileprivate init(_ risk: PlanRisk) {
+        self.init()
+        reason = risk.reason.rawValue
+        workload = risk.workload
+        message = risk.message
+    }
+}
+
+extension MartletSchedulingV1.LossCheck {
+    fileprivate init(_ check: LossCheck, of domain: String) {
+        self.init()
+        survives = check.survives
+        survivesBefore = check.survivesBefore
+        worst = check.worst ?? ""
+        pendingPods = check.pendingPods
+        message =
+            check.worst.map { "the loss of \(domain) \($0) would leave \(check.pendingPods.counting("pod")) pending" }
+            ?? "the pods of any one \(domain) would fit on the other nodes in use"
+    }
+}
+
+extension MartletSchedulingV1.PlanObstacle {
+    fileprivate init(_ obstacle: PlanObstacle, prices: [String: Double]) {
+        self.init()
+        workload = obstacle.workload
+        reason = obstacle.cause.reason.rawValue
+        message = "a pod \(obstacle.cause.predicate)"
+        remedy = obstacle.cause.remedy ?? ""
+        allow = obstacle.cause.permission?.rawValue ?? ""
+        nodes = obstacle.nodes
+        soleNodes = obstacle.soleNodes.count
+        if !prices.isEmpty { cost = NodePricing.text(obstacle.soleNodes.reduce(0) { $0 + (prices[$1] ?? 0) }) }
     }
 }

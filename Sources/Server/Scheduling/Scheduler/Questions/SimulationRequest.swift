@@ -54,7 +54,9 @@ struct SimulationRequest: Sendable {
         }
         _ = try count(limits.maxEvictions, "spec.consolidate.maxEvictions", left: .max)
         _ = try count(limits.maxEvictionsPerNode, "spec.consolidate.maxEvictionsPerNode", left: .max)
-        return ConsolidationLimits(evictionsMax: limits.maxEvictions, evictionsPerNodeMax: limits.maxEvictionsPerNode)
+        var result = ConsolidationLimits(evictionsMax: limits.maxEvictions, evictionsPerNodeMax: limits.maxEvictionsPerNode)
+        result.options = try PlanOptions(limits.options, at: "spec.consolidate.options")
+        return result
     }
 
     private static func count(_ count: Int?, _ field: String, left: Int) throws(APIError) -> Int {
@@ -96,7 +98,7 @@ extension MartletSchedulingV1.SimulatedPods {
 
 extension APIError {
     /// 422 for a field of a simulation.
-    fileprivate static func invalid(_ field: String, _ value: String, _ problem: String) -> APIError {
+    static func invalid(_ field: String, _ value: String, _ problem: String) -> APIError {
         .invalid(
             GroupKind(group: "scheduling.martlet.dev", kind: "SchedulingSimulation"), "",
             causes: [

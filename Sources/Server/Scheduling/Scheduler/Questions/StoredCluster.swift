@@ -10,9 +10,10 @@ public final class StoredCluster {
     private let feeds = ClusterFeeds()
     private let engine: AdvisorEngine
     private let strategies: SimulatedStrategies
+    private var metrics: [MetricsV1beta1.PodMetrics] = []
 
     /// The kinds that decisions depend on.
-    public static let kinds = ClusterFeeds.kinds
+    public static let kinds = ClusterFeeds.kinds + [MetricsV1beta1.PodMetrics.messageType]
 
     public init(time: any TimeSource, pluginDirectory: String) {
         let plugins = PluginLoader(directory: pluginDirectory, worker: .martlet())
@@ -21,13 +22,17 @@ public final class StoredCluster {
     }
 
     /// Adds or replaces an object of one of ``kinds``. Ignores other kinds.
-    public func add(_ object: Message) { feeds.add(object) }
+    public func add(_ object: Message) {
+        if let usage = MetricsV1beta1.PodMetrics(object) { metrics.append(usage) } else { feeds.add(object) }
+    }
 
     /// Returns what simulates with the objects that were added so far.
     public func simulator(pricing: NodePricing = NodePricing()) -> Simulator {
         engine.applyUpdates(from: feeds)
         var snapshot: ClusterSnapshot = engine.snapshot
         snapshot.pricing = pricing
+        snapshot.contents.nowSeconds = strategies.time.now.seconds
+        snapshot.add(metrics)
         return Simulator(snapshot: snapshot, strategies: strategies)
     }
 
@@ -54,9 +59,17 @@ public final class StoredCluster {
         /// The names of the nodes that have a price.
         public var pricedNodes: Set<String> { Set(snapshot.pricing.prices(of: snapshot.contents.nodes).keys) }
 
+        /// The number of nodes that have no workload and do not run the control plane.
+        public var idleNodeCount: Int {
+            let inUse = Set(snapshot.contents.pods.filter(\.keepsNodeInUse).compactMap(\.nodeName))
+            return snapshot.contents.nodes.count { !$0.isControlPlane && !inUse.contains($0.name) }
+        }
+
         /// Like ``StoredCluster/simulate(_:)``.
+        ///
+        /// - Parameter assumingRemedies: Whether a plan ignores all obstacles that have a remedy.
         public func simulate(
-            _ spec: MartletSchedulingV1.SchedulingSimulationSpec
+            _ spec: MartletSchedulingV1.SchedulingSimulationSpec, assumingRemedies: Bool = false
         ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
             let templates: [CoreV1.Pod] = spec.pods.map { group in
                 CoreV1.Pod {
@@ -65,7 +78,8 @@ public final class StoredCluster {
                     $0.spec = group.template.spec
                 }
             }
-            let request = try SimulationRequest(spec, templates: templates)
+            var request = try SimulationRequest(spec, templates: templates)
+            request.consolidation?.options.assumesRemedies = assumingRemedies
             return try snapshot.simulate(request, with: try strategies.host(for: request, snapshot, StrategyCalls()))
         }
     }

@@ -7,10 +7,8 @@ import Wire
 extension PodMobility {
     private static let safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict"
     private static let safeVolumes = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
-    private static let optOuts = [
-        "karpenter.sh/do-not-disrupt", "karpenter.sh/do-not-evict",
-        "descheduler.alpha.kubernetes.io/prefer-no-eviction",
-    ]
+    /// The default of cluster-autoscaler's `--expendable-pods-priority-cutoff`.
+    private static let expendablePriority: Int32 = -10
 
     /// - Parameters:
     ///   - owner: The pod's controller.
@@ -22,43 +20,48 @@ extension PodMobility {
         isReady =
             described.nodeName != nil && pod.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
         let annotations: [String: String] = pod.metadata.annotations
-        if ownerKind == "DaemonSet" {
-            anchor = .daemonSet
-        } else if ownerKind == "Node" || annotations[CoreV1.Pod.mirrorAnnotation] != nil {
-            anchor = .staticPod
-        } else if Self.isOptedOut(annotations) {
-            anchor = .optedOut
-        } else if Self.hasLocalData(volumes, annotations) {
-            anchor = .localData
-        } else if described.group != nil {
-            anchor = .podGroup
-        } else if described.isTiedToNode
-            || described.deviceClaims?.claims.contains(where: { $0.template == nil }) == true
-        {
-            anchor = .pinned
-        } else if owner != nil, ownerKind != "Job", !described.isReplica, annotations[Self.safeToEvict] != "true",
-            ["Never", "OnFailure"].contains(pod.spec.restartPolicy)
-        {
-            anchor = .runsOnce
+        isSafeToEvict = annotations[Self.safeToEvict] == "true"
+        if let value = annotations["karpenter.sh/do-not-disrupt"], value != "false" {
+            protectedUntilSeconds = Self.endOfProtection(value, startSeconds: described.startedAtSeconds)
         }
+        if !isSafeToEvict, !volumes.isEmpty { addLocalData(volumes, annotations) }
+        anchor = anchor(of: described, annotations)
+        isExpendable =
+            (described.priority < Self.expendablePriority || owner == nil && isSafeToEvict)
+            && protectedUntilSeconds == .min && ![.daemonSet, .staticPod, .optedOut].contains(anchor)
+    }
+
+    private func anchor(of pod: PodDescription, _ annotations: [String: String]) -> Anchor? {
+        if ownerKind == "DaemonSet" || annotations["cluster-autoscaler.kubernetes.io/daemonset-pod"] == "true" {
+            return .daemonSet
+        }
+        if ownerKind == "Node" || annotations[CoreV1.Pod.mirrorAnnotation] != nil { return .staticPod }
+        if protectedUntilSeconds == .max || Self.isOptedOut(annotations) { return .optedOut }
+        if pod.group != nil { return .podGroup }
+        if pod.isTiedToNode || pod.deviceClaims?.claims.contains(where: { $0.template == nil }) == true { return .pinned }
+        return pod.owner == nil || ownerKind == "Job" || pod.alwaysRestarts || isSafeToEvict ? nil : .runsOnce
+    }
+
+    /// A duration counts from the start of the pod. Any other value protects it forever.
+    private static func endOfProtection(_ value: String, startSeconds: Int64?) -> Int64 {
+        guard let duration = try? GoDuration(parsing: value), let startSeconds else { return .max }
+        return startSeconds.addingSaturating(duration.duration.components.seconds)
     }
 
     /// A value that is not understood forbids the eviction.
     private static func isOptedOut(_ annotations: [String: String]) -> Bool {
         if annotations.isEmpty { return false }
         return annotations[safeToEvict, default: "true"] != "true"
-            || optOuts.contains { annotations[$0, default: "false"] != "false" }
+            || annotations["karpenter.sh/do-not-evict", default: "false"] != "false"
+            || annotations["descheduler.alpha.kubernetes.io/prefer-no-eviction"] != nil
     }
 
-    private static func hasLocalData(_ volumes: [CoreV1.Volume], _ annotations: [String: String]) -> Bool {
-        if volumes.isEmpty || annotations[safeToEvict] == "true" { return false }
-        let safe: [Substring] = annotations[safeVolumes]?.split { $0 == "," || $0 == " " } ?? []
-        return volumes.contains { volume in
+    private mutating func addLocalData(_ volumes: [CoreV1.Volume], _ annotations: [String: String]) {
+        let safe: [Substring] = annotations[Self.safeVolumes]?.split { $0 == "," || $0 == " " } ?? []
+        for volume in volumes where !safe.contains(volume.name[...]) {
             let source: CoreV1.VolumeSource = volume.volumeSource
-            let isLocal: Bool =
-                source.hostPath != nil || source.ephemeral != nil
-                || source.emptyDir.map { $0.medium != "Memory" } ?? false
-            return isLocal && !safe.contains(volume.name[...])
+            if source.hostPath != nil || source.ephemeral != nil { localVolumes.append(volume.name) }
+            if let emptyDir = source.emptyDir, emptyDir.medium != "Memory" { emptyDirs.append(volume.name) }
         }
     }
 }

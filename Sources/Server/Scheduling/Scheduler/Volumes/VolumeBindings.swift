@@ -132,6 +132,7 @@ struct VolumeBindings: Sendable {
             if volumes[claim.volumeName]?.isLocal == true {
                 description.mobility.anchor = description.mobility.anchor ?? .localData
             }
+            if claim.isForOneNode, !user.isEphemeral { description.mobility.singleNodeClaims.append(user.name) }
             if claim.isExclusive { description.volumes.exclusiveClaims.append(user.name) }
             if let volume = attached(claim, name.claim(user)) { description.volumes.attached.insert(volume) }
         }

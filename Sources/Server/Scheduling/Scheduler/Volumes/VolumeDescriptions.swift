@@ -44,6 +44,8 @@ struct ClaimDescription: Sendable {
     var storageClass: String
     /// Only one pod may use it at a time.
     var isExclusive: Bool
+    /// Only one node may mount it at a time.
+    var isForOneNode: Bool
     /// The claim itself until it is bound, then nil.
     var unbound: CoreV1.PersistentVolumeClaim?
 
@@ -55,6 +57,7 @@ struct ClaimDescription: Sendable {
         selectedNode = claim.metadata.annotations[VolumeAnnotation.selectedNode]
         storageClass = claim.storageClass ?? ""
         isExclusive = claim.spec.accessModes.contains("ReadWriteOncePod")
+        isForOneNode = !claim.spec.accessModes.contains("ReadWriteMany") && claim.spec.accessModes != ["ReadOnlyMany"]
         unbound = claim.isFullyBound ? nil : claim
     }
 }

@@ -35,6 +35,8 @@ public struct NodeDescription: Hashable, Sendable {
     public var images: [NodeImage] = []
     /// Whether an annotation forbids emptying it.
     public var isOptedOut = false
+    /// metadata.creationTimestamp, seconds since 1970.
+    public var createdAtSeconds: Int64 = 0
 
     public init(
         name: String, labels: Labels = [:], taints: [Taint] = [],

@@ -137,6 +137,8 @@ public struct PodDescription: Sendable {
     /// Whether its controller is one whose pods are spread by default: a ReplicaSet, ReplicationController or
     /// StatefulSet.
     public var isReplica: Bool
+    /// spec.restartPolicy is Always.
+    public var alwaysRestarts = false
     public var interPodRules: InterPodRules
     public var volumes: PodVolumes
     public var images = PodImages()

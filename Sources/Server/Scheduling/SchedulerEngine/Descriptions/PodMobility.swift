@@ -1,10 +1,11 @@
-/// Whether a running pod may be moved to another node. Has no effect on where a pod is placed.
+/// Whether a running pod may be moved to another node.
 public struct PodMobility: Hashable, Sendable {
     /// A property of a pod that keeps it on its node.
     public enum Anchor: Hashable, Sendable {
         case daemonSet
         /// The kubelet runs it from a file.
         case staticPod
+        /// It uses a PersistentVolume on the disk of its node.
         case localData
         /// An annotation forbids its eviction.
         case optedOut
@@ -21,8 +22,23 @@ public struct PodMobility: Hashable, Sendable {
     /// Kind and name of its controller; empty without one.
     public var ownerKind = ""
     public var ownerName = ""
+    /// Names of its `emptyDir` volumes on disk, unless an annotation declares them safe.
+    public var emptyDirs: [String] = []
+    /// Names of its other volumes whose data does not follow it.
+    public var localVolumes: [String] = []
+    /// Names of its claims that only one node can mount at a time.
+    public var singleNodeClaims: [String] = []
+    /// Until this time, in seconds since 1970, Karpenter does not remove its node.
+    public var protectedUntilSeconds: Int64 = .min
+    /// An annotation permits its eviction.
+    public var isSafeToEvict = false
+    /// cluster-autoscaler removes its node without finding another place for it.
+    public var isExpendable = false
 
     public init() {}
+
+    /// Whether it is a static pod, or counts as a DaemonSet's.
+    var isPartOfNode: Bool { anchor == .daemonSet || anchor == .staticPod }
 }
 
 extension PodDescription {
@@ -39,5 +55,33 @@ extension PodDescription {
     }
 
     /// Whether its node cannot be removed while it runs there.
-    var keepsNodeInUse: Bool { !isTerminating && !belongsToNode }
+    public var keepsNodeInUse: Bool { !isTerminating && !mobility.isExpendable && !belongsToNode }
+
+    /// Whether it serves until it is deleted, so that it counts toward the availability of a workload.
+    public var isLongRunning: Bool { (isReplica || alwaysRestarts) && !mobility.isPartOfNode }
+
+    /// Whether its replacement can run on another node at the same time.
+    public var canRunTwice: Bool {
+        mobility.singleNodeClaims.isEmpty && volumes.exclusiveClaims.isEmpty && volumes.disks.isEmpty
+            && interPodRules.antiAffinity.allSatisfy { $0.topologyKey == NodeDescription.hostnameLabel }
+    }
+
+    /// Whether it has the priority of `system-cluster-critical` or `system-node-critical`.
+    var isCritical: Bool { priority >= 2_000_000_000 }
+
+    /// The object that a user edits to change the pod.
+    var workload: (kind: String, name: PodName) {
+        guard owner != nil else { return ("Pod", name) }
+        // A Deployment names its ReplicaSets after itself and this label.
+        if let hash = labels["pod-template-hash"], mobility.ownerName.hasSuffix("-\(hash)") {
+            return ("Deployment", PodName(name.namespace, String(mobility.ownerName.dropLast(hash.count + 1))))
+        }
+        return (mobility.ownerKind, PodName(name.namespace, mobility.ownerName))
+    }
+
+    /// `Deployment shop/web`
+    var workloadTitle: String {
+        let (kind, name) = workload
+        return "\(kind) \(name)"
+    }
 }

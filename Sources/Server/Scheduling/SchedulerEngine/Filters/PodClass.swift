@@ -10,6 +10,7 @@ struct PodClassKey: Hashable {
     var labels: Labels
     var owner: String?
     var isReplica: Bool
+    var isLongRunning: Bool
     var interPodRules: InterPodRules
     var volumes: PodVolumes
     var devices: DeviceDemand?
@@ -26,6 +27,7 @@ struct PodClassKey: Hashable {
         labels = relevant.select(from: pod.labels)
         owner = pod.owner
         isReplica = pod.isReplica
+        isLongRunning = pod.isLongRunning
         interPodRules = pod.interPodRules
         volumes = pod.volumes
         devices = pod.devices
@@ -63,6 +65,7 @@ final class PodClass {
     var termsAgainst: (version: UInt64, terms: [TermCarriers])?
     var termsScoring: (version: UInt64, terms: [TermCarriers])?
     var group: (version: UInt64, key: PodCounter.Key?)?
+    var workloads: (version: UInt64, keys: [PodCounter.Key])?
     /// All labels of one of its pods, which others are likely to have too.
     private var labelsOfAPod: Labels?
     /// In the last attempt, pods on nodes violated a rule, or required pods were missing.

@@ -104,6 +104,6 @@ extension PodDescription {
             && mayPreempt == other.mayPreempt && owner == other.owner && isReplica == other.isReplica
             && interPodRules == other.interPodRules && volumes == other.volumes && images == other.images
             && devices == other.devices && awaitsClaims == other.awaitsClaims && deviceClaims == other.deviceClaims
-            && containerDevices == other.containerDevices
+            && containerDevices == other.containerDevices && mobility.isPartOfNode == other.mobility.isPartOfNode
     }
 }

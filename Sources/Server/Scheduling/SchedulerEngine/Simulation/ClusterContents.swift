@@ -7,6 +7,10 @@ public struct ClusterContents: Sendable {
     /// The selectors of services, by namespace and name.
     public var services: [PodName: Labels] = [:]
     public var budgets: [PodName: DisruptionBudget] = [:]
+    /// The CPU and memory that pods use, where it is measured.
+    public var usage: [PodName: ResourceAmounts] = [:]
+    /// The time of the contents, in seconds since 1970.
+    public var nowSeconds: Int64 = 0
     public var devices = DeviceContents()
     public var pods: [PodDescription] = []
     /// The controllers of pods, by UID. Jobs and custom kinds are missing.

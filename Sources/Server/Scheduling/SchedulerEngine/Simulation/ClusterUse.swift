@@ -47,6 +47,10 @@ public struct WorkloadSpread: Equatable, Sendable {
     /// nil if they are in several zones, or if the cluster is not.
     public var onlyZone: String?
     var hasSeveralZones: Bool
+    /// The largest part of them that is on one node.
+    public var nodePercent = 0
+    /// The largest part that is in one zone; 0 unless the cluster has several zones.
+    public var zonePercent = 0
 }
 
 extension SchedulerEngine {
@@ -134,15 +138,15 @@ extension SchedulerEngine {
         let isOneNode: Bool = nodes.allSatisfy { $0 == nodes[0] }
         let isOneZone: Bool = nodes.allSatisfy { table.zoneOfNode[$0] == table.zoneOfNode[nodes[0]] }
         var spread = WorkloadSpread(
-            kind: pod.mobility.ownerKind, name: PodName(pod.name.namespace, pod.mobility.ownerName),
+            kind: pod.workload.kind, name: pod.workload.name,
             replicas: nodes.count, hasSeveralZones: !isOneZone)
         if isOneNode { spread.onlyNode = nodeName(at: nodes[0]) }
         if isOneZone, table.zoneCount > 1 { spread.onlyZone = table.nodes[nodes[0]]?.description.zone }
-        // A Deployment names its ReplicaSets after itself and this label.
-        if let hash = pod.labels["pod-template-hash"], spread.name.name.hasSuffix("-\(hash)") {
-            spread.kind = "Deployment"
-            spread.name.name.removeLast(hash.count + 1)
+        func largestShare(_ places: [Int]) -> Int {
+            100 * (Dictionary(places.map { ($0, 1) }, uniquingKeysWith: +).values.max() ?? 0) / places.count
         }
+        spread.nodePercent = largestShare(nodes)
+        if table.zoneCount > 1 { spread.zonePercent = largestShare(nodes.map { Int(table.zoneOfNode[$0]) }) }
         return spread
     }
 }
@@ -150,7 +154,7 @@ extension SchedulerEngine {
 extension PodEntry {
     /// The node of a replica that is not terminating; nil for other pods.
     var replicaNode: Int? {
-        guard case .placed(let node) = state, description.isReplica, !description.isTerminating else { return nil }
+        guard case .placed(let node) = state, description.isLongRunning, !description.isTerminating else { return nil }
         return node
     }
 }
@@ -172,7 +176,7 @@ extension NodeTable {
 
 extension String {
     /// Whether an extended resource counts whole GPUs, as `nvidia.com/gpu` and `gpu.intel.com/i915` do.
-    fileprivate var namesGPUResource: Bool {
+    var namesGPUResource: Bool {
         hasSuffix("/gpu") || self == "gpu.intel.com/i915" || self == "gpu.intel.com/xe"
     }
 }

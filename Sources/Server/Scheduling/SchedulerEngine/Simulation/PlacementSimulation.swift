@@ -16,6 +16,7 @@ public struct PlacementSimulation: ~Copyable {
     }
 
     private var engine: SchedulerEngine
+    private let facts: PlanFacts
     private var outcomes: [PodName: Outcome] = [:]
     /// The pods in `outcomes`, in the order in which they began to look for a node.
     private var order: [PodName] = []
@@ -38,6 +39,7 @@ public struct PlacementSimulation: ~Copyable {
         for (name, claim) in cluster.devices.claims { engine.update(deviceClaim: claim, named: name, now: .zero) }
         for pod in cluster.pods where pod.nodeName != nil { engine.upsert(pod, now: .zero) }
         useBefore = engine.use
+        facts = PlanFacts(cluster)
         self.engine = engine
         for pod in cluster.pods where pod.nodeName == nil { add(pod) }
     }
@@ -131,15 +133,14 @@ public struct PlacementSimulation: ~Copyable {
     /// Plans moves that make room for the pods that ``run()`` has not placed, and that free nodes. The copy of the
     /// cluster is then as it would be after these moves.
     ///
-    /// - Parameter prices: By the name of the node. If all nodes in use have one, expensive nodes are freed first.
+    /// - Parameter prices: By the name of the node. If all nodes in use have one, the plan minimizes their sum.
     /// - Returns: Also the new outcome of each pod that looked for a node.
     public mutating func consolidate(
         _ limits: ConsolidationLimits, prices: [String: Double] = [:],
         successor: @escaping (PodDescription) -> PodDescription = \.successor
     ) -> (plan: ConsolidationPlan, outcomes: [Outcome]) {
-        let workloads: [String: WorkloadSpread] = engine.use.workloads
         var planner = ConsolidationPlanner(
-            exchange(&engine, with: SchedulerEngine()), limits: limits, prices: prices, workloads: workloads,
+            exchange(&engine, with: SchedulerEngine()), limits: limits, prices: prices, facts: facts,
             successor: successor)
         planner.run()
         swap(&engine, &planner.engine)

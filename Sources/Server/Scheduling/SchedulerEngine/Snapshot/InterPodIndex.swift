@@ -101,16 +101,17 @@ struct TermIndex {
 }
 
 /// The data for rules between pods, except ``PodCounters``: the topologies, the labels of namespaces, the selectors
-/// of services, and the terms of the pods on nodes.
+/// of services and budgets, and the terms of the pods on nodes.
 struct InterPodIndex {
     var topologies = Topologies()
     private var labelsOfNamespace: [String: Labels] = [:]
     private var services: [String: [String: Labels]] = [:]
+    private var budgets: [String: [String: LabelSelector]] = [:]
     /// Required anti-affinity terms.
     private var antiAffinity = TermIndex()
     /// Terms that attract or repel pods in scores.
     private var scored = TermIndex()
-    /// Increases when a term is added or removed, or a namespace or service changes.
+    /// Increases when a term is added or removed, or a namespace or a selector changes.
     private(set) var version: UInt64 = 0
 
     // MARK: Changes
@@ -129,6 +130,14 @@ struct InterPodIndex {
         guard services[namespace]?[name] != selector else { return }
         services[namespace, default: [:]][name] = selector
         if services[namespace]?.isEmpty == true { services[namespace] = nil }
+        version += 1
+    }
+
+    /// - Parameter selector: nil if the budget was deleted or selects no pods.
+    mutating func update(budget: PodName, _ selector: LabelSelector?) {
+        guard budgets[budget.namespace]?[budget.name] != selector else { return }
+        budgets[budget.namespace, default: [:]][budget.name] = selector
+        if budgets[budget.namespace]?.isEmpty == true { budgets[budget.namespace] = nil }
         version += 1
     }
 
@@ -189,6 +198,27 @@ struct InterPodIndex {
             merged.isEmpty ? nil : .spread(LabelSelector(matching: merged), namespace: key.namespace)
         podClass.group = (version, group)
         return group
+    }
+
+    /// The groups of long-running pods that a class is in: those of its controller, its budgets and its Services.
+    func workloads(of podClass: PodClass) -> [PodCounter.Key] {
+        guard podClass.key.isLongRunning else { return [] }
+        if let known = podClass.workloads, known.version == version { return known.keys }
+        let namespace: String = podClass.key.namespace
+        let labels: Labels = podClass.key.labels
+        let ofBudgets = budgets[namespace, default: [:]].filter { $0.value.accepts(labels) }
+        let ofServices = services[namespace, default: [:]].filter { _, selector in
+            !selector.isEmpty && selector.sorted.allSatisfy { labels[$0.key] == $0.value }
+        }.mapValues(LabelSelector.init(matching:))
+        var keys: [PodCounter.Key] = podClass.key.owner.map { [.owner($0, namespace: namespace)] } ?? []
+        for selectors in [ofBudgets, ofServices] {
+            for (_, selector) in selectors.sorted(by: { $0.key < $1.key }).prefix(Workload.selectorsMax) {
+                let key: PodCounter.Key = .spread(selector, namespace: namespace)
+                if !keys.contains(key) { keys.append(key) }
+            }
+        }
+        podClass.workloads = (version, keys)
+        return keys
     }
 
     /// Resolves a term's namespace selector with the current labels of namespaces.

@@ -285,7 +285,7 @@ extension NodeTable {
         count(requested, Self.memoryRow, requests.exact.memoryBytes)
         count(requested, Self.ephemeralStorageRow, requests.exact.ephemeralStorageBytes)
         count(requested, Self.podsRow, 1)
-        if pod.podClass.nodeNames != nil { tiedPods[node] += Int32(sign) }
+        if pod.podClass.nodeNames != nil || pod.description.mobility.isPartOfNode { tiedPods[node] += Int32(sign) }
         for resource in requests.exact.extended {
             if let row = rowByName[resource.name] {
                 count(requested, row, resource.amount)

@@ -46,12 +46,12 @@ extension SchedulerEngine {
         let nodes = unsafe strategyNodes(reads: reads)
         var description = unsafe inputBuilder.pod(pod, cache, table, &counters, &interPod, reads: reads)
         unsafe clusterInputs.describeLabels(of: pod, in: &description, table, &counters)
-        let rules = kubernetesScores.compared(
-            pod, cache, SoftRuleScores.weights, table, &counters, &interPod, spreadsByDefault: false)
+        let rules = softRuleScores(pod, cache)
         unsafe softRules.describe(rules, in: &description, cache, table)
-        if pod.key.isReplica, let owner = pod.key.owner {
-            let replicas = counters.counter(.owner(owner, namespace: pod.key.namespace), table)
-            unsafe description.crowded_node = Int32(SoftRuleScores.crowdedNode(replicas) ?? -1)
+        for workload in interPod.workloads(of: pod) {
+            guard let node = SoftRuleScores.crowdedNode(counters.counter(workload, table)) else { continue }
+            unsafe description.crowded_node = Int32(node)
+            break
         }
         if reads & MARTLET_READS_HOST_SCORES != 0 {
             unsafe description.host_scores = kubernetesTotals(pod, cache, ScoreWeights())?.base

@@ -47,8 +47,15 @@ struct SoftRuleScores {
         guard replicas.nodeCount <= Int(replicas.total) / 3 + 1 else { return nil }
         var crowded: Int?
         replicas.forEachNode { node in
-            if 3 * (Int(replicas.count(on: node)) + 1) > 2 * (Int(replicas.total) + 1) { crowded = node }
+            if replicas.count(on: node) >= Workload.podsOnNodeMax(of: Int(replicas.total) + 1) { crowded = node }
         }
         return crowded
+    }
+}
+
+extension SchedulerEngine {
+    /// The soft rules of a class, as strategies get them. Valid until the next scores are computed.
+    mutating func softRuleScores(_ pod: PodClass, _ cache: ClassCache) -> [ComparedScore] {
+        kubernetesScores.compared(pod, cache, SoftRuleScores.weights, table, &counters, &interPod, spreadsByDefault: false)
     }
 }

@@ -6,6 +6,10 @@ public struct PodMove: Equatable, Sendable {
     public var to: String
     /// The waiting pod that gets the room on ``from``; nil if the move helps to free that node.
     public var makesRoomFor: PodName?
+    /// Whether the replacement starts before the pod is removed.
+    public var surges = false
+    /// Whether the target had no workload when the plan was made.
+    public var opensNode = false
 
     public init(pod: PodName, uid: String, from: String, to: String, makesRoomFor: PodName? = nil) {
         self.pod = pod
@@ -22,6 +26,7 @@ public struct ConsolidationLimits: Equatable, Sendable {
     public var evictionsPerNodeMax: Int
     /// UIDs of controllers whose pods stay, because a move has failed.
     public var sparedOwners: Set<String> = []
+    public var options = PlanOptions()
 
     public init(evictionsMax: Int? = nil, evictionsPerNodeMax: Int? = nil) {
         self.evictionsMax = evictionsMax ?? .max
@@ -36,6 +41,15 @@ public struct ConsolidationPlan: Equatable, Sendable {
     public var freedNodes: [String] = []
     /// The nodes that stay in use, by name.
     public var keptNodes: [KeptNode] = []
+    /// The nodes without a workload that the plan starts to use.
+    public var openedNodes: [String] = []
+    /// The most serious first.
+    public var risks: [PlanRisk] = []
+    /// In descending order of what removing them would save.
+    public var obstacles: [PlanObstacle] = []
+    public var nodeLoss: LossCheck?
+    /// nil unless the cluster has several zones.
+    public var zoneLoss: LossCheck?
 
     public init() {}
 }
@@ -59,22 +73,43 @@ public struct KeptNode: Equatable, Sendable {
         case controlPlane = "ControlPlane"
         case nodeNotReady = "NodeNotReady"
         case recentFailure = "RecentFailure"
+        case job = "Job"
+        case criticalPod = "CriticalPod"
+        case singleReplica = "SingleReplica"
+        case workloadNotReady = "WorkloadNotReady"
+        case sharedVolume = "SharedVolume"
+        case softRule = "SoftRule"
+        case topologySpread = "TopologySpread"
+        case platform = "Platform"
+        case idleGPUs = "IdleGPUs"
+        case headroom = "Headroom"
+        case outOfScope = "OutOfScope"
+        case minAge = "MinAge"
     }
 
     public struct Cause: Equatable, Sendable {
         public var reason: Reason
         /// nil if the cause is not one pod.
         public var pod: PodName?
-        public var message: String
+        /// The message without the pod's name.
+        public var predicate: String
+        /// The change to the pod's workload that removes the cause; nil if there is none.
+        public var remedy: String?
+        /// The permission that removes the cause.
+        public var permission: PlanOptions.Permission?
+
+        public var message: String { pod.map { "pod \($0) \(predicate)" } ?? predicate }
 
         init(_ reason: Reason, _ message: String) {
             self.reason = reason
-            self.message = message
+            predicate = message
         }
 
         /// - Parameter predicate: Follows the pod's name in the message.
-        init(_ reason: Reason, pod: PodName, _ predicate: String) {
-            self.init(reason, "pod \(pod) \(predicate)")
+        init(_ reason: Reason, pod: PodName, _ predicate: String, remedy: String? = nil, or permission: PlanOptions.Permission? = nil) {
+            self.init(reason, predicate)
+            self.remedy = remedy
+            self.permission = permission
             self.pod = pod
         }
     }

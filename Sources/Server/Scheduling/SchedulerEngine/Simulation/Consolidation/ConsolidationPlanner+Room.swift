@@ -24,16 +24,16 @@ extension ConsolidationPlanner {
         updateTargets()
         let inUse: Set<Int> = Set(targets)
         // An empty node is a better outcome than a pod that waits.
-        targets = engine.table.nodes.indices.filter { engine.table.nodes[$0]?.description.acceptsMoves == true }
+        targets = engine.table.nodes.indices.filter { acceptsMoves($0) }
         for node in targets { isPreferred[node] = inUse.contains(node) }
         let cache: ClassCache = engine.evaluate(pod.podClass)
         var fits: [ResourceAmounts: [Int]] = [:]
         var candidates: [(node: Int, pods: [PodEntry])] = []
-        for node in inUse.sorted() where cache.isResolvable(node) && engine.table.nodes[node]?.description.anchor == nil
+        for node in inUse.sorted() where cache.isResolvable(node) && ownAnchor(ofNode: node) == nil
         {
             var movable: [PodEntry] = []
             for other in tenants(of: node) where other.description.priority <= pod.description.priority {
-                guard moveIndex[other.number] == nil, anchor(of: other) == nil, hasRoom(other, except: node, &fits)
+                guard moveIndex[other.number] == nil, anchors.causes(of: other).isEmpty, hasRoom(other, except: node, &fits)
                 else {
                     continue
                 }
@@ -71,11 +71,13 @@ extension ConsolidationPlanner {
     /// - Returns: The node on which the pod fits now.
     mutating func rearrangeGuests(for pod: PodEntry, leaving source: Int) -> Int? {
         guard !looseGuests.isEmpty, !hopeless.contains(ObjectIdentifier(pod.podClass)) else { return nil }
-        let crowded: CrowdedPlaces = crowdedPlaces(for: pod)
-        let domain: [(key: String, value: String?)] = requiredDomain(of: pod)
+        // Soft rules compare the pod's old node with its new one, so the other pods must stay where they are.
+        guard pod.podClass.rules.preferred.isEmpty, pod.podClass.rules.preferredSpread.isEmpty else { return nil }
+        var places = Candidates(nodes: looseGuests.map(\.node))
+        keepPlaces(of: pod, &places)
+        let allowed = Set(places.nodes)
         var candidates: [(node: Int, pods: [PodEntry])] = []
-        for (node, pods) in looseGuests where node != source && !crowded.contains(node, in: engine.table) {
-            guard isInside(node, domain) else { continue }
+        for (node, pods) in looseGuests where node != source && allowed.contains(node) {
             let present: [PodEntry] = pods.filter { if case .placed(node) = $0.state { true } else { false } }
             if !present.isEmpty { candidates.append((node, present)) }
         }
@@ -147,7 +149,6 @@ extension ConsolidationPlanner {
     }
 
     private mutating func isFeasible(_ node: Int, for pod: PodEntry) -> Bool {
-        let cache: ClassCache = engine.evaluate(pod.podClass)
-        return engine.narrow(pod.podClass, cache) && cache.feasible[node] != 0
+        !candidates(for: pod, among: [node]).nodes.isEmpty
     }
 }

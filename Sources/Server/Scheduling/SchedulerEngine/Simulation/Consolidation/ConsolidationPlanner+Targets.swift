@@ -26,46 +26,22 @@ extension ConsolidationPlanner {
 
     /// The best target for a pod that has no node; nil if it fits on none.
     mutating func target(for pod: PodEntry, except excluded: [Int], by choice: TargetChoice) -> Int? {
-        let cache: ClassCache = engine.evaluate(pod.podClass)
-        guard cache.devices?.failure == nil, engine.narrow(pod.podClass, cache) else { return nil }
-        let crowded: CrowdedPlaces = crowdedPlaces(for: pod)
-        let domain: [(key: String, value: String?)] = requiredDomain(of: pod)
-        let feasible: Column<UInt8> = cache.feasible
-        var preferred: [Int] = []
-        var others: [Int] = []
-        for node in targets where feasible[node] != 0 {
-            guard !excluded.contains(node), !crowded.contains(node, in: engine.table), isInside(node, domain) else {
-                continue
-            }
-            if isPreferred[node] { preferred.append(node) } else { others.append(node) }
-        }
+        let allowed: [Int] = candidates(for: pod, among: targets, except: excluded).nodes
+        var preferred: [Int] = allowed.filter { isPreferred[$0] }
         // Kubernetes' scores know only CPU and memory.
         if choice == .strategy, engine.weights(for: pod.podClass) != nil {
             preferred = stranding.best(of: preferred, for: pod, engine.table)
         }
-        if choice == .strategy, preferred.count > 1, let scores = engine.totals(pod.podClass, cache) {
+        if choice == .strategy, preferred.count > 1, let scores = engine.totals(pod.podClass, engine.evaluate(pod.podClass)) {
             let highest: Int32 = preferred.reduce(.min) { max($0, scores[$1]) }
             preferred.removeAll { scores[$0] < highest }
         }
         var tightest: (node: Int, free: Double)?
-        for node in preferred.isEmpty ? others : preferred {
+        for node in preferred.isEmpty ? allowed : preferred {
             let free: Double = engine.table.freeShare(of: node)
             if free < tightest?.free ?? .infinity { tightest = (node, free) }
         }
         return tightest?.node
-    }
-
-    /// The labels that another target of a pod must have; none if the plan has not moved it yet.
-    mutating func requiredDomain(of pod: PodEntry) -> [(key: String, value: String?)] {
-        guard let index = moveIndex[pod.number], let target = engine.table.indexByName[plan.moves[index].to] else {
-            return []
-        }
-        let labels: Labels = engine.table.nodes[target]?.description.labels ?? [:]
-        return targetChanges.sharedLabels(for: pod, engine.interPod).map { ($0, labels[$0]) }
-    }
-
-    func isInside(_ node: Int, _ domain: [(key: String, value: String?)]) -> Bool {
-        domain.isEmpty || domain.allSatisfy { engine.table.nodes[node]?.description.labels[$0.key] == $0.value }
     }
 
     /// Sorts pods by their largest share of a resource of their node. Equal pods have an order that survives a move.
@@ -79,56 +55,23 @@ extension ConsolidationPlanner {
         return sized.sorted { ($1.size, $0.owner, $0.pod.number) < ($0.size, $1.owner, $1.pod.number) }.map(\.pod)
     }
 
-    // MARK: Redundancy
-
-    /// The node and the zone that have all other replicas of a workload that was on several.
-    struct CrowdedPlaces {
-        var node: Int?
-        var zone: Int32?
-
-        func contains(_ other: Int, in table: borrowing NodeTable) -> Bool {
-            if let node, node == other { return true }
-            guard let zone else { return false }
-            return zone == table.zoneOfNode[other]
-        }
-    }
-
-    func crowdedPlaces(for pod: PodEntry) -> CrowdedPlaces {
-        guard let owner = pod.description.owner, let before = workloads[owner], before.onlyNode == nil else {
-            return CrowdedPlaces()
-        }
-        var places: CrowdedPlaces?
-        for replica in engine.table.podsByOwner[owner] ?? [] {
-            guard let node = replica.replicaNode else { continue }
-            let zone: Int32 = engine.table.zoneOfNode[node]
-            var shared = places ?? CrowdedPlaces(node: node, zone: before.hasSeveralZones ? zone : nil)
-            if shared.node != node { shared.node = nil }
-            if shared.zone != zone { shared.zone = nil }
-            if shared.node == nil, shared.zone == nil { return shared }
-            places = shared
-        }
-        return places ?? CrowdedPlaces()
-    }
-
     // MARK: Reasons
 
     /// Why a pod that was lifted from a node has no target.
-    private mutating func cause(ofStaying pod: PodEntry, on source: Int) -> KeptNode.Cause {
+    mutating func cause(ofStaying pod: PodEntry, on source: Int) -> KeptNode.Cause {
         let name: PodName = pod.description.name
         let demand: NodeDemand = pod.podClass.key.demand
         if let obstacle = demand.obstacle ?? demand.deviceObstacle {
             return .init(.pinned, pod: name, "could not be scheduled again: \(obstacle)")
         }
+        if let cause = candidates(for: pod, among: targets, except: [source]).cause { return cause }
         let cache: ClassCache = engine.evaluate(pod.podClass)
-        let crowded: CrowdedPlaces = crowdedPlaces(for: pod)
         var nodesByStatus: [FilterStatus: (count: Int, example: Int)] = [:]
-        for node in targets where node != source {
-            let status: FilterStatus = cache.status(of: node)
-            if status == .feasible, crowded.contains(node, in: engine.table) {
-                let place: String = crowded.node == node ? "on the node" : "in the zone"
-                return .init(.redundancy, pod: name, "fits only \(place) that has all other replicas of its workload")
-            }
-            nodesByStatus[status, default: (0, node)].count += 1
+        for node in targets where node != source { nodesByStatus[cache.status(of: node), default: (0, node)].count += 1 }
+        if nodesByStatus[.spread] != nil, pod.podClass.rules.spread.contains(where: \.isOverNodes) {
+            return .init(
+                .topologySpread, pod: name, "has a required spread over nodes, in which an emptied node still counts",
+                remedy: "raise maxSkew, or spread over zones instead")
         }
         var text = "fits on no other node in use"
         if let usual = nodesByStatus.max(by: { ($0.value.count, $0.key.rawValue) < ($1.value.count, $1.key.rawValue) })
@@ -152,4 +95,8 @@ extension NodeTable {
         }
         return sum
     }
+}
+
+extension SpreadConstraint {
+    var isOverNodes: Bool { topologyKey == NodeDescription.hostnameLabel }
 }

@@ -7,10 +7,17 @@ struct ConsolidationPlanner: ~Copyable {
     var engine: SchedulerEngine
     var trial: TrialMoves
     let limits: ConsolidationLimits
-    private let prices: [String: Double]
-    /// Where the replicas were before the plan, by the UID of their controller.
-    let workloads: [String: WorkloadSpread]
-    private var budgets: EvictionBudgets
+    let facts: PlanFacts
+    let anchors: Anchors
+    /// By node.
+    let prices: [Double?]
+    /// Whether all nodes in use have a price.
+    let hasPrices: Bool
+    /// By node: whether it had a workload before the plan.
+    let wasInUse: [Bool]
+    /// The architectures and operating systems, if nodes differ in them.
+    let platforms: [Topology]
+    let gpuRows: [Int]
 
     private(set) var plan = ConsolidationPlan()
     /// The index in the plan's moves, by the number of the pod.
@@ -20,7 +27,7 @@ struct ConsolidationPlanner: ~Copyable {
     var targetChanges: TargetChanges
     let stranding: Stranding
     /// The nodes that pods may be moved to, in the order of their names.
-    var targets: [Int] = []
+    var targets: [Int] = [] { didSet { knownRoom = nil } }
     /// By node: whether it is expected to stay. Pods go there first.
     var isPreferred: [Bool]
     /// Pods that the plan has moved and that would fit on yet another node, by their node. Only a hint.
@@ -28,7 +35,7 @@ struct ConsolidationPlanner: ~Copyable {
     /// Classes for which moving such pods has not made room in this pass.
     var hopeless: Set<ObjectIdentifier> = []
     /// By node: what keeps it in use, whatever room there is.
-    private var anchors: [Int: KeptNode.Cause] = [:]
+    private(set) var anchorOfNode: [Int: KeptNode.Cause] = [:]
     /// By node: why the last attempt to empty it failed.
     private var failures: [Int: (cause: KeptNode.Cause, pod: PodEntry?)] = [:]
     /// By row: what is free on all targets together; nil after a change.
@@ -39,31 +46,49 @@ struct ConsolidationPlanner: ~Copyable {
     ///   - prices: By the name of the node.
     init(
         _ engine: consuming SchedulerEngine, limits: ConsolidationLimits, prices: [String: Double],
-        workloads: [String: WorkloadSpread], successor: @escaping (PodDescription) -> PodDescription
+        facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription
     ) {
+        if limits.options.assumesRemedies { engine.dropSpreadOverNodes() }
+        let nodes: [NodeTable.NodeInfo?] = engine.table.nodes
+        wasInUse = nodes.map { $0?.pods.contains { $0.description.keepsNodeInUse } ?? false }
+        self.prices = nodes.map { $0.flatMap { prices[$0.description.name] } }
+        hasPrices = zip(wasInUse, self.prices).allSatisfy { !$0 || $1 != nil }
+        platforms = engine.mixedPlatforms()
+        gpuRows = engine.table.resourceNames.enumerated().filter { $0.element.namesGPUResource }.map(\.offset)
         isPreferred = Array(repeating: true, count: engine.table.slotCount)
-        budgets = EvictionBudgets(engine.budgets)
+        anchors = Anchors(engine, limits: limits, facts: facts)
+        trial = TrialMoves(engine, facts: facts, successor: successor)
         stranding = Stranding(engine.table)
         targetChanges = TargetChanges(engine.classes.values)
         self.engine = engine
         self.limits = limits
-        self.prices = prices
-        self.workloads = workloads
-        trial = TrialMoves(successor: successor)
+        self.facts = facts
     }
 
     var evictionsLeft: Int { limits.evictionsMax - plan.moves.count }
 
+    var nodesInUse: [Int] { engine.table.nodes.indices.filter { engine.isInUse($0) } }
+
     mutating func run() {
+        let before: (node: LossCheck, zone: LossCheck?) = checkLosses()
         makeRoomForWaitingPods()
-        for node in engine.table.nodes.indices where engine.isInUse(node) { anchors[node] = anchor(ofNode: node) }
-        // Changing the targets of earlier moves is slow, so it begins when nothing else helps.
-        while freeNodes(rearranging: false) {}
-        while !plan.moves.isEmpty, freeNodes(rearranging: true) {}
-        plan.keptNodes = engine.table.nodes.indices.compactMap { node in
-            guard let name = engine.nodeName(at: node), engine.isInUse(node) else { return nil }
+        for node in nodesInUse { anchorOfNode[node] = ownAnchor(ofNode: node) ?? podAnchors(on: node).first?.cause }
+        if hasPrices { keepCheapestNodes() }
+        repeat {
+            // Changing the targets of earlier moves is slow, so it begins when nothing else helps.
+            while freeNodes(rearranging: false) {}
+            while !plan.moves.isEmpty, freeNodes(rearranging: true) {}
+        } while hasPrices && replaceExpensiveNodes()
+        plan.keptNodes = nodesInUse.compactMap { node in
+            guard let name = engine.nodeName(at: node) else { return nil }
             return cause(ofKeeping: node).map { KeptNode(name: name, cause: $0) }
         }
+        plan.openedNodes = nodesInUse.filter { !wasInUse[$0] }.compactMap { engine.nodeName(at: $0) }
+        plan.risks = risks()
+        plan.obstacles = obstacles()
+        (plan.nodeLoss, plan.zoneLoss) = plan.moves.isEmpty ? before : checkLosses()
+        plan.nodeLoss?.survivesBefore = before.node.survives
+        plan.zoneLoss?.survivesBefore = before.zone?.survives ?? false
     }
 
     /// The pods that must leave a node before it is free.
@@ -73,27 +98,19 @@ struct ConsolidationPlanner: ~Copyable {
 
     // MARK: What stays
 
-    private mutating func anchor(ofNode node: Int) -> KeptNode.Cause? {
-        if let cause = engine.table.nodes[node]?.description.anchor { return cause }
-        for pod in tenants(of: node).sorted(by: { $0.description.name.name < $1.description.name.name }) {
-            if let cause = anchor(of: pod) { return cause }
-        }
-        return nil
+    func ownAnchor(ofNode node: Int) -> KeptNode.Cause? {
+        engine.table.nodes[node].flatMap { anchors.cause(of: $0.description) }
     }
 
-    /// Why a pod is not evicted; nil if it may be.
-    mutating func anchor(of entry: PodEntry) -> KeptNode.Cause? {
-        let pod: PodDescription = entry.description
-        if let cause = engine.anchor(of: pod) { return cause }
-        if entry.attempts > 0 { return .init(.pendingPod, pod: pod.name, "is pending, and will run on this node") }
-        if let owner = pod.owner, limits.sparedOwners.contains(owner) {
-            return .init(.recentFailure, pod: pod.name, "belongs to a workload whose last move has failed")
-        }
-        return budgets.obstacle(to: pod)
+    /// In the order of the pods' names.
+    func podAnchors(on node: Int) -> [(pod: PodEntry, cause: KeptNode.Cause)] {
+        let pods: [PodEntry] = (engine.table.nodes[node]?.pods ?? []).filter { !anchors.causes(of: $0).isEmpty }
+        return pods.sorted { ($0.description.name.name, $0.number) < ($1.description.name.name, $1.number) }
+            .flatMap { pod in anchors.causes(of: pod).map { (pod, $0) } }
     }
 
     private func cause(ofKeeping node: Int) -> KeptNode.Cause? {
-        if let cause = anchors[node] { return cause }
+        if let cause = anchorOfNode[node] { return cause }
         let guests: Int = tenants(of: node).count { moveIndex[$0.number] != nil }
         guard guests > 0, failures[node]?.cause.reason != .evictionLimit else { return failures[node]?.cause }
         return .init(.receivesPods, "the plan moves \(guests.counting("pod")) to this node")
@@ -108,32 +125,33 @@ struct ConsolidationPlanner: ~Copyable {
         prefer(order.reversed())
         looseGuests = rearranging ? findLooseGuests() : []
         hopeless = []
-        let freedBefore: Int = plan.freedNodes.count
-        for node in order where anchors[node] == nil {
+        var hasFreed = false
+        for node in order where anchorOfNode[node] == nil {
             failures[node] = empty(node)
-            guard failures[node] == nil, let name = engine.nodeName(at: node) else { continue }
-            commit()
-            plan.freedNodes.append(name)
-            targets.removeAll { $0 == node }
+            guard failures[node] == nil else { continue }
+            commit(freeing: [node])
+            hasFreed = true
         }
-        return plan.freedNodes.count > freedBefore
+        return hasFreed
     }
 
-    mutating func updateTargets() {
-        targets = engine.table.nodes.indices.filter {
-            engine.table.nodes[$0]?.description.acceptsMoves == true && engine.isInUse($0)
-        }
-        knownRoom = nil
+    func acceptsMoves(_ node: Int) -> Bool {
+        guard let description = engine.table.nodes[node]?.description else { return false }
+        return description.acceptsMoves && limits.options.nodes.accepts(description.labels)
     }
 
-    /// The nodes in use, by the evictions that freeing them takes for what it saves. Those that must stay come last.
+    mutating func updateTargets() { targets = nodesInUse.filter { acceptsMoves($0) } }
+
+    /// The nodes in use, by the evictions that freeing them takes for what it saves. If evictions are not scarce, nodes
+    /// that are expensive for their size come first. Those that must stay come last.
     private func nodesCheapestFirst() -> [Int] {
-        let nodes: [Int] = engine.table.nodes.indices.filter { engine.isInUse($0) }
-        let nodePrices: [Double] = nodes.compactMap { engine.nodeName(at: $0).flatMap { prices[$0] } }
-        let keys: [(cost: Double, load: Double, node: Int)] = nodes.enumerated().map { index, node in
-            let price: Double = nodePrices.count == nodes.count ? max(nodePrices[index], .leastNormalMagnitude) : 1
-            let cost: Double = anchors[node] == nil ? Double(tenants(of: node).count) / price : .infinity
-            return (cost, -engine.table.freeShare(of: node), node)
+        let nodes: [Int] = nodesInUse
+        let grades: [Double]? = hasPrices && limits.evictionsMax >= engine.pods.count ? valueGrades(of: nodes) : nil
+        let keys: [(grade: Double, cost: Double, load: Double, node: Int)] = nodes.enumerated().map { index, node in
+            let load: Double = -engine.table.freeShare(of: node)
+            guard anchorOfNode[node] == nil else { return (.infinity, 0, load, node) }
+            let price: Double = hasPrices ? max(price(of: node), .leastNormalMagnitude) : 1
+            return (grades?[index] ?? 0, Double(tenants(of: node).count) / price, load, node)
         }
         return keys.sorted { $0 < $1 }.map(\.node)
     }
@@ -147,7 +165,7 @@ struct ConsolidationPlanner: ~Copyable {
         }
         for node in nodes {
             let offered: [Double] = rows.map { Double(engine.table.allocatable[$0 * stride + node]) }
-            isPreferred[node] = anchors[node] != nil || rows.contains { missing[$0] > 0 && offered[$0] > 0 }
+            isPreferred[node] = anchorOfNode[node] != nil || rows.contains { missing[$0] > 0 && offered[$0] > 0 }
             if isPreferred[node] { for row in rows { missing[row] -= offered[row] } }
         }
     }
@@ -155,7 +173,7 @@ struct ConsolidationPlanner: ~Copyable {
     /// Moves all pods from a node, or none.
     ///
     /// - Returns: Why they stay, and the pod that has found no other node; nil if they were moved.
-    private mutating func empty(_ node: Int) -> (cause: KeptNode.Cause, pod: PodEntry?)? {
+    mutating func empty(_ node: Int) -> (cause: KeptNode.Cause, pod: PodEntry?)? {
         let pods: [PodEntry] = largestFirst(tenants(of: node), on: node)
         if pods.contains(where: { !mayChangeTarget(of: $0) }) {
             return (.init(.receivesPods, "the plan moves pods to this node"), nil)
@@ -184,7 +202,7 @@ struct ConsolidationPlanner: ~Copyable {
     }
 
     /// Returns the resource of which all other targets together have too little.
-    private mutating func shortage(for pods: [PodEntry], from node: Int) -> KeptNode.Cause? {
+    mutating func shortage(for pods: [PodEntry], from node: Int) -> KeptNode.Cause? {
         let isTarget: Bool = targets.contains(node)
         guard targets.count > (isTarget ? 1 : 0) else { return .init(.noRoom, "no other node in use accepts pods") }
         let rows: Range<Int> = 0..<engine.table.rowCount
@@ -204,6 +222,15 @@ struct ConsolidationPlanner: ~Copyable {
 
     func mayChangeTarget(of pod: PodEntry) -> Bool { !settled.contains(pod.number) }
 
+    /// Adds the trial's moves, which have emptied these nodes, to the plan.
+    mutating func commit(freeing nodes: [Int]) {
+        commit()
+        for node in nodes where wasInUse[node] {
+            if let name = engine.nodeName(at: node) { plan.freedNodes.append(name) }
+        }
+        targets.removeAll(where: nodes.contains)
+    }
+
     /// Adds the trial's moves to the plan.
     mutating func commit(makingRoomFor waiting: PodName? = nil) {
         knownRoom = nil
@@ -212,13 +239,31 @@ struct ConsolidationPlanner: ~Copyable {
             guard let from = engine.nodeName(at: step.from), let to = pod.nodeName else { continue }
             // Which devices a pod gets depends on the order of the moves.
             if waiting != nil || pod.podClass.key.devices != nil { settled.insert(pod.number) }
-            if let index = moveIndex[pod.number] {
-                plan.moves[index].to = to
-                continue
+            let index: Int = moveIndex[pod.number] ?? plan.moves.count
+            if index == plan.moves.count {
+                moveIndex[pod.number] = index
+                plan.moves.append(
+                    PodMove(pod: pod.description.name, uid: pod.description.uid, from: from, to: to, makesRoomFor: waiting))
             }
-            moveIndex[pod.number] = plan.moves.count
-            plan.moves.append(
-                PodMove(pod: pod.description.name, uid: pod.description.uid, from: from, to: to, makesRoomFor: waiting))
+            plan.moves[index].to = to
+            plan.moves[index].surges = facts.surges(pod.description)
+            if case .placed(let target) = pod.state { plan.moves[index].opensNode = !wasInUse[target] }
+        }
+    }
+}
+
+extension SchedulerEngine {
+    fileprivate mutating func mixedPlatforms() -> [Topology] {
+        ["kubernetes.io/arch", "kubernetes.io/os"].map { interPod.topologies.current($0, table) }
+            .filter { $0.nodesInDomain.count { $0 > 0 } > 1 }
+    }
+
+    /// Removes the required spread over nodes from running pods.
+    fileprivate mutating func dropSpreadOverNodes() {
+        for entry in Array(pods.values) where entry.description.interPodRules.spread.contains(where: \.isOverNodes) {
+            var pod: PodDescription = entry.description
+            pod.interPodRules.spread.removeAll(where: \.isOverNodes)
+            if pod.nodeName != nil { update(entry, to: pod, now: .zero) }
         }
     }
 }

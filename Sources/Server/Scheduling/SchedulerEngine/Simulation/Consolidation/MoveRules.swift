@@ -1,22 +1,61 @@
 // What keeps a pod or a node out of a move, whatever room there is. Plans and their execution apply the same rules.
 
 extension SchedulerEngine {
-    /// Why a running pod must not be evicted; nil if it may be. Does not consider disruption budgets.
-    func anchor(of pod: PodDescription) -> KeptNode.Cause? {
-        func cause(_ reason: KeptNode.Reason, _ text: String) -> KeptNode.Cause { .init(reason, pod: pod.name, text) }
-        if pod.owner == nil { return cause(.noController, "has no controller that would replace it") }
-        if pod.schedulerName != configuration.strategyProfile {
-            return cause(.otherScheduler, "belongs to the scheduler \(pod.schedulerName)")
+    /// Why a running pod must not be evicted; nil if it may be. Considers neither its workload nor disruption budgets.
+    func anchor(of pod: PodDescription, options: PlanOptions = PlanOptions(), nowSeconds: Int64 = 0) -> KeptNode.Cause? {
+        anchors(of: pod, options: options, nowSeconds: nowSeconds).first
+    }
+
+    /// All such causes.
+    func anchors(of pod: PodDescription, options: PlanOptions, nowSeconds: Int64) -> [KeptNode.Cause] {
+        var causes: [KeptNode.Cause] = []
+        func add(_ reason: KeptNode.Reason, _ text: String, _ remedy: String?, or permission: PlanOptions.Permission? = nil) {
+            if let permission, options.allows(permission) { return }
+            causes.append(.init(reason, pod: pod.name, text, remedy: remedy, or: permission))
         }
-        if pod.needsExtenders { return cause(.extender, "is placed by an extender") }
-        switch pod.mobility.anchor {
-        case .localData: return cause(.localData, "has local data")
-        case .optedOut: return cause(.optedOut, "has an annotation that forbids its eviction")
+        let mobility: PodMobility = pod.mobility
+        if pod.owner == nil { add(.noController, "has no controller that would replace it", "run it in a Deployment") }
+        if pod.schedulerName != configuration.strategyProfile {
+            add(.otherScheduler, "belongs to the scheduler \(pod.schedulerName)", "use the default scheduler")
+        }
+        if pod.needsExtenders { add(.extender, "is placed by an extender", nil) }
+        if mobility.anchor == .optedOut || mobility.protectedUntilSeconds > nowSeconds {
+            add(.optedOut, "has an annotation that forbids its eviction", "remove the annotation")
+        }
+        switch mobility.anchor {
+        case .localData: add(.localData, "has local data in a PersistentVolume", "use network storage")
         case .runsOnce:
-            return cause(.noController, "runs to completion, and its \(pod.mobility.ownerKind) may not replace it")
-        case .podGroup: return cause(.podGroup, "is in a PodGroup")
-        case .pinned, .daemonSet, .staticPod: return cause(.pinned, "is tied to its node")
-        case nil: return nil
+            add(.noController, "runs to completion, and its \(mobility.ownerKind) may not replace it", Self.safeToEvict)
+        case .podGroup: add(.podGroup, "is in a PodGroup", nil)
+        case .pinned, .daemonSet, .staticPod: add(.pinned, "is tied to its node", nil)
+        case .optedOut, nil: break
+        }
+        for (volumes, isEmptyDir) in [(mobility.localVolumes, false), (mobility.emptyDirs, true)] where !volumes.isEmpty {
+            let names: String = volumes.joined(separator: ",")
+            add(
+                .localData, "has local data in \(isEmptyDir ? "emptyDir" : "volume") \(names)",
+                "annotate the pods with cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes=\(names)",
+                or: isEmptyDir ? .emptyDir : nil)
+        }
+        if let claim = sharedClaim(of: pod) {
+            add(
+                .sharedVolume, "shares the ReadWriteOnce claim \(claim) with another pod",
+                "use ReadWriteMany, or one claim for each pod")
+        }
+        if mobility.ownerKind == "Job", !mobility.isSafeToEvict {
+            add(.job, "belongs to a Job, which would lose its work", Self.safeToEvict, or: .jobs)
+        }
+        if pod.isCritical { add(.criticalPod, "is system-critical", "run it on nodes that stay", or: .criticalPods) }
+        return causes
+    }
+
+    private static var safeToEvict: String { "annotate the pods with cluster-autoscaler.kubernetes.io/safe-to-evict=true" }
+
+    /// A claim that cannot follow the pod, because another pod keeps it attached.
+    private func sharedClaim(of pod: PodDescription) -> String? {
+        pod.mobility.singleNodeClaims.first { name in
+            let users: Int = table.claimUsers[ClaimReference(namespace: pod.name.namespace, name: name)] ?? 0
+            return users > pod.volumes.claims.count { $0 == name }
         }
     }
 }
@@ -25,20 +64,30 @@ extension NodeDescription {
     private static let unhealthyTaints: Set<String> = [
         "node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable",
     ]
-    /// Of cordoned nodes, and of those that cluster-autoscaler or Karpenter is removing.
+    /// Of cordoned nodes, and of those that cluster-autoscaler or Karpenter is removing or about to remove.
     private static let leavingTaints: Set<String> = [
         Taint.unschedulable.key, "ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption",
+        "DeletionCandidateOfClusterAutoscaler",
     ]
 
     var isHealthy: Bool { !taints.contains { Self.unhealthyTaints.contains($0.key) } }
 
+    /// False while Karpenter sets up a node that it manages.
+    private var isInitialized: Bool {
+        labels["karpenter.sh/nodepool"] == nil || labels["karpenter.sh/initialized"] == "true"
+    }
+
+    public var isControlPlane: Bool {
+        labels["node-role.kubernetes.io/control-plane"] != nil || labels["node-role.kubernetes.io/master"] != nil
+    }
+
     /// Whether pods may be moved here. Tolerations make no difference.
-    var acceptsMoves: Bool { isHealthy && !isUnschedulable && !taints.contains { Self.leavingTaints.contains($0.key) } }
+    var acceptsMoves: Bool { isHealthy && isInitialized && !isUnschedulable && !taints.contains { Self.leavingTaints.contains($0.key) } }
 
     /// Why no pod is moved from this node; nil if pods may be.
     var anchor: KeptNode.Cause? {
         if isOptedOut { return .init(.optedOut, "the node has an annotation that forbids its removal") }
-        if labels["node-role.kubernetes.io/control-plane"] != nil {
+        if isControlPlane {
             return .init(.controlPlane, "the node runs the control plane")
         }
         return isHealthy ? nil : .init(.nodeNotReady, "the node is not ready")
@@ -53,25 +102,39 @@ struct EvictionBudgets {
     }
 
     private let byNamespace: [String: [(key: PodName, value: DisruptionBudget)]]
-    private var known: [Key: String?] = [:]
+    private var known: [Key: [(key: PodName, value: DisruptionBudget)]] = [:]
 
     init(_ budgets: [PodName: DisruptionBudget]) {
         byNamespace = Dictionary(grouping: budgets.sorted { $0.key.name < $1.key.name }, by: \.key.namespace)
     }
 
     /// Returns nil if the pod may be evicted.
-    mutating func obstacle(to pod: PodDescription) -> KeptNode.Cause? {
-        guard let budgets = byNamespace[pod.name.namespace] else { return nil }
-        let key = Key(namespace: pod.name.namespace, labels: pod.labels)
-        let text: String? = known[key] ?? Self.obstacle(budgets.filter { $0.value.selects(pod) })
-        known[key] = .some(text)
-        return text.map { KeptNode.Cause(.disruptionBudget, pod: pod.name, $0) }
+    ///
+    /// - Parameter surges: Whether its replacement is ready by then, which allows one more disruption.
+    mutating func obstacle(to pod: PodDescription, surges: Bool = false) -> KeptNode.Cause? {
+        let budgets = budgets(of: pod)
+        guard let (name, budget) = budgets.first else { return nil }
+        if budgets.count > 1 {
+            return .init(
+                .disruptionBudget, pod: pod.name, "has more than one PodDisruptionBudget, so it cannot be evicted",
+                remedy: "keep one of the budgets \(budgets.map(\.key.name).joined(separator: ", "))")
+        }
+        if surges || budget.disruptionsAllowed > 0 || releases(unready: pod) { return nil }
+        return .init(
+            .disruptionBudget, pod: pod.name, "has the PodDisruptionBudget \(name.name), which allows no disruption",
+            remedy: "add a replica, or relax the budget")
     }
 
-    private static func obstacle(_ budgets: [(key: PodName, value: DisruptionBudget)]) -> String? {
-        guard let first = budgets.first else { return nil }
-        if budgets.count > 1 { return "has more than one PodDisruptionBudget, so it cannot be evicted" }
-        return first.value.disruptionsAllowed > 0
-            ? nil : "has the PodDisruptionBudget \(first.key.name), which allows no disruption"
+    /// Whether a pod is not ready, and its budget always allows the eviction of such pods.
+    mutating func releases(unready pod: PodDescription) -> Bool {
+        !pod.mobility.isReady && budgets(of: pod).first?.value.releasesUnreadyPods == true
+    }
+
+    private mutating func budgets(of pod: PodDescription) -> [(key: PodName, value: DisruptionBudget)] {
+        guard let all = byNamespace[pod.name.namespace] else { return [] }
+        let key = Key(namespace: pod.name.namespace, labels: pod.labels)
+        let budgets = known[key] ?? all.filter { $0.value.selects(pod) }
+        known[key] = budgets
+        return budgets
     }
 }

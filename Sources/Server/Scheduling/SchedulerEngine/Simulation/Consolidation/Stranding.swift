@@ -31,12 +31,23 @@ struct Stranding {
     /// The nodes on which a pod strands the least.
     func best(of nodes: [Int], for pod: PodEntry, _ table: borrowing NodeTable) -> [Int] {
         guard !needs.isEmpty else { return nodes }
-        var requested: [Double] = Array(repeating: 0, count: table.rowCount)
-        for (row, amount) in table.rows(of: pod) { requested[row] = Double(amount) }
+        let requested: [Double] = requests(of: pod, table)
         var growths: [Double] = []
         for node in nodes { growths.append(growth(on: node, by: requested, table)) }
         let least: Double? = growths.min()
         return zip(nodes, growths).filter { $0.1 == least }.map(\.0)
+    }
+
+    /// Whether a pod would leave extended resources of a node without the CPU or memory to use them.
+    func grows(on node: Int, with pod: PodEntry, _ table: borrowing NodeTable) -> Bool {
+        !needs.isEmpty && growth(on: node, by: requests(of: pod, table), table) > 0
+    }
+
+    /// By row.
+    private func requests(of pod: PodEntry, _ table: borrowing NodeTable) -> [Double] {
+        var requested = [Double](repeating: 0, count: table.rowCount)
+        for (row, amount) in table.rows(of: pod) { requested[row] = Double(amount) }
+        return requested
     }
 
     /// As a share of the node's resources, in steps that leave the strategy a choice.

@@ -4,6 +4,7 @@ struct TrialMoves {
     struct Step {
         let pod: PodEntry
         let from: Int
+        fileprivate let requests: PodRequests
         /// Its claims for devices as they were.
         fileprivate let claims: [(name: PodName, claim: DeviceClaimDescription)]
     }
@@ -12,13 +13,45 @@ struct TrialMoves {
     private(set) var steps: [Step] = []
     /// Returns the pod that replaces one with volumes.
     private let successor: (PodDescription) -> PodDescription
+    private let facts: PlanFacts
+    private let workloads: [UInt64: [Workload]]
+    /// By node: the CPU and memory that its pods use beyond their requests.
+    private(set) var excess: [SIMD2<Double>]
 
-    init(successor: @escaping (PodDescription) -> PodDescription) { self.successor = successor }
+    init(_ engine: borrowing SchedulerEngine, facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription) {
+        self.facts = facts
+        self.successor = successor
+        workloads = Workload.all(in: engine)
+        excess = Array(repeating: .zero, count: engine.table.slotCount)
+        for (node, info) in engine.table.nodes.enumerated() {
+            for pod in info?.pods ?? [] { excess[node] += size(of: pod) - pod.description.requests.exact.cpuAndMemory }
+        }
+    }
+
+    func workloads(of pod: PodEntry) -> [Workload] { workloads[pod.number] ?? [] }
+
+    /// The larger of a pod's request and its usage, for CPU and memory.
+    func size(of pod: PodEntry) -> SIMD2<Double> {
+        let requested: SIMD2<Double> = pod.description.requests.exact.cpuAndMemory
+        return facts.usage[pod.description.name].map { pointwiseMax(requested, $0.cpuAndMemory) } ?? requested
+    }
+
+    /// The node from which a pod was last lifted; nil for a waiting pod.
+    func origin(of pod: PodEntry) -> Int? { steps.last { $0.pod === pod }?.from }
+
+    /// Does nothing for a pod without a node.
+    private mutating func count(_ pod: PodEntry, _ sign: Int, _ table: borrowing NodeTable) {
+        guard case .placed(let node) = pod.state else { return }
+        for workload in workloads(of: pod) { workload.add(sign, on: node, table) }
+        guard !facts.usage.isEmpty else { return }
+        excess[node] += Double(sign) * (size(of: pod) - pod.description.requests.exact.cpuAndMemory)
+    }
 
     /// Takes a pod from its node, and turns it into its replacement. It is in no queue afterwards.
     mutating func lift(_ pod: PodEntry, in engine: inout SchedulerEngine) {
         guard case .placed(let node) = pod.state else { preconditionFailure("a pod without a node is moved") }
         let old: PodDescription = pod.description
+        count(pod, -1, engine.table)
         engine.detach(pod)
         pod.assumedNode = nil
         if old.nodeName != nil { pod.observe(old.successor) }
@@ -29,14 +62,23 @@ struct TrialMoves {
                 new.demand.obstacle = volumes.obstacle
             }
         }
+        // A resize in place does not change the template.
+        if let template = facts.owner(of: old)?.templateRequests {
+            setRequests(of: pod, to: old.requests.raised(to: template), in: &engine)
+        }
         let claims = old.needsDevices ? engine.releaseDevices(of: old, now: .zero) : []
         engine.reclassify(pod)
-        steps.append(Step(pod: pod, from: node, claims: claims))
+        steps.append(Step(pod: pod, from: node, requests: old.requests, claims: claims))
+    }
+
+    private func setRequests(of pod: PodEntry, to requests: PodRequests, in engine: inout SchedulerEngine) {
+        if requests != pod.description.requests { engine.change(pod) { $0.requests = requests } }
     }
 
     /// Puts a pod that has no node on one where it fits.
-    func place(_ pod: PodEntry, on node: Int, in engine: inout SchedulerEngine) {
+    mutating func place(_ pod: PodEntry, on node: Int, in engine: inout SchedulerEngine) {
         engine.assume(pod, on: node)
+        count(pod, 1, engine.table)
         guard !pod.placedClaims.isEmpty else { return }
         engine.settle(engine.placement(of: pod))
         pod.placedClaims = []
@@ -45,11 +87,14 @@ struct TrialMoves {
     /// Puts pods back until only `count` steps are left.
     mutating func undo(to count: Int = 0, in engine: inout SchedulerEngine) {
         while steps.count > count, let step = steps.popLast() {
+            self.count(step.pod, -1, engine.table)
             engine.detach(step.pod)
+            setRequests(of: step.pod, to: step.requests, in: &engine)
             step.pod.assumedNode = engine.nodeName(at: step.from)
             if step.pod.description.needsDevices { _ = engine.releaseDevices(of: step.pod.description, now: .zero) }
             for old in step.claims { engine.update(deviceClaim: old.claim, named: old.name, now: .zero) }
             engine.add(step.pod, to: step.from)
+            self.count(step.pod, 1, engine.table)
         }
     }
 
@@ -57,5 +102,21 @@ struct TrialMoves {
     mutating func commit() -> [Step] {
         defer { steps = [] }
         return steps
+    }
+}
+
+extension ResourceAmounts {
+    /// In the order of the rows of ``NodeTable``.
+    fileprivate var cpuAndMemory: SIMD2<Double> { SIMD2(Double(milliCPU), Double(memoryBytes)) }
+}
+
+extension PodRequests {
+    fileprivate func raised(to other: PodRequests) -> PodRequests {
+        var raised: PodRequests = self
+        raised.exact.milliCPU = max(exact.milliCPU, other.exact.milliCPU)
+        raised.exact.memoryBytes = max(exact.memoryBytes, other.exact.memoryBytes)
+        raised.scoringMilliCPU = max(scoringMilliCPU, raised.exact.milliCPU)
+        raised.scoringMemoryBytes = max(scoringMemoryBytes, raised.exact.memoryBytes)
+        return raised
     }
 }

@@ -1,0 +1,78 @@
+import ArgumentParser
+import Kubernetes
+import SchedulerEngine
+import Wire
+
+/// The flags that correspond to `spec.consolidate` of a SchedulingSimulation.
+struct PlanFlags: ParsableArguments {
+    private static let permissions: String = PlanOptions.Permission.allCases.map(\.rawValue).joined(separator: ", ")
+
+    @Option(help: ArgumentHelp("Maximum number of evictions in a plan. (default: no limit)", valueName: "n"))
+    var maxEvictions: Int32?
+    @Option(help: ArgumentHelp("Move pods only from and to nodes with these labels.", valueName: "selector"))
+    var nodeSelector: String?
+    @Option(help: ArgumentHelp("Move only pods in namespaces with these labels.", valueName: "selector"))
+    var namespaceSelector: String?
+    @Option(help: ArgumentHelp("Move only pods with these labels.", valueName: "selector"))
+    var podSelector: String?
+    @Option(help: ArgumentHelp("Leave younger pods and nodes alone, such as 30m.", valueName: "duration"))
+    var minAge: String?
+    @Option(help: ArgumentHelp("Part of each target's CPU and memory that stays free. (default: 0)", valueName: "percent"))
+    var headroomPercent: Int?
+    @Option(help: ArgumentHelp("Also plan these moves: \(permissions). Takes a comma-separated list.", valueName: "moves"))
+    var allow: [String] = []
+
+    var isSet: Bool {
+        maxEvictions != nil || headroomPercent != nil || !allow.isEmpty
+            || [nodeSelector, namespaceSelector, podSelector, minAge].contains { $0 != nil }
+    }
+
+    func validate() throws { _ = try spec() }
+
+    func spec() throws -> MartletSchedulingV1.ConsolidationSpec {
+        if let maxEvictions, maxEvictions < 0 { throw ValidationError("--max-evictions must not be negative") }
+        guard (0...99).contains(headroomPercent ?? 0) else {
+            throw ValidationError("--headroom-percent takes a number from 0 to 99")
+        }
+        if let minAge, ((try? GoDuration(parsing: minAge))?.nanoseconds ?? -1) < 0 {
+            throw ValidationError("--min-age takes a duration such as 30m, not \(minAge)")
+        }
+        var options = MartletSchedulingV1.PlanOptions()
+        options.nodeSelector = try Self.selector(nodeSelector, flag: "--node-selector")
+        options.namespaceSelector = try Self.selector(namespaceSelector, flag: "--namespace-selector")
+        options.podSelector = try Self.selector(podSelector, flag: "--pod-selector")
+        options.minAge = minAge
+        options.headroomPercent = headroomPercent
+        options.allow = allow.flatMap { $0.split(separator: ",") }.map { String($0) }
+        if let unknown = options.allow.first(where: { PlanOptions.Permission(rawValue: $0) == nil }) {
+            throw ValidationError("--allow takes \(Self.permissions), not \(unknown)")
+        }
+        return MartletSchedulingV1.ConsolidationSpec {
+            $0.maxEvictions = maxEvictions.map { Int($0) }
+            $0.options = options
+        }
+    }
+
+    private static func selector(_ text: String?, flag: String) throws -> MetaV1.LabelSelector? {
+        guard let text else { return nil }
+        let parsed: Wire.LabelSelector
+        do throws(SelectorError) { parsed = try Wire.LabelSelector(parsing: text) } catch {
+            throw ValidationError("\(flag) takes a label selector such as pool=general: \(error)")
+        }
+        var selector = MetaV1.LabelSelector()
+        selector.matchExpressions = try parsed.requirements.map { requirement in
+            var expression = MetaV1.LabelSelectorRequirement()
+            expression.key = requirement.key
+            expression.values = requirement.values
+            switch requirement.operator {
+            case .equals, .doubleEquals, .isIn: expression.operator = "In"
+            case .notEquals, .isNotIn: expression.operator = "NotIn"
+            case .exists: expression.operator = "Exists"
+            case .doesNotExist: expression.operator = "DoesNotExist"
+            case .greaterThan, .lessThan: throw ValidationError("\(flag) cannot compare numbers: list the values with in")
+            }
+            return expression
+        }
+        return selector
+    }
+}

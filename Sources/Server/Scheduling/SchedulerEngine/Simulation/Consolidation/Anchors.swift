@@ -1,0 +1,95 @@
+/// What keeps pods and nodes out of one plan, whatever room there is.
+struct Anchors {
+    /// All causes, by the number of the pod.
+    private var ofPods: [UInt64: [KeptNode.Cause]] = [:]
+    /// The pods that are not terminating, by the UID of their controller.
+    private var replicas: [String: (all: Int, ready: Int)] = [:]
+    private var budgets: EvictionBudgets
+    private let limits: ConsolidationLimits
+    private let facts: PlanFacts
+
+    init(_ engine: borrowing SchedulerEngine, limits: ConsolidationLimits, facts: PlanFacts) {
+        self.limits = limits
+        self.facts = facts
+        budgets = EvictionBudgets(engine.budgets)
+        for pod in engine.pods.values where !pod.description.isTerminating {
+            guard let owner = pod.description.owner else { continue }
+            replicas[owner, default: (0, 0)].all += 1
+            guard pod.description.mobility.isReady, case .placed(let node) = pod.state,
+                engine.table.nodes[node]?.description.isHealthy == true
+            else { continue }
+            replicas[owner]?.ready += 1
+        }
+        for pod in engine.pods.values where !pod.description.isTerminating {
+            var causes: [KeptNode.Cause] = find(for: pod.description, engine)
+            if limits.options.assumesRemedies { causes.removeAll { $0.remedy != nil } }
+            if !causes.isEmpty { ofPods[pod.number] = causes }
+        }
+    }
+
+    /// Why the pod keeps its node in use; empty if it may move, or does not have to.
+    func causes(of pod: PodEntry) -> [KeptNode.Cause] { ofPods[pod.number] ?? [] }
+
+    /// Why no pod is moved from a node; nil if pods may be.
+    func cause(of node: NodeDescription) -> KeptNode.Cause? {
+        guard limits.options.nodes.accepts(node.labels) else {
+            return .init(.outOfScope, "the node does not match the node selector")
+        }
+        if let cause = node.anchor { return cause }
+        return isYoung(node.createdAtSeconds) ? .init(.minAge, "the node is younger than the minimum age") : nil
+    }
+
+    /// Whether evicting a pod leaves its workload without a ready pod.
+    func isSingle(_ pod: PodDescription) -> Bool {
+        pod.isLongRunning && pod.owner.flatMap { replicas[$0] }?.all == 1
+    }
+
+    private func isYoung(_ createdAtSeconds: Int64) -> Bool {
+        let age: Int64 = limits.options.ageSecondsMin
+        return age > 0 && createdAtSeconds.addingSaturating(age) > facts.nowSeconds
+    }
+
+    private func isInScope(_ pod: PodDescription) -> Bool {
+        let namespace: String = pod.name.namespace
+        return limits.options.pods.accepts(pod.labels)
+            && limits.options.namespaces.accepts(facts.namespaces[namespace] ?? ["kubernetes.io/metadata.name": namespace])
+    }
+
+    private mutating func find(for pod: PodDescription, _ engine: borrowing SchedulerEngine) -> [KeptNode.Cause] {
+        guard pod.keepsNodeInUse else {
+            guard pod.mobility.protectedUntilSeconds > facts.nowSeconds else { return [] }
+            let text = "has an annotation that forbids the removal of its node"
+            return [.init(.optedOut, pod: pod.name, text, remedy: "remove karpenter.sh/do-not-disrupt")]
+        }
+        if pod.nodeName == nil { return [.init(.pendingPod, pod: pod.name, "is pending, and will run on this node")] }
+        guard isInScope(pod) else { return [.init(.outOfScope, pod: pod.name, "does not match the selectors")] }
+        var causes: [KeptNode.Cause] = engine.anchors(of: pod, options: limits.options, nowSeconds: facts.nowSeconds)
+        if let owner = pod.owner, limits.sparedOwners.contains(owner) {
+            causes.append(.init(.recentFailure, pod: pod.name, "belongs to a workload that could not be moved recently"))
+        }
+        if isYoung(pod.createdAtSeconds) {
+            causes.append(.init(.minAge, pod: pod.name, "is younger than the minimum age"))
+        }
+        if let cause = budgets.obstacle(to: pod, surges: facts.surges(pod)) { causes.append(cause) }
+        return budgets.releases(unready: pod) ? causes : causes + risksToAvailability(of: pod)
+    }
+
+    private func risksToAvailability(of pod: PodDescription) -> [KeptNode.Cause] {
+        guard pod.isLongRunning, let count = pod.owner.flatMap({ replicas[$0] }) else { return [] }
+        let owner: OwnerDescription? = facts.owner(of: pod)
+        let desired: Int = max(count.all, owner?.replicas ?? 0)
+        var causes: [KeptNode.Cause] = []
+        if count.ready < desired {
+            let text = "belongs to a workload with \(count.ready) of \(desired.counting("pod")) ready"
+            causes.append(.init(.workloadNotReady, pod: pod.name, text, remedy: "repair the pods that are not ready"))
+        } else if owner?.isSettled == false {
+            let text = "belongs to a workload that is being updated or scaled"
+            causes.append(.init(.workloadNotReady, pod: pod.name, text, remedy: "let the rollout finish"))
+        }
+        if desired == 1, !(owner?.canSurge == true && pod.canRunTwice), !limits.options.allows(.singleReplicas) {
+            let text = "is the only replica, and its replacement cannot start first"
+            causes.append(.init(.singleReplica, pod: pod.name, text, remedy: "add a replica", or: .singleReplicas))
+        }
+        return causes
+    }
+}

@@ -1,0 +1,75 @@
+/// Whether the pods of any one lost node, or zone, would fit on the other nodes in use.
+public struct LossCheck: Equatable, Sendable {
+    /// The node or zone whose loss leaves the most pods pending; nil if none leaves any.
+    public var worst: String?
+    public var pendingPods = 0
+    /// The result without the plan.
+    public var survivesBefore = false
+
+    public var survives: Bool { pendingPods == 0 }
+}
+
+extension ConsolidationPlanner {
+    mutating func checkLosses() -> (node: LossCheck, zone: LossCheck?) {
+        let nodes: [Int] = nodesInUse
+        let byNode: LossCheck = check(Dictionary(grouping: nodes) { engine.nodeName(at: $0) ?? "" }, among: nodes)
+        guard engine.table.zoneCount > 1 else { return (byNode, nil) }
+        let zones = Dictionary(grouping: nodes) { engine.table.nodes[$0]?.description.zone ?? "" }
+        return (byNode, check(zones.filter { !$0.key.isEmpty }, among: nodes))
+    }
+
+    private mutating func check(_ domains: [String: [Int]], among nodes: [Int]) -> LossCheck {
+        let healthy: [Int] = nodes.filter { engine.table.nodes[$0]?.description.isHealthy == true }
+            .map { (engine.table.freeShare(of: $0), $0) }.sorted { $0 > $1 }.map(\.1)
+        var result = LossCheck()
+        for (name, lost) in domains.sorted(by: { $0.key < $1.key }) {
+            let pending: Int = pendingPods(afterLosing: lost, others: healthy.filter { !lost.contains($0) })
+            if pending > result.pendingPods { result = LossCheck(worst: name, pendingPods: pending) }
+        }
+        return result
+    }
+
+    /// Places the replacements of the lost pods by first fit. Only the scheduler's filters apply.
+    private mutating func pendingPods(afterLosing lost: [Int], others: [Int]) -> Int {
+        defer { trial.undo(in: &engine) }
+        let pods: [PodEntry] = largestFirst(lost.flatMap { tenants(of: $0) }.filter { $0.description.owner != nil }, on: lost[0])
+        var simple: [PodEntry] = []
+        var constrained: [PodEntry] = []
+        for pod in pods { if needsOnlyResources(pod) { simple.append(pod) } else { constrained.append(pod) } }
+        for pod in constrained { trial.lift(pod, in: &engine) }
+        var pending = 0
+        for pod in constrained {
+            let cache: ClassCache = engine.evaluate(pod.podClass)
+            if cache.devices?.failure == nil, let node = others.first(where: { cache.feasible[$0] != 0 }) {
+                trial.place(pod, on: node, in: &engine)
+            } else {
+                pending += 1
+            }
+        }
+        return pending + countWithoutRoom(simple, on: others)
+    }
+
+    private func needsOnlyResources(_ pod: PodEntry) -> Bool {
+        let podClass: PodClass = pod.podClass
+        return podClass.rules.excludeNothing && !podClass.sharesVolumes && podClass.key.hostPorts.isEmpty
+            && !pod.description.needsDevices && engine.interPod.terms(against: podClass).isEmpty
+    }
+
+    /// Adds up requests, which is much faster than moving the pods in the engine.
+    private func countWithoutRoom(_ pods: [PodEntry], on nodes: [Int]) -> Int {
+        let stride: Int = engine.table.stride
+        var taken: [Int64] = Array(repeating: 0, count: engine.table.rowCount * stride)
+        return pods.count { pod in
+            let requests: [(row: Int, amount: Int64)] = engine.table.rows(of: pod).filter { $0.amount > 0 }
+            let target: Int? = nodes.first { node in
+                guard requests.allSatisfy({ $0.amount <= engine.table.free($0.row, node) - taken[$0.row * stride + node] }),
+                    let description = engine.table.nodes[node]?.description
+                else { return false }
+                return pod.podClass.key.demand.status(of: description, names: pod.podClass.nodeNames) == .feasible
+            }
+            guard let target else { return true }
+            for (row, amount) in requests { taken[row * stride + target] += amount }
+            return false
+        }
+    }
+}

@@ -1,0 +1,47 @@
+/// The pods that a plan may move, and the room that it leaves.
+public struct PlanOptions: Equatable, Sendable {
+    /// Moves that are not planned by default.
+    public enum Permission: String, CaseIterable, Sendable {
+        case criticalPods = "CriticalPods"
+        case emptyDir = "EmptyDir"
+        case jobs = "Jobs"
+        case singleReplicas = "SingleReplicas"
+        case softRules = "SoftRules"
+    }
+
+    public var nodes = LabelSelector([])
+    public var namespaces = LabelSelector([])
+    public var pods = LabelSelector([])
+    public var ageSecondsMin: Int64 = 0
+    /// The part of a target's CPU and memory that stays free.
+    public var headroomPercent = 0
+    public var permissions: Set<Permission> = []
+    /// Ignores every obstacle that has a remedy. Such a plan is an estimate, and must not be executed.
+    public var assumesRemedies = false
+
+    public init() {}
+
+    public func allows(_ permission: Permission) -> Bool { assumesRemedies || permissions.contains(permission) }
+}
+
+/// What plans know about a cluster, and the scheduler does not.
+struct PlanFacts {
+    let owners: [String: OwnerDescription]
+    let namespaces: [String: Labels]
+    let usage: [PodName: ResourceAmounts]
+    let nowSeconds: Int64
+
+    init(_ cluster: ClusterContents) {
+        owners = cluster.owners
+        namespaces = cluster.namespaces
+        usage = cluster.usage
+        nowSeconds = cluster.nowSeconds
+    }
+
+    func owner(of pod: PodDescription) -> OwnerDescription? { pod.owner.flatMap { owners[$0] } }
+
+    /// Whether the pod's replacement starts before the pod is removed.
+    func surges(_ pod: PodDescription) -> Bool {
+        pod.mobility.isReady && owner(of: pod)?.canSurge == true && pod.canRunTwice
+    }
+}

@@ -1,0 +1,72 @@
+/// An effect of a plan on a workload that an operator should know before the plan runs.
+public struct PlanRisk: Hashable, Sendable {
+    /// The most serious first.
+    public enum Reason: String, CaseIterable, Sendable {
+        case downtime = "Downtime"
+        case jobRestart = "JobRestart"
+        case dataLoss = "DataLoss"
+        case criticalPod = "CriticalPod"
+        case softRule = "SoftRule"
+        case unknownUsage = "UnknownUsage"
+        case concentration = "Concentration"
+        case reducedCapacity = "ReducedCapacity"
+    }
+
+    public var reason: Reason
+    /// `Deployment shop/web`
+    public var workload: String
+    public var message: String
+
+    public init(_ reason: Reason, workload: String, _ message: String) {
+        self.reason = reason
+        self.workload = workload
+        self.message = message
+    }
+}
+
+extension ConsolidationPlanner {
+    mutating func risks() -> [PlanRisk] {
+        var found: Set<PlanRisk> = []
+        for move in plan.moves {
+            if let pod = engine.pods[move.pod] { found.formUnion(risks(ofMoving: pod, surges: move.surges)) }
+        }
+        for pod in plan.freedNodes.flatMap({ engine.pods(on: $0) }) where pod.mobility.isExpendable {
+            let message = "an expendable pod stays on a freed node, and ends when the node is removed"
+            found.insert(PlanRisk(.downtime, workload: pod.workloadTitle, message))
+        }
+        return PlanRisk.Reason.allCases.flatMap { reason in
+            found.filter { $0.reason == reason }.sorted { ($0.workload, $0.message) < ($1.workload, $1.message) }
+        }
+    }
+
+    private mutating func risks(ofMoving entry: PodEntry, surges: Bool) -> [PlanRisk] {
+        let pod: PodDescription = entry.description
+        var risks: [PlanRisk] = []
+        func add(_ reason: PlanRisk.Reason, _ message: String) {
+            risks.append(PlanRisk(reason, workload: pod.workloadTitle, message))
+        }
+        if !pod.isLongRunning {
+            add(.jobRestart, "a moved pod starts from the beginning, and may count as failed")
+        } else if !surges, anchors.isSingle(pod) {
+            add(.downtime, "its only pod is down until the replacement is ready")
+        } else if !surges {
+            add(.reducedCapacity, "it has one pod fewer during each move")
+        }
+        if !pod.mobility.emptyDirs.isEmpty {
+            add(.dataLoss, "the data in emptyDir \(pod.mobility.emptyDirs.joined(separator: ",")) is lost")
+        }
+        if pod.isCritical { add(.criticalPod, "a system-critical pod moves") }
+        if limits.options.allows(.softRules), !engine.softRuleScores(entry.podClass, engine.evaluate(entry.podClass)).isEmpty {
+            add(.softRule, "its new nodes may be worse for its soft rules")
+        }
+        if pod.requests.exact.memoryBytes == 0, facts.usage[pod.name] == nil {
+            add(.unknownUsage, "it requests no memory and has no metrics, so its target may run out of memory")
+        }
+        for workload in trial.workloads(of: entry) {
+            let most: Int = entry.replicaNode.flatMap { workload.onNode[$0] } ?? 0
+            guard most > workload.mostOnNodeBefore, 2 * most >= workload.count else { continue }
+            add(.concentration, "one node gets \(most) of \(workload.count) pods, up from \(workload.mostOnNodeBefore)")
+        }
+        return risks
+    }
+}

@@ -1,0 +1,57 @@
+/// The long-running pods of one controller, PodDisruptionBudget or Service, and where a plan has put them.
+final class Workload {
+    /// A pod is grouped by at most so many budgets, and by as many Services.
+    static let selectorsMax = 8
+
+    /// How many of a workload's pods one node may have. The scheduler and plans share this rule.
+    static func podsOnNodeMax(of count: Int) -> Int { max(1, 2 * count / 3) }
+
+    let count: Int
+    private(set) var onNode: [Int: Int] = [:]
+    private(set) var inZone: [Int32: Int] = [:]
+    /// No move raises the number of its pods on a node or in a zone above these.
+    private(set) var nodeMax = 0
+    private(set) var zoneMax = 0
+    /// The largest number of its pods on one node before the plan.
+    private(set) var mostOnNodeBefore = 0
+
+    /// - Parameter hasQuorum: Whether it needs a majority of its pods.
+    private init(nodes: [Int], hasQuorum: Bool, _ table: borrowing NodeTable) {
+        count = nodes.count
+        for node in nodes { add(1, on: node, table) }
+        mostOnNodeBefore = onNode.values.max() ?? 0
+        nodeMax = hasQuorum ? count / 2 : max(Self.podsOnNodeMax(of: count), mostOnNodeBefore)
+        zoneMax = max(hasQuorum ? count / 2 : count - 1, inZone.values.max() ?? 0)
+    }
+
+    func add(_ pods: Int, on node: Int, _ table: borrowing NodeTable) {
+        onNode[node, default: 0] += pods
+        if onNode[node] == 0 { onNode[node] = nil }
+        inZone[table.zoneOfNode[node], default: 0] += pods
+    }
+
+    /// The workloads with several pods, by the number of each pod.
+    static func all(in engine: borrowing SchedulerEngine) -> [UInt64: [Workload]] {
+        var members: [PodCounter.Key: [PodEntry]] = [:]
+        let pods: [PodEntry] = engine.pods.values.filter { $0.replicaNode != nil }
+        for pod in pods {
+            for key in engine.interPod.workloads(of: pod.podClass) { members[key, default: []].append(pod) }
+        }
+        var needed: [PodCounter.Key: Int] = [:]
+        for budget in engine.budgets.values {
+            guard let selector = budget.selector else { continue }
+            let key: PodCounter.Key = .spread(selector, namespace: budget.namespace)
+            needed[key] = max(needed[key] ?? 0, budget.desiredHealthy)
+        }
+        let statelessKinds: Set<String> = ["ReplicaSet", "ReplicationController", ""]
+        var byKey: [PodCounter.Key: Workload] = [:]
+        for (key, pods) in members where pods.count > 1 {
+            let isStateful: Bool = !pods.contains { statelessKinds.contains($0.description.mobility.ownerKind) }
+            let hasQuorum: Bool = isStateful || needed[key, default: 0] > pods.count / 2
+            byKey[key] = Workload(nodes: pods.compactMap(\.replicaNode), hasQuorum: hasQuorum, engine.table)
+        }
+        var byPod: [UInt64: [Workload]] = [:]
+        for pod in pods { byPod[pod.number] = engine.interPod.workloads(of: pod.podClass).compactMap { byKey[$0] } }
+        return byPod
+    }
+}
