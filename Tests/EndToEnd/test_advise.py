@@ -17,7 +17,7 @@ from upstream import SERVER, MixedCluster, needs_kubernetes
 pytestmark = needs_kubernetes
 
 PODS = "/api/v1/namespaces/default/pods"
-KINDS = "nodes,namespaces,pods,services,pdb,pv,pvc,storageclasses,csinodes"
+KINDS = "nodes,namespaces,pods,deploy,rs,sts,services,pdb,pv,pvc,storageclasses,csinodes"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
 
 
@@ -30,8 +30,11 @@ def add_node(cluster: MixedCluster, name: str, kind: str, gpus: int = 0) -> None
 def add_pod(cluster: MixedCluster, name: str, node: str | None, limits: dict[str, Any], **spec: Any) -> None:
     owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name, "uid": name, "controller": True}
     metadata = {"name": name, "labels": {"app": name}, "ownerReferences": [owner]}
-    container = {"name": "main", "image": "main", "resources": {"limits": limits}}
+    container = {"name": "main", "image": "main", "resources": {"limits": {"memory": "1Gi", **limits}}}
     cluster.must("POST", PODS, {"metadata": metadata, "spec": {"nodeName": node, "containers": [container], **spec}})
+    if node:
+        status = {"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]}
+        cluster.must("PATCH", f"{PODS}/{name}/status", {"status": status})
 
 
 def add_reader(cluster: MixedCluster, name: str, resources: list[str]) -> None:
@@ -94,20 +97,20 @@ def kubectl(cluster: MixedCluster, *words: str) -> str:
 
 
 def test_a_read_only_user_sees_savings_reasons_and_pending_pods(cluster: MixedCluster) -> None:
-    text = output(cluster, "--kubeconfig=reader.conf", "--price=small=0.5", "--price=gpu=4")
+    text = output(cluster, "--kubeconfig=reader.conf", "--price=small=0.5", "--price=gpu=4", "--allow=SingleReplicas")
     assert "2 evictions would free 2 of 5 nodes in use" in text
     rows = [" ".join(line.split()) for line in text.splitlines()]
     assert "cost 9.50 5.00 5.00 5.00" in rows
     assert "GPUs 8 4 4 4" in rows
     assert "b pod default/db has the PodDisruptionBudget db, which allows no disruption" in rows
-    assert "c pod default/cache has local data" in rows
+    assert "c pod default/cache has local data in emptyDir data" in rows
     assert "0/5 nodes are available: 5 Insufficient cpu." in rows
     assert "Notes" not in rows
     assert "Insufficient cpu" in output(cluster, "--kubeconfig=reader.conf", "--pod=default/huge")
 
 
 def test_missing_permissions_are_named(cluster: MixedCluster) -> None:
-    assert "poddisruptionbudgets" in output(cluster, "--kubeconfig=narrow.conf").split("Notes")[1]
+    assert "poddisruptionbudgets" in output(cluster, "--kubeconfig=narrow.conf").split("\n\n")[0]
     done = advise(cluster, "--kubeconfig=blind.conf")
     assert done.returncode == 1 and 'cannot list resource "pods"' in done.stderr
 

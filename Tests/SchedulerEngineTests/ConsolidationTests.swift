@@ -5,7 +5,7 @@ import SeededRandomness
 import Testing
 
 @Suite struct AConsolidationPlan {
-    @Test(arguments: try Case.load("consolidation"))
+    @Test(arguments: try Case.load("consolidation") + Case.load("plan-rules"))
     func followsTheRules(_ example: Case) throws {
         let answers = try Script.play(example.given)
         #expect(answers == example.expected)
@@ -51,10 +51,51 @@ import Testing
         }
     }
 
+    /// Twelve nodes are searched in all combinations, and sixteen one after the other.
+    @Test(arguments: [12, 16]) func withPricesCanBeExecutedAndLowersTheCost(nodeCount: Int) {
+        var opened = 0
+        for seed in 1...5 as ClosedRange<UInt64> {
+            var cluster: ClusterContents = randomCluster(seed: seed)
+            cluster.nodes.removeLast(cluster.nodes.count - nodeCount)
+            let occupied: [String?] = cluster.nodes.dropFirst().map(\.name)
+            cluster.pods.removeAll { !occupied.contains($0.nodeName) }
+            let prices = Dictionary(uniqueKeysWithValues: cluster.nodes.enumerated().map { ($1.name, Double($0 + 1)) })
+            var limits = ConsolidationLimits()
+            limits.options.permissions = [.singleReplicas]
+            var simulation = PlacementSimulation(of: cluster, strategy: BuiltInStrategy())
+            let plan: ConsolidationPlan = simulation.consolidate(limits, prices: prices).plan
+            let inUse = Set(execute(plan, on: cluster, seed: seed).pods.compactMap(\.nodeName))
+            #expect(inUse == Set(plan.keptNodes.map(\.name)) && inUse.isDisjoint(with: plan.freedNodes), "seed \(seed)")
+            func cost(_ nodes: [String]) -> Double { nodes.compactMap { prices[$0] }.reduce(0, +) }
+            #expect(cost(plan.openedNodes) < cost(plan.freedNodes), "seed \(seed)")
+            opened += plan.openedNodes.count
+        }
+        #expect(opened > 0)
+    }
+
+    /// The pods fill three nodes that cost 1 each to 95 %. Every other node has their size, and costs more.
+    @Test func findsTheCheapestNodes() throws {
+        for seed in 1...8 as ClosedRange<UInt64> {
+            var random = SeededRandom(seed: seed)
+            var lines: [String] = (0..<10).map { "node n\($0) cpu=100" }
+            for _ in 0..<3 {
+                let sizes: [Int] = (0..<3).map { _ in 15 + random.below(12) }
+                for size in sizes + [95 - sizes.reduce(0, +)] {
+                    lines.append("pod default/p\(lines.count) cpu=\(size) owner=o\(lines.count) node=n\(3 + lines.count % 7)")
+                }
+            }
+            lines.append("consolidate all" + (0..<10).map { " price=n\($0):\($0 < 3 ? 1 : 2)" }.joined())
+            let kept: [Substring] = try Script.play(lines).filter { $0.hasPrefix("keep") }.map { $0.split(separator: " ")[1] }
+            #expect(kept == ["n0", "n1", "n2"], "seed \(seed)")
+        }
+    }
+
     /// Also checks what holds for every plan.
     private func plan(for cluster: ClusterContents, _ limits: ConsolidationLimits, seed: UInt64) -> ConsolidationPlan {
         var sorted: ClusterContents = cluster
         sorted.sortByName()
+        var limits: ConsolidationLimits = limits
+        limits.options.permissions = [.singleReplicas]
         var simulation = PlacementSimulation(of: sorted, strategy: BuiltInStrategy())
         let plan: ConsolidationPlan = simulation.consolidate(limits).plan
         let before: ClusterUse = simulation.useBefore
@@ -113,6 +154,7 @@ import Testing
         var rules = InterPodRules()
         var mobility = PodMobility()
         mobility.ownerName = name
+        mobility.isReady = true
         switch random.below(20) {
         case 0..<4:
             rules.antiAffinity = [PodAffinityTerm(topologyKey: key, selector: selector, namespaces: ["default"])]

@@ -11,22 +11,27 @@ struct PodMobilityTests {
 
     private func anchor(owner: String = "ReplicaSet", _ annotations: String = "", spec: String = "") throws
         -> PodMobility.Anchor?
-    {
+    { try mobility(owner: owner, annotations, spec: spec).anchor }
+
+    private func mobility(owner: String? = "ReplicaSet", _ annotations: String = "", spec: String = "") throws -> PodMobility {
+        let reference: String? = owner.map { "{apiVersion: apps/v1, kind: \($0), name: web, uid: web, controller: true}" }
         let text = """
             apiVersion: v1
             kind: Pod
             metadata:
               annotations: {\(annotations)}
-              ownerReferences: [{apiVersion: apps/v1, kind: \(owner), name: web, uid: web, controller: true}]
+              ownerReferences: [\(reference ?? "")]
             spec: {\(spec)}
+            status: {startTime: "1970-01-01T00:01:00Z"}
             """
         let pod = CoreV1.Pod(unchecked: try ObjectCodec.decode(Array(text.utf8), .yaml, default: nil).object)
-        return PodDescription(pod).mobility.anchor
+        return PodDescription(pod).mobility
     }
 
     @Test func itsController() throws {
         #expect(try anchor() == nil)
         #expect(try anchor(owner: "DaemonSet") == .daemonSet)
+        #expect(try anchor("cluster-autoscaler.kubernetes.io/daemonset-pod: 'true'") == .daemonSet)
         #expect(try anchor(owner: "Node") == .staticPod)
         #expect(try anchor("kubernetes.io/config.mirror: abc") == .staticPod)
         #expect(try anchor(owner: "Job", spec: "restartPolicy: Never") == nil)
@@ -35,21 +40,33 @@ struct PodMobilityTests {
     }
 
     @Test(arguments: [
-        "\(safeToEvict): 'false'", "karpenter.sh/do-not-disrupt: 'true'", "karpenter.sh/do-not-disrupt: 30m",
-        "karpenter.sh/do-not-evict: 'true'", "descheduler.alpha.kubernetes.io/prefer-no-eviction: ''",
+        "\(safeToEvict): 'false'", "karpenter.sh/do-not-disrupt: 'true'", "karpenter.sh/do-not-disrupt: always",
+        "karpenter.sh/do-not-evict: 'true'", "descheduler.alpha.kubernetes.io/prefer-no-eviction: 'false'",
         "\(safeToEvict): 'true', karpenter.sh/do-not-disrupt: 'true'",
     ])
     func anAnnotation(_ annotation: String) throws { #expect(try anchor(annotation) == .optedOut) }
 
+    @Test func aProtectionThatExpires() throws {
+        let timed: PodMobility = try mobility("karpenter.sh/do-not-disrupt: 30m")
+        #expect(timed.anchor == nil && timed.protectedUntilSeconds == 1860)
+        #expect(try mobility(owner: "DaemonSet", "karpenter.sh/do-not-disrupt: 'true'").protectedUntilSeconds == .max)
+    }
+
+    @Test func nothingIfItIsExpendable() throws {
+        #expect(try mobility(spec: "priority: -11").isExpendable)
+        #expect(try mobility(owner: nil, "\(Self.safeToEvict): 'true'").isExpendable)
+        #expect(try !mobility("\(Self.safeToEvict): 'true'", spec: "priority: -10").isExpendable)
+    }
+
     @Test func localData() throws {
-        #expect(try anchor(spec: Self.scratch) == .localData)
-        #expect(try anchor(spec: "volumes: [{name: logs, hostPath: {path: /var/log}}]") == .localData)
+        #expect(try mobility(spec: Self.scratch).emptyDirs == ["scratch"])
+        #expect(try mobility(spec: "volumes: [{name: logs, hostPath: {path: /var/log}}]").localVolumes == ["logs"])
         #expect(
-            try anchor(spec: "volumes: [{name: shm, emptyDir: {medium: Memory}}, {name: c, configMap: {name: c}}]")
-                == nil)
-        #expect(try anchor("\(Self.safeToEvict): 'true'", spec: Self.scratch) == nil)
-        #expect(try anchor("\(Self.safeToEvict)-local-volumes: 'logs,scratch'", spec: Self.scratch) == nil)
-        #expect(try anchor("\(Self.safeToEvict)-local-volumes: logs", spec: Self.scratch) == .localData)
+            try mobility(spec: "volumes: [{name: shm, emptyDir: {medium: Memory}}, {name: c, configMap: {name: c}}]")
+                == mobility())
+        #expect(try mobility("\(Self.safeToEvict): 'true'", spec: Self.scratch).emptyDirs == [])
+        #expect(try mobility("\(Self.safeToEvict)-local-volumes: 'logs,scratch'", spec: Self.scratch).emptyDirs == [])
+        #expect(try mobility("\(Self.safeToEvict)-local-volumes: logs", spec: Self.scratch).emptyDirs == ["scratch"])
     }
 
     @Test func aClaimThatIsNotItsOwn() throws {

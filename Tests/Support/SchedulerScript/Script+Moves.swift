@@ -3,9 +3,12 @@ import StrategyHost
 
 // The words for consolidation plans and their reservations:
 //
-//     node NAME [opted-out], budget NAMESPACE/NAME [needs=2]
-//     pod NAMESPACE/NAME [ready kind=StatefulSet daemon static local-data opted-out runs-once]
+//     node NAME [opted-out], budget NAMESPACE/NAME [needs=2 always-allow]
+//     pod NAMESPACE/NAME [ready kind=StatefulSet daemon static local-data opted-out runs-once long-running expendable]
+//         [empty-dir=NAME one-node=CLAIM protected-until=1100]
 //     consolidate all [evictions=3 per-node=2 spared=UID price=NODE:2]: prints a plan, and changes nothing
+//         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied]
+//         [surge=UID unsettled=UID template=UID:CPU uses=NAMESPACE/NAME:CPU risks obstacles losses]
 //     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME]
 //     resume NAMESPACE/NAME from=NODE to=NODE owner=UID [replacement=NAME]
 //     release all, moves all
@@ -41,11 +44,12 @@ extension Script {
             evictionsMax: try words.amount("evictions").map { Int($0) },
             evictionsPerNodeMax: try words.amount("per-node").map { Int($0) })
         limits.sparedOwners = Set(words.list("spared"))
+        limits.options = try words.planOptions()
         var prices: [String: Double] = [:]
         for parts in words.all("price").map({ $0.split(separator: ":") }) {
             prices[String(parts[0])] = try required(Double(parts[1]))
         }
-        var simulation = PlacementSimulation(of: engine.contents, strategy: host ?? BuiltInStrategy())
+        var simulation = PlacementSimulation(of: try contents(with: words), strategy: host ?? BuiltInStrategy())
         _ = simulation.run()
         let plan: ConsolidationPlan = simulation.consolidate(limits, prices: prices).plan
         for move in plan.moves {
@@ -53,6 +57,30 @@ extension Script {
         }
         answers += plan.freedNodes.map { "free \($0)" }
         answers += plan.keptNodes.map { "keep \($0.name) \($0.cause.reason.rawValue): \($0.cause.message)" }
+        if words.says("risks") { answers += plan.risks.map { "risk \($0.reason.rawValue) \($0.workload): \($0.message)" } }
+        if words.says("obstacles") {
+            answers += plan.obstacles.map {
+                "obstacle \($0.cause.reason.rawValue) \($0.workload): on \($0.nodes), frees \($0.soleNodes.count)"
+            }
+        }
+        guard words.says("losses") else { return }
+        for case (let name, let loss?) in [("node", plan.nodeLoss), ("zone", plan.zoneLoss)] {
+            let after: String = loss.worst.map { "\(loss.pendingPods) pending without \($0)" } ?? "survives"
+            answers.append("\(name) loss: \(loss.survivesBefore ? "survives" : "fails") before, \(after) after")
+        }
+    }
+
+    private func contents(with words: Words) throws -> ClusterContents {
+        var contents: ClusterContents = engine.contents
+        contents.services = services
+        contents.nowSeconds = now.components.seconds
+        for uid in words.list("surge") { contents.owners[uid] = OwnerDescription(replicas: 1, canSurge: true) }
+        for uid in words.list("unsettled") { contents.owners[uid] = OwnerDescription(replicas: 1, isSettled: false) }
+        for (uid, amounts) in try words.cores("template") {
+            contents.owners[uid] = OwnerDescription(replicas: 1, templateRequests: PodRequests(exact: amounts))
+        }
+        for (name, amounts) in try words.cores("uses") { contents.usage[podName(name)] = amounts }
+        return contents
     }
 }
 
@@ -69,7 +97,7 @@ extension MoveState {
 }
 
 extension Words {
-    func mobility() -> PodMobility {
+    func mobility() throws -> PodMobility {
         let anchors: [String: PodMobility.Anchor] = [
             "daemon": .daemonSet, "static": .staticPod, "local-data": .localData, "opted-out": .optedOut,
             "runs-once": .runsOnce,
@@ -78,7 +106,30 @@ extension Words {
         mobility.anchor = anchors.first { says($0.key) }?.value
         mobility.isReady = says("ready")
         mobility.ownerKind = all("kind").last ?? ""
+        mobility.ownerName = all("owner").last ?? ""
+        mobility.emptyDirs = list("empty-dir")
+        mobility.singleNodeClaims = list("one-node")
+        mobility.isExpendable = says("expendable")
+        mobility.protectedUntilSeconds = try amount("protected-until") ?? .min
         return mobility
+    }
+
+    fileprivate func planOptions() throws -> PlanOptions {
+        var options = PlanOptions()
+        options.permissions = Set(try list("allow").map { try required(PlanOptions.Permission(rawValue: $0)) })
+        if let text = all("nodes").last { options.nodes = try Self.selector(text[...]) }
+        if let text = all("namespaces").last { options.namespaces = try Self.selector(text[...]) }
+        if let text = all("pods").last { options.pods = try Self.selector(text[...]) }
+        options.ageSecondsMin = try amount("min-age") ?? 0
+        options.headroomPercent = Int(try amount("headroom") ?? 0)
+        options.assumesRemedies = says("remedied")
+        return options
+    }
+
+    fileprivate func cores(_ key: String) throws -> [(name: String, amounts: ResourceAmounts)] {
+        try all(key).map { $0.split(separator: ":").map(String.init) }.map {
+            ($0[0], ResourceAmounts(milliCPU: try Self.amount($0[1], 1000)))
+        }
     }
 
     fileprivate func move() throws -> PodMove {

@@ -35,6 +35,7 @@ public struct Script: ~Copyable {
     let host: PluginHost?
     var now = Duration.seconds(1000)
     var answers: [String] = []
+    private(set) var services: [PodName: Labels] = [:]
     private var placements: [String: Placement] = [:]
 
     private init(_ host: PluginHost?) {
@@ -57,7 +58,9 @@ public struct Script: ~Copyable {
         case "pod": engine.upsert(try Words(words).pod(), now: now)
         case "remove" where words[1] == "node": engine.remove(node: words[2])
         case "volumes": engine.update(try Words(words).nodeVolumes(), ofNode: words[1])
-        case "service": engine.update(service: podName(words[1]), selector: Words(words).labels)
+        case "service":
+            services[podName(words[1])] = Words(words).labels
+            engine.update(service: podName(words[1]), selector: services[podName(words[1])])
         case "budget": engine.update(try Words(words).budget(), named: podName(words[1]))
         case "group": engine.update(group: try Words(words).group(), named: podName(words[1]), now: now)
         case "remove" where words[1] == "group": engine.update(group: nil, named: podName(words[2]), now: now)
@@ -246,6 +249,7 @@ struct Words {
             isUnschedulable: says("cordoned"),
             allocatable: try amounts(try amount("pods") ?? 110), features: Set(all("feature")))
         node.isOptedOut = says("opted-out")
+        node.createdAtSeconds = try amount("created") ?? 0
         return node
     }
 
@@ -277,7 +281,8 @@ struct Words {
                     return WeightedPodTerm(weight: try required(Int32(parts[0])), try affinityTerm(parts[1]))
                 }), volumes: podVolumes())
         pod.group = all("group").last
-        pod.mobility = mobility()
+        pod.mobility = try mobility()
+        pod.alwaysRestarts = says("long-running")
         pod.deviceClaims = podDeviceClaims()
         pod.containerDevices = ContainerDeviceRequests([
             .init("main", endsEarly: false, requests: ["example.com/gpu": try amount("gpu") ?? 0])
@@ -321,6 +326,7 @@ struct Words {
             namespace: podName(name).namespace, selector: try all("selects").last.map { try Self.selector($0[...]) },
             disruptionsAllowed: Int32(try amount("allows") ?? 0), disruptedPods: Set(list("disrupted")))
         budget.desiredHealthy = Int(try amount("needs") ?? 0)
+        budget.releasesUnreadyPods = says("always-allow")
         return budget
     }
 
@@ -372,7 +378,7 @@ struct Words {
         }
     }
 
-    private static func selector(_ text: Substring) throws -> LabelSelector {
+    static func selector(_ text: Substring) throws -> LabelSelector {
         LabelSelector(try term(text).expressions)
     }
 
