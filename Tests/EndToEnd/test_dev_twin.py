@@ -27,7 +27,7 @@ CLUSTER = """
 - apiVersion: v1
   kind: Service
   metadata: {name: web, namespace: shop}
-  spec: {type: LoadBalancer, clusterIP: 10.96.7.7, clusterIPs: [10.96.7.7], ports: [{port: 80, nodePort: 30080}]}
+  spec: {type: LoadBalancer, clusterIP: 10.96.7.7, ports: [{port: 80, nodePort: 30080}]}
   status: {loadBalancer: {ingress: [{hostname: web.example.com}]}}
 - {apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: fast}, provisioner: disk.example.com}
 - apiVersion: apiextensions.k8s.io/v1
@@ -170,6 +170,8 @@ def rehearse(twin: Twin) -> None:
     broken = twin.get("node", "broken")["status"]
     assert broken["allocatable"]["cpu"] == "7"
     assert [one["status"] for one in broken["conditions"] if one["type"] == "Ready"] == ["False"]
+    # As before Kubernetes v1.20, the dump has no clusterIPs.
+    twin.kubectl("label", "service", "web", "tier=front")
     service = twin.get("service", "web")
     assert service["spec"]["clusterIP"] == "10.96.7.7"
     assert service["status"]["loadBalancer"]["ingress"] == [{"hostname": "web.example.com"}]
