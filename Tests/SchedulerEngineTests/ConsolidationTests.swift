@@ -81,11 +81,14 @@ import Testing
             for _ in 0..<3 {
                 let sizes: [Int] = (0..<3).map { _ in 15 + random.below(12) }
                 for size in sizes + [95 - sizes.reduce(0, +)] {
-                    lines.append("pod default/p\(lines.count) cpu=\(size) owner=o\(lines.count) node=n\(3 + lines.count % 7)")
+                    lines.append(
+                        "pod default/p\(lines.count) cpu=\(size) owner=o\(lines.count) node=n\(3 + lines.count % 7)")
                 }
             }
             lines.append("consolidate all" + (0..<10).map { " price=n\($0):\($0 < 3 ? 1 : 2)" }.joined())
-            let kept: [Substring] = try Script.play(lines).filter { $0.hasPrefix("keep") }.map { $0.split(separator: " ")[1] }
+            let kept: [Substring] = try Script.play(lines).filter { $0.hasPrefix("keep") }.map {
+                $0.split(separator: " ")[1]
+            }
             #expect(kept == ["n0", "n1", "n2"], "seed \(seed)")
         }
     }

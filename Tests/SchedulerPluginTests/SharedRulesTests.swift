@@ -5,12 +5,16 @@ import Testing
 
 @Suite struct TheRulesOfSchedulerAndPlanner {
     private let directory: PluginDirectory
-    private let nodes: [String] = (0..<9).map { "node n\($0) cpu=8 zone=z\($0 % 3) label=disk:\($0 < 7 ? "hdd" : "ssd")" }
+    private let nodes: [String] = (0..<9).map {
+        "node n\($0) cpu=8 zone=z\($0 % 3) label=disk:\($0 < 7 ? "hdd" : "ssd")"
+    }
 
     init() throws { directory = try PluginDirectory("bin-packing") }
 
     private func play(_ lines: [String]) throws -> [[String]] {
-        try Script.play(lines, host: host(try directory.load("bin-packing"))).map { $0.split(separator: " ").map(String.init) }
+        try Script.play(lines, host: host(try directory.load("bin-packing"))).map {
+            $0.split(separator: " ").map(String.init)
+        }
     }
 
     private enum Rule: CaseIterable {
@@ -53,9 +57,12 @@ import Testing
     @Test func aPlanRightAfterSchedulingOneWorkloadHasNoMoves() throws {
         for rule in Rule.allCases {
             for count in 2...7 {
-                let answers = try play(nodes + rule.lines("web", count: count, milliCPU: 500) + ["consolidate all allow=SingleReplicas"])
+                let answers = try play(
+                    nodes + rule.lines("web", count: count, milliCPU: 500) + ["consolidate all allow=SingleReplicas"])
                 let reasons: [String] = answers.filter { $0[0] == "keep" }.map { $0[2] }
-                #expect(reasons.count > 1 && Set(reasons).isSubset(of: ["Redundancy:", "SoftRule:"]), "\(rule) \(count): \(answers)")
+                #expect(
+                    reasons.count > 1 && Set(reasons).isSubset(of: ["Redundancy:", "SoftRule:"]),
+                    "\(rule) \(count): \(answers)")
             }
         }
     }
@@ -73,8 +80,12 @@ import Testing
             moves += answers.count { $0[0] == "move" }
             for (number, rule) in rules.enumerated() {
                 func places(after steps: [String]) -> [Int] {
-                    let own: [[String]] = answers.filter { steps.contains($0[0]) && $0[1].hasPrefix("default/w\(number)-") }
-                    return Dictionary(own.map { ($0[1], $0[$0.count - 1]) }) { $1 }.values.compactMap { Int($0.dropFirst()) }
+                    let own: [[String]] = answers.filter {
+                        steps.contains($0[0]) && $0[1].hasPrefix("default/w\(number)-")
+                    }
+                    return Dictionary(own.map { ($0[1], $0[$0.count - 1]) }) { $1 }.values.compactMap {
+                        Int($0.dropFirst())
+                    }
                 }
                 let scheduled: [Int] = places(after: ["bind"])
                 let planned: [Int] = places(after: ["bind", "move"])

@@ -13,8 +13,12 @@ struct PodMobilityTests {
         -> PodMobility.Anchor?
     { try mobility(owner: owner, annotations, spec: spec).anchor }
 
-    private func mobility(owner: String? = "ReplicaSet", _ annotations: String = "", spec: String = "") throws -> PodMobility {
-        let reference: String? = owner.map { "{apiVersion: apps/v1, kind: \($0), name: web, uid: web, controller: true}" }
+    private func mobility(owner: String? = "ReplicaSet", _ annotations: String = "", spec: String = "") throws
+        -> PodMobility
+    {
+        let reference: String? = owner.map {
+            "{apiVersion: apps/v1, kind: \($0), name: web, uid: web, controller: true}"
+        }
         let text = """
             apiVersion: v1
             kind: Pod

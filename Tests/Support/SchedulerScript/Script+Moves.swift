@@ -57,7 +57,9 @@ extension Script {
         }
         answers += plan.freedNodes.map { "free \($0)" }
         answers += plan.keptNodes.map { "keep \($0.name) \($0.cause.reason.rawValue): \($0.cause.message)" }
-        if words.says("risks") { answers += plan.risks.map { "risk \($0.reason.rawValue) \($0.workload): \($0.message)" } }
+        if words.says("risks") {
+            answers += plan.risks.map { "risk \($0.reason.rawValue) \($0.workload): \($0.message)" }
+        }
         if words.says("obstacles") {
             answers += plan.obstacles.map {
                 "obstacle \($0.cause.reason.rawValue) \($0.workload): on \($0.nodes), frees \($0.soleNodes.count)"

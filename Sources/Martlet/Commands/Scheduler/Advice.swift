@@ -54,7 +54,8 @@ struct Advice {
 
     /// - Precondition: There is a forecast.
     init(
-        of read: ClusterObjects, _ forecasts: [Forecast], _ cluster: StoredCluster, _ simulator: StoredCluster.Simulator,
+        of read: ClusterObjects, _ forecasts: [Forecast], _ cluster: StoredCluster,
+        _ simulator: StoredCluster.Simulator,
         expectsPrices: Bool
     ) {
         source = read.source
@@ -128,7 +129,9 @@ struct Advice {
                 "Pods of the scheduler \(name) are not moved (\(pods.count)). --scheduler-name \(name) includes them.")
         }
         let measured = Set(
-            read.objects.compactMap(MetricsV1beta1.PodMetrics.init).map { PodName($0.metadata.namespace, $0.metadata.name) })
+            read.objects.compactMap(MetricsV1beta1.PodMetrics.init).map {
+                PodName($0.metadata.namespace, $0.metadata.name)
+            })
         let unknown: Int = pods.count { name, pod in
             !measured.contains(name) && pod.spec.resources?.requests["memory"] == nil
                 && pod.spec.containers.allSatisfy { $0.resources.requests["memory"] == nil }
@@ -155,7 +158,8 @@ struct Advice {
         if !kinds.isSuperset(of: [AppsV1.Deployment.messageType, AppsV1.ReplicaSet.messageType]),
             pods.contains(where: { $0.metadata.label("pod-template-hash") != nil })
         {
-            notes.append("Deployments or ReplicaSets are missing, so single replicas stay. Add deploy and rs to the dump.")
+            notes.append(
+                "Deployments or ReplicaSets are missing, so single replicas stay. Add deploy and rs to the dump.")
         }
         if !kinds.contains(PolicyV1.PodDisruptionBudget.messageType) {
             notes.append("The dump has no PodDisruptionBudgets. If the cluster has some, add pdb to it.")
@@ -163,7 +167,9 @@ struct Advice {
         if !kinds.isSuperset(of: [CoreV1.PersistentVolume.messageType, CoreV1.PersistentVolumeClaim.messageType]),
             pods.contains(where: { $0.spec.volumes.contains { $0.volumeSource.persistentVolumeClaim != nil } })
         {
-            notes.append("Pods use persistent volumes, which are missing, so they cannot move and count as pending when recreated. Add pv and pvc to the dump.")
+            notes.append(
+                "Pods use persistent volumes, which are missing, so they cannot move and count as pending when recreated. Add pv and pvc to the dump."
+            )
         }
         if !kinds.contains(ResourceV1.ResourceSlice.messageType),
             pods.contains(where: { !$0.spec.resourceClaims.isEmpty })

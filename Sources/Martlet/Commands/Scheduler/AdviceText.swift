@@ -24,7 +24,8 @@ struct AdviceText {
     var lines: [String] {
         let sections: [[String]] = [
             advice.gaps.isEmpty ? [] : ["The input may be partial"] + advice.gaps.map { "  \($0)" },
-            summary, losses, comparison, freedNodes, risks, obstacles, keptNodes, listsAll ? moves : [], pendingPods, lostRedundancy,
+            summary, losses, comparison, freedNodes, risks, obstacles, keptNodes, listsAll ? moves : [], pendingPods,
+            lostRedundancy,
             advice.notes.isEmpty ? [] : ["Notes"] + advice.notes.map { "  \($0)" },
         ]
         return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
@@ -79,7 +80,9 @@ struct AdviceText {
     }
 
     private var losses: [String] {
-        let checks: [(String, MartletSchedulingV1.LossCheck?)] = [("any node", plan.nodeLoss), ("any zone", plan.zoneLoss)]
+        let checks: [(String, MartletSchedulingV1.LossCheck?)] = [
+            ("any node", plan.nodeLoss), ("any zone", plan.zoneLoss),
+        ]
         var rows: [[String]] = [["SURVIVES THE LOSS OF", "NOW", "AFTER THE PLAN"]]
         for case (let name, let check?) in checks {
             rows.append([name, check.survivesBefore ? "yes" : "no", check.survives ? "yes" : "no: \(check.message)"])
@@ -153,14 +156,17 @@ struct AdviceText {
             let saving: String = Double(obstacle.cost).map { " and saves \(price($0))" } ?? ""
             let effect: String = obstacle.soleNodes > 0 ? "; the remedy frees \(obstacle.soleNodes)\(saving)" : ""
             lines += [
-                "  \(obstacle.workload), on \(obstacle.nodes.counting("node"))\(effect)", "    Cause:  \(obstacle.message)",
+                "  \(obstacle.workload), on \(obstacle.nodes.counting("node"))\(effect)",
+                "    Cause:  \(obstacle.message)",
                 "    Remedy: \(obstacle.remedy)\(obstacle.allow.isEmpty ? "" : ", or use --allow \(obstacle.allow)")",
             ]
         }
         lines += rest(of: all.count)
         let flags: [String] = all.map(\.allow).filter { !$0.isEmpty }
         guard flags.count > 1 else { return lines }
-        return lines + ["  --allow \(Set(flags).sorted().joined(separator: ",")) removes \(flags.count) of the \(all.count) obstacles."]
+        return lines + [
+            "  --allow \(Set(flags).sorted().joined(separator: ",")) removes \(flags.count) of the \(all.count) obstacles."
+        ]
     }
 
     private var keptNodes: [String] {

@@ -16,7 +16,8 @@ import Wire
 /// The objects that scheduling depends on, from files or from an API server.
 struct ClusterObjects {
     /// Writes all that is read of a cluster.
-    static let dumpCommand = "kubectl get nodes,namespaces,pods,deploy,rs,sts,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
+    static let dumpCommand =
+        "kubectl get nodes,namespaces,pods,deploy,rs,sts,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
 
     /// The files or the server.
     let source: String

@@ -17,9 +17,11 @@ struct PlanFlags: ParsableArguments {
     var podSelector: String?
     @Option(help: ArgumentHelp("Leave younger pods and nodes alone, such as 30m.", valueName: "duration"))
     var minAge: String?
-    @Option(help: ArgumentHelp("Part of each target's CPU and memory that stays free. (default: 0)", valueName: "percent"))
+    @Option(
+        help: ArgumentHelp("Part of each target's CPU and memory that stays free. (default: 0)", valueName: "percent"))
     var headroomPercent: Int?
-    @Option(help: ArgumentHelp("Also plan these moves: \(permissions). Takes a comma-separated list.", valueName: "moves"))
+    @Option(
+        help: ArgumentHelp("Also plan these moves: \(permissions). Takes a comma-separated list.", valueName: "moves"))
     var allow: [String] = []
 
     var isSet: Bool {
@@ -69,7 +71,8 @@ struct PlanFlags: ParsableArguments {
             case .notEquals, .isNotIn: expression.operator = "NotIn"
             case .exists: expression.operator = "Exists"
             case .doesNotExist: expression.operator = "DoesNotExist"
-            case .greaterThan, .lessThan: throw ValidationError("\(flag) cannot compare numbers: list the values with in")
+            case .greaterThan, .lessThan:
+                throw ValidationError("\(flag) cannot compare numbers: list the values with in")
             }
             return expression
         }

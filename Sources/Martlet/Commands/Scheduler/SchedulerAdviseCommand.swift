@@ -85,7 +85,9 @@ extension SchedulerCommand {
                     of: read, try await forecasts(simulator), stored, simulator,
                     expectsPrices: !price.isEmpty || priceLabel != nil)
                 if !advice.best.plan.obstacles.isEmpty {
-                    advice.remedied = try await simulate(advice.best.strategy, try plan.spec(), simulator, assumingRemedies: true).value
+                    advice.remedied = try await simulate(
+                        advice.best.strategy, try plan.spec(), simulator, assumingRemedies: true
+                    ).value
                 }
                 lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
             }

@@ -28,7 +28,9 @@ extension MetricsV1beta1.PodMetrics {
         let result: Result<[Message], APIError>? = await within(.seconds(15)) {
             do throws(APIError) {
                 var objects: [Message] = []
-                for item in try await Pager(ResourceAddress(messageType), of: client).all() { objects.append(try item.tree()) }
+                for item in try await Pager(ResourceAddress(messageType), of: client).all() {
+                    objects.append(try item.tree())
+                }
                 return .success(objects)
             } catch { return error.isNotFound ? .success([]) : .failure(error) }
         }

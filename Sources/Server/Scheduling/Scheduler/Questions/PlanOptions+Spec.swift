@@ -31,7 +31,8 @@ extension PlanOptions {
         }
     }
 
-    private static func selector(_ selector: MetaV1.LabelSelector?, _ field: String) throws(APIError) -> EngineSelector {
+    private static func selector(_ selector: MetaV1.LabelSelector?, _ field: String) throws(APIError) -> EngineSelector
+    {
         guard let selector else { return EngineSelector([]) }
         do throws(SelectorError) { _ = try Wire.LabelSelector(object: selector.tree) } catch {
             throw .invalid(field, "\"object\"", "\(error)")

@@ -54,7 +54,8 @@ struct SimulationRequest: Sendable {
         }
         _ = try count(limits.maxEvictions, "spec.consolidate.maxEvictions", left: .max)
         _ = try count(limits.maxEvictionsPerNode, "spec.consolidate.maxEvictionsPerNode", left: .max)
-        var result = ConsolidationLimits(evictionsMax: limits.maxEvictions, evictionsPerNodeMax: limits.maxEvictionsPerNode)
+        var result = ConsolidationLimits(
+            evictionsMax: limits.maxEvictions, evictionsPerNodeMax: limits.maxEvictionsPerNode)
         result.options = try PlanOptions(limits.options, at: "spec.consolidate.options")
         return result
     }

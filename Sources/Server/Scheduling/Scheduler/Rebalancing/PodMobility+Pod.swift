@@ -38,7 +38,9 @@ extension PodMobility {
         if ownerKind == "Node" || annotations[CoreV1.Pod.mirrorAnnotation] != nil { return .staticPod }
         if protectedUntilSeconds == .max || Self.isOptedOut(annotations) { return .optedOut }
         if pod.group != nil { return .podGroup }
-        if pod.isTiedToNode || pod.deviceClaims?.claims.contains(where: { $0.template == nil }) == true { return .pinned }
+        if pod.isTiedToNode || pod.deviceClaims?.claims.contains(where: { $0.template == nil }) == true {
+            return .pinned
+        }
         return pod.owner == nil || ownerKind == "Job" || pod.alwaysRestarts || isSafeToEvict ? nil : .runsOnce
     }
 

@@ -56,6 +56,7 @@ struct SoftRuleScores {
 extension SchedulerEngine {
     /// The soft rules of a class, as strategies get them. Valid until the next scores are computed.
     mutating func softRuleScores(_ pod: PodClass, _ cache: ClassCache) -> [ComparedScore] {
-        kubernetesScores.compared(pod, cache, SoftRuleScores.weights, table, &counters, &interPod, spreadsByDefault: false)
+        kubernetesScores.compared(
+            pod, cache, SoftRuleScores.weights, table, &counters, &interPod, spreadsByDefault: false)
     }
 }

@@ -52,7 +52,8 @@ struct Anchors {
     private func isInScope(_ pod: PodDescription) -> Bool {
         let namespace: String = pod.name.namespace
         return limits.options.pods.accepts(pod.labels)
-            && limits.options.namespaces.accepts(facts.namespaces[namespace] ?? ["kubernetes.io/metadata.name": namespace])
+            && limits.options.namespaces.accepts(
+                facts.namespaces[namespace] ?? ["kubernetes.io/metadata.name": namespace])
     }
 
     private mutating func find(for pod: PodDescription, _ engine: borrowing SchedulerEngine) -> [KeptNode.Cause] {
@@ -65,7 +66,8 @@ struct Anchors {
         guard isInScope(pod) else { return [.init(.outOfScope, pod: pod.name, "does not match the selectors")] }
         var causes: [KeptNode.Cause] = engine.anchors(of: pod, options: limits.options, nowSeconds: facts.nowSeconds)
         if let owner = pod.owner, limits.sparedOwners.contains(owner) {
-            causes.append(.init(.recentFailure, pod: pod.name, "belongs to a workload that could not be moved recently"))
+            causes.append(
+                .init(.recentFailure, pod: pod.name, "belongs to a workload that could not be moved recently"))
         }
         if isYoung(pod.createdAtSeconds) {
             causes.append(.init(.minAge, pod: pod.name, "is younger than the minimum age"))

@@ -106,7 +106,10 @@ public struct KeptNode: Equatable, Sendable {
         }
 
         /// - Parameter predicate: Follows the pod's name in the message.
-        init(_ reason: Reason, pod: PodName, _ predicate: String, remedy: String? = nil, or permission: PlanOptions.Permission? = nil) {
+        init(
+            _ reason: Reason, pod: PodName, _ predicate: String, remedy: String? = nil,
+            or permission: PlanOptions.Permission? = nil
+        ) {
             self.init(reason, predicate)
             self.remedy = remedy
             self.permission = permission

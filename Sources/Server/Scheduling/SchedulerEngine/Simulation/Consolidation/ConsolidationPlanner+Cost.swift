@@ -29,8 +29,10 @@ extension ConsolidationPlanner {
 
     /// The nodes with a price that have never had a workload, the cheapest first.
     private var spareNodes: [Int] {
-        engine.table.nodes.indices.filter { !wasInUse[$0] && prices[$0] != nil && acceptsMoves($0) && !engine.isInUse($0) }
-            .sorted { (price(of: $0), $0) < (price(of: $1), $1) }
+        engine.table.nodes.indices.filter {
+            !wasInUse[$0] && prices[$0] != nil && acceptsMoves($0) && !engine.isInUse($0)
+        }
+        .sorted { (price(of: $0), $0) < (price(of: $1), $1) }
     }
 
     // MARK: One node for another
@@ -41,7 +43,8 @@ extension ConsolidationPlanner {
         var spares: [Int] = distinct(spareNodes)
         updateTargets()
         looseGuests = []
-        for node in nodesInUse.sorted(by: { (price(of: $1), $0) < (price(of: $0), $1) }) where anchorOfNode[node] == nil {
+        for node in nodesInUse.sorted(by: { (price(of: $1), $0) < (price(of: $0), $1) }) where anchorOfNode[node] == nil
+        {
             for spare in spares.prefix(Self.replacementsMax) where price(of: spare) < price(of: node) {
                 targets.append(spare)
                 isPreferred[spare] = false
@@ -65,7 +68,8 @@ extension ConsolidationPlanner {
         return nodes.filter { index in
             guard let node = engine.table.nodes[index]?.description else { return false }
             let labels = Labels(sorted: node.labels.sorted.filter { $0.key != NodeDescription.hostnameLabel })
-            return seen.insert(.init(name: "", labels: labels, taints: node.taints, allocatable: node.allocatable)).inserted
+            return seen.insert(.init(name: "", labels: labels, taints: node.taints, allocatable: node.allocatable))
+                .inserted
         }
     }
 
@@ -115,7 +119,8 @@ extension ConsolidationPlanner {
                 found.append((set.nodes + [node], set.saving + units(node), set.evictions + pods.count, left))
             }
         }
-        return found.filter { $0.saving > 0 }.sorted { ($1.saving, $0.evictions) < ($0.saving, $1.evictions) }.map(\.nodes)
+        return found.filter { $0.saving > 0 }.sorted { ($1.saving, $0.evictions) < ($0.saving, $1.evictions) }.map(
+            \.nodes)
     }
 
     private func sizes(of pod: PodEntry) -> [(row: Int, amount: Double)] {
@@ -126,7 +131,9 @@ extension ConsolidationPlanner {
     }
 
     /// The pods of each source as items. The dimensions are the resources, and each workload's limit for a node.
-    private mutating func packingModel(of sources: [Int], bins: [Int]) -> (items: [Int: [Packing.Item]], room: [[Double]]) {
+    private mutating func packingModel(of sources: [Int], bins: [Int]) -> (
+        items: [Int: [Packing.Item]], room: [[Double]]
+    ) {
         let nodes: Range<Int> = engine.table.nodes.indices
         let scales: [Double] = (0..<engine.table.rowCount).map { row in bins.reduce(1) { max($0, room(row, $1)) } }
         var rooms: [[Double]] = nodes.map { node in scales.indices.map { max(0, room($0, node)) / scales[$0] } }
@@ -137,13 +144,16 @@ extension ConsolidationPlanner {
                 trial.lift(pod, in: &engine)
                 let allowed = Set(candidates(for: pod, among: bins).nodes)
                 var item = Packing.Item(
-                    sizes: sizes(of: pod).map { ($0.row, $0.amount / scales[$0.row]) }, isAllowed: nodes.map(allowed.contains))
+                    sizes: sizes(of: pod).map { ($0.row, $0.amount / scales[$0.row]) },
+                    isAllowed: nodes.map(allowed.contains))
                 trial.undo(in: &engine)
                 for workload in trial.workloads(of: pod) {
                     let dimension: Int = dimensions[ObjectIdentifier(workload)] ?? rooms[source].count
                     item.sizes.append((dimension, 1))
                     guard dimensions.updateValue(dimension, forKey: ObjectIdentifier(workload)) == nil else { continue }
-                    for node in nodes { rooms[node].append(Double(max(0, workload.nodeMax - workload.onNode[node, default: 0]))) }
+                    for node in nodes {
+                        rooms[node].append(Double(max(0, workload.nodeMax - workload.onNode[node, default: 0])))
+                    }
                 }
                 items[source, default: []].append(item)
             }

@@ -29,11 +29,11 @@ extension ConsolidationPlanner {
         let cache: ClassCache = engine.evaluate(pod.podClass)
         var fits: [ResourceAmounts: [Int]] = [:]
         var candidates: [(node: Int, pods: [PodEntry])] = []
-        for node in inUse.sorted() where cache.isResolvable(node) && ownAnchor(ofNode: node) == nil
-        {
+        for node in inUse.sorted() where cache.isResolvable(node) && ownAnchor(ofNode: node) == nil {
             var movable: [PodEntry] = []
             for other in tenants(of: node) where other.description.priority <= pod.description.priority {
-                guard moveIndex[other.number] == nil, anchors.causes(of: other).isEmpty, hasRoom(other, except: node, &fits)
+                guard moveIndex[other.number] == nil, anchors.causes(of: other).isEmpty,
+                    hasRoom(other, except: node, &fits)
                 else {
                     continue
                 }

@@ -28,7 +28,8 @@ extension ConsolidationPlanner {
         guard !found.nodes.isEmpty, !limits.options.allows(.softRules) else { return found }
         for score in engine.softRuleScores(pod.podClass, cache) {
             let cause = KeptNode.Cause(
-                .softRule, pod: pod.description.name, "fits only on nodes that are worse for a soft rule (\(score.rule.name))",
+                .softRule, pod: pod.description.name,
+                "fits only on nodes that are worse for a soft rule (\(score.rule.name))",
                 remedy: "remove the preference", or: .softRules)
             found.exclude(cause) { score.prefers(origin, to: $0) }
         }
@@ -71,7 +72,8 @@ extension ConsolidationPlanner {
             gpuRows.contains { amounts[$0 * engine.table.stride + node] > 0 }
         }
         guard !gpuRows.isEmpty, !hasGPUs(origin, in: engine.table.allocatable) else { return }
-        found.exclude(.init(.idleGPUs, pod: pod.description.name, "fits only on nodes whose GPUs it would waste")) { node in
+        found.exclude(.init(.idleGPUs, pod: pod.description.name, "fits only on nodes whose GPUs it would waste")) {
+            node in
             guard hasGPUs(node, in: engine.table.allocatable) else { return false }
             if !hasPrices, !hasGPUs(node, in: engine.table.requested) { return true }
             return stranding.grows(on: node, with: pod, engine.table)

@@ -32,7 +32,9 @@ extension ConsolidationPlanner {
         if choice == .strategy, engine.weights(for: pod.podClass) != nil {
             preferred = stranding.best(of: preferred, for: pod, engine.table)
         }
-        if choice == .strategy, preferred.count > 1, let scores = engine.totals(pod.podClass, engine.evaluate(pod.podClass)) {
+        if choice == .strategy, preferred.count > 1,
+            let scores = engine.totals(pod.podClass, engine.evaluate(pod.podClass))
+        {
             let highest: Int32 = preferred.reduce(.min) { max($0, scores[$1]) }
             preferred.removeAll { scores[$0] < highest }
         }
@@ -67,7 +69,9 @@ extension ConsolidationPlanner {
         if let cause = candidates(for: pod, among: targets, except: [source]).cause { return cause }
         let cache: ClassCache = engine.evaluate(pod.podClass)
         var nodesByStatus: [FilterStatus: (count: Int, example: Int)] = [:]
-        for node in targets where node != source { nodesByStatus[cache.status(of: node), default: (0, node)].count += 1 }
+        for node in targets where node != source {
+            nodesByStatus[cache.status(of: node), default: (0, node)].count += 1
+        }
         if nodesByStatus[.spread] != nil, pod.podClass.rules.spread.contains(where: \.isOverNodes) {
             return .init(
                 .topologySpread, pod: name, "has a required spread over nodes, in which an emptied node still counts",

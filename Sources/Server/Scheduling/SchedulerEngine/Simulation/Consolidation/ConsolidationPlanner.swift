@@ -243,7 +243,8 @@ struct ConsolidationPlanner: ~Copyable {
             if index == plan.moves.count {
                 moveIndex[pod.number] = index
                 plan.moves.append(
-                    PodMove(pod: pod.description.name, uid: pod.description.uid, from: from, to: to, makesRoomFor: waiting))
+                    PodMove(
+                        pod: pod.description.name, uid: pod.description.uid, from: from, to: to, makesRoomFor: waiting))
             }
             plan.moves[index].to = to
             plan.moves[index].surges = facts.surges(pod.description)

@@ -32,7 +32,8 @@ extension ConsolidationPlanner {
     /// Places the replacements of the lost pods by first fit. Only the scheduler's filters apply.
     private mutating func pendingPods(afterLosing lost: [Int], others: [Int]) -> Int {
         defer { trial.undo(in: &engine) }
-        let pods: [PodEntry] = largestFirst(lost.flatMap { tenants(of: $0) }.filter { $0.description.owner != nil }, on: lost[0])
+        let pods: [PodEntry] = largestFirst(
+            lost.flatMap { tenants(of: $0) }.filter { $0.description.owner != nil }, on: lost[0])
         var simple: [PodEntry] = []
         var constrained: [PodEntry] = []
         for pod in pods { if needsOnlyResources(pod) { simple.append(pod) } else { constrained.append(pod) } }
@@ -62,7 +63,9 @@ extension ConsolidationPlanner {
         return pods.count { pod in
             let requests: [(row: Int, amount: Int64)] = engine.table.rows(of: pod).filter { $0.amount > 0 }
             let target: Int? = nodes.first { node in
-                guard requests.allSatisfy({ $0.amount <= engine.table.free($0.row, node) - taken[$0.row * stride + node] }),
+                guard
+                    requests.allSatisfy({ $0.amount <= engine.table.free($0.row, node) - taken[$0.row * stride + node] }
+                    ),
                     let description = engine.table.nodes[node]?.description
                 else { return false }
                 return pod.podClass.key.demand.status(of: description, names: pod.podClass.nodeNames) == .feasible

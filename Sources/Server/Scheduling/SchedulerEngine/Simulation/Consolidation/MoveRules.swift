@@ -2,14 +2,17 @@
 
 extension SchedulerEngine {
     /// Why a running pod must not be evicted; nil if it may be. Considers neither its workload nor disruption budgets.
-    func anchor(of pod: PodDescription, options: PlanOptions = PlanOptions(), nowSeconds: Int64 = 0) -> KeptNode.Cause? {
+    func anchor(of pod: PodDescription, options: PlanOptions = PlanOptions(), nowSeconds: Int64 = 0) -> KeptNode.Cause?
+    {
         anchors(of: pod, options: options, nowSeconds: nowSeconds).first
     }
 
     /// All such causes.
     func anchors(of pod: PodDescription, options: PlanOptions, nowSeconds: Int64) -> [KeptNode.Cause] {
         var causes: [KeptNode.Cause] = []
-        func add(_ reason: KeptNode.Reason, _ text: String, _ remedy: String?, or permission: PlanOptions.Permission? = nil) {
+        func add(
+            _ reason: KeptNode.Reason, _ text: String, _ remedy: String?, or permission: PlanOptions.Permission? = nil
+        ) {
             if let permission, options.allows(permission) { return }
             causes.append(.init(reason, pod: pod.name, text, remedy: remedy, or: permission))
         }
@@ -30,7 +33,8 @@ extension SchedulerEngine {
         case .pinned, .daemonSet, .staticPod: add(.pinned, "is tied to its node", nil)
         case .optedOut, nil: break
         }
-        for (volumes, isEmptyDir) in [(mobility.localVolumes, false), (mobility.emptyDirs, true)] where !volumes.isEmpty {
+        for (volumes, isEmptyDir) in [(mobility.localVolumes, false), (mobility.emptyDirs, true)] where !volumes.isEmpty
+        {
             let names: String = volumes.joined(separator: ",")
             add(
                 .localData, "has local data in \(isEmptyDir ? "emptyDir" : "volume") \(names)",
@@ -49,7 +53,9 @@ extension SchedulerEngine {
         return causes
     }
 
-    private static var safeToEvict: String { "annotate the pods with cluster-autoscaler.kubernetes.io/safe-to-evict=true" }
+    private static var safeToEvict: String {
+        "annotate the pods with cluster-autoscaler.kubernetes.io/safe-to-evict=true"
+    }
 
     /// A claim that cannot follow the pod, because another pod keeps it attached.
     private func sharedClaim(of pod: PodDescription) -> String? {
@@ -82,7 +88,9 @@ extension NodeDescription {
     }
 
     /// Whether pods may be moved here. Tolerations make no difference.
-    var acceptsMoves: Bool { isHealthy && isInitialized && !isUnschedulable && !taints.contains { Self.leavingTaints.contains($0.key) } }
+    var acceptsMoves: Bool {
+        isHealthy && isInitialized && !isUnschedulable && !taints.contains { Self.leavingTaints.contains($0.key) }
+    }
 
     /// Why no pod is moved from this node; nil if pods may be.
     var anchor: KeptNode.Cause? {

@@ -34,7 +34,8 @@ extension ConsolidationPlanner {
                 guard let remedy = cause.remedy else { continue }
                 let key: [String] = [pod.description.workloadTitle, cause.reason.rawValue, remedy]
                 guard keys.insert(key).inserted else { continue }
-                findings[key, default: Finding(obstacle: PlanObstacle(workload: key[0], cause: cause))].obstacle.nodes += 1
+                findings[key, default: Finding(obstacle: PlanObstacle(workload: key[0], cause: cause))].obstacle
+                    .nodes += 1
             }
             guard causes.allSatisfy({ $0.cause.remedy != nil }) else { continue }
             for key in keys {
@@ -69,7 +70,8 @@ extension ConsolidationPlanner {
     }
 
     private func hasPlacementRules(_ podClass: PodClass) -> Bool {
-        podClass.rules != InterPodRules() || podClass.key.demand.hasPreferences || engine.table.nodesWithAvoidedTaint > 0
+        podClass.rules != InterPodRules() || podClass.key.demand.hasPreferences
+            || engine.table.nodesWithAvoidedTaint > 0
             || !engine.interPod.termsScoring(podClass).isEmpty
     }
 
@@ -87,7 +89,8 @@ extension ConsolidationPlanner {
                 var target: Int? = target(for: pod, except: excluded, by: .tightestFit)
                 if target == nil, stuck.contains(pod.number), pod.podClass.key.devices == nil {
                     let cache: ClassCache = engine.evaluate(pod.podClass)
-                    var found = Candidates(nodes: targets.filter { [.feasible, .spread].contains(cache.status(of: $0)) })
+                    var found = Candidates(
+                        nodes: targets.filter { [.feasible, .spread].contains(cache.status(of: $0)) })
                     keepPlaces(of: pod, &found)
                     target = found.nodes.first { !excluded.contains($0) }
                 }

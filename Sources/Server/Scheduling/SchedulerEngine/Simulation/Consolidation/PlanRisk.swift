@@ -56,7 +56,9 @@ extension ConsolidationPlanner {
             add(.dataLoss, "the data in emptyDir \(pod.mobility.emptyDirs.joined(separator: ",")) is lost")
         }
         if pod.isCritical { add(.criticalPod, "a system-critical pod moves") }
-        if limits.options.allows(.softRules), !engine.softRuleScores(entry.podClass, engine.evaluate(entry.podClass)).isEmpty {
+        if limits.options.allows(.softRules),
+            !engine.softRuleScores(entry.podClass, engine.evaluate(entry.podClass)).isEmpty
+        {
             add(.softRule, "its new nodes may be worse for its soft rules")
         }
         if pod.requests.exact.memoryBytes == 0, facts.usage[pod.name] == nil {

@@ -18,7 +18,8 @@ struct TrialMoves {
     /// By node: the CPU and memory that its pods use beyond their requests.
     private(set) var excess: [SIMD2<Double>]
 
-    init(_ engine: borrowing SchedulerEngine, facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription) {
+    init(_ engine: borrowing SchedulerEngine, facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription)
+    {
         self.facts = facts
         self.successor = successor
         workloads = Workload.all(in: engine)
