@@ -38,6 +38,20 @@ struct AuditTests {
             event.annotation("authorization.k8s.io/reason")?.hasPrefix("RBAC: allowed by ClusterRoleBinding") == true)
     }
 
+    @Test("has the bodies and annotations of writes that follow a recipe")
+    func recipes() async throws {
+        let (world, events) = try await world("{level: RequestResponse, resources: [{resources: [pods]}]}")
+        for index in 0..<4 {
+            let body = #"{"metadata":{"name":"p\#(index)"},"spec":{"containers":[{"name":"c","image":"i:\#(index)"}]}}"#
+            try await world.must(.post("/api/v1/namespaces/a/pods", body))
+            let event = try #require(events.complete.last)
+            #expect(event["objectRef.name"] == "p\(index)" && event["responseObject.metadata.name"] == "p\(index)")
+            #expect(event["requestObject.spec.containers.0.image"] == "i:\(index)")
+            #expect(event.annotation("pod-security.kubernetes.io/enforce-policy") == "privileged:latest")
+        }
+        #expect(try await world.must(.get("/metrics")).text.contains("\nmartlet_recipe_writes_total 2\n"))
+    }
+
     @Test("has what clients send and receive only as far as the policy says")
     func contents() async throws {
         let (world, events) = try await world(

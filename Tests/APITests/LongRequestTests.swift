@@ -51,11 +51,23 @@ struct LongRequestTests {
         }
     }
 
-    @Test("include all that evaluate expressions of a client")
+    @Test("include only the writes that a webhook or a policy may apply to")
     func expressions() async throws {
         let threads = CountingThreads()
         let world = try await World(longRequests: threads)
-        try await world.webhook("validating", "w", resources: #"["secrets"]"#)
-        #expect(try await jobs(.post(maps, #"{"metadata":{"name":"m"}}"#), in: world, threads) > 0)
+        let body = #"{"metadata":{"name":"m"}}"#
+        try await world.webhook(
+            "validating", "w", operations: #"["CREATE"]"#,
+            #","failurePolicy":"Ignore","namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"a"}}"#)
+        let calls: [(Call, isLong: Bool)] = [
+            (.post(maps, body), true), (.post("/api/v1/namespaces/b/configmaps", body), false),
+            (.post("/api/v1/namespaces/a/secrets", body), false), (.delete("\(maps)/m"), false),
+        ]
+        for (call, isLong) in calls {
+            let count = try await jobs(call, in: world, threads)
+            #expect((count > 0) == isLong, "\(call.method) \(call.target): \(count)")
+        }
+        try await world.policy("validating", "p", #""validations":[{"expression":"true"}]"#, operations: #"["DELETE"]"#)
+        #expect(try await jobs(.delete("/api/v1/namespaces/b/configmaps/m"), in: world, threads) > 0)
     }
 }

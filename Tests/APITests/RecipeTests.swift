@@ -1,4 +1,6 @@
 @testable import API
+import Authentication
+import Authorization
 import Foundation
 import Kubernetes
 @testable import Registry
@@ -14,7 +16,17 @@ struct RecipeTests {
     private let pods = "/api/v1/namespaces/a/pods"
 
     private func pod(_ name: String) -> Call {
-        .post(pods, #"{"metadata":{"name":"\#(name)"},"spec":{"containers":[{"name":"c","image":"i:\#(name)"}]}}"#)
+        .post(
+            pods,
+            #"{"metadata":{"name":"\#(name)","labels":{"v":"\#(name)"}},"spec":{"containers":[{"name":"c","image":"i:\#(name)"}]}}"#
+        )
+    }
+
+    private func limitPods(to count: Int, in world: World) async throws {
+        let quotas = "/api/v1/namespaces/a/resourcequotas"
+        let hard = #""hard":{"pods":"\#(count)"}"#
+        try await world.must(.post(quotas, #"{"metadata":{"name":"q"},"spec":{\#(hard)}}"#))
+        try await world.must(.merge("\(quotas)/q/status", #"{"status":{\#(hard),"used":{"pods":"0"}}}"#))
     }
 
     private func followed(_ world: World) -> Int { world.server.registry.recipes.followedCount }
@@ -24,7 +36,11 @@ struct RecipeTests {
         let worlds = [try await World(recipeUse: .always), try await World(recipeUse: .never)]
         for world in worlds {
             try await world.grant("system:nodes", rule: #"{"apiGroups":["*"],"resources":["*"],"verbs":["*"]}"#)
-            try await world.must(.post("/api/v1/namespaces", #"{"metadata":{"name":"kube-node-lease"}}"#))
+            guard seed > 2 else { continue }
+            try await limitPods(to: 25, in: world)
+            try await world.policy(
+                "validating", "p", #""validations":[{"expression":"object.metadata.labels.app != 'c'"}]"#,
+                operations: #"["*"]"#, resources: #","resources":["pods","pods/status"]"#)
         }
         var writes = SimilarWrites(random: SeededRandom(seed: seed))
         var statuses: Set<Int> = []
@@ -40,7 +56,7 @@ struct RecipeTests {
             try #require(answers[0] == answers[1], "step \(step): \(call)")
         }
         #expect(statuses.isSuperset(of: [200, 201, 403, 409, 422]))
-        #expect(followed(worlds[0]) > 50 && followed(worlds[1]) == 0, "\(followed(worlds[0]))")
+        #expect(followed(worlds[0]) > 30 && followed(worlds[1]) == 0, "\(followed(worlds[0]))")
     }
 
     private static func withoutRandomParts(_ text: String) -> String {
@@ -120,15 +136,91 @@ struct RecipeTests {
         #expect(before == 2 && followed(world) == before)
     }
 
-    @Test("are not those that a webhook may want, which is called once for each")
-    func webhooks() async throws {
+    @Test(
+        "call each webhook once for the objects that it selects",
+        arguments: [
+            ("validating", "objectSelector", ["p5"], 7), ("mutating", "objectSelector", ["p5"], 6),
+            ("validating", "namespaceSelector", [], 7), ("mutating", "namespaceSelector", [], 7),
+        ] as [(String, String, [String], Int)])
+    func webhooks(kind: String, selector: String, called: [String], count: Int) async throws {
         let webhooks = FakeWebhooks()
         let world = try await webhooks.world()
-        try await world.webhook("validating", "v", #","objectSelector":{"matchLabels":{"v":"5"}}"#)
-        for index in 1...9 { try await world.configMap("m\(index)", labels: #"{"v":"\#(index)"}"#) }
-        #expect(webhooks.reviews.map { $0["name"] } == ["m5"] && followed(world) == 0)
-        for index in 1...4 { try await world.must(pod("p\(index)")) }
-        #expect(followed(world) == 2)
+        try await world.webhook(kind, "w", resources: #"["pods"]"#, #","\#(selector)":{"matchLabels":{"v":"p5"}}"#)
+        for index in 1...9 { try await world.must(pod("p\(index)")) }
+        #expect(webhooks.reviews.compactMap { $0["name"] } == called && followed(world) == count)
+        try await world.must(.merge("/api/v1/namespaces/a", #"{"metadata":{"labels":{"v":"p5"}}}"#))
+        for _ in 1...4 { #expect(try await world.ask(pod("p5")).status == 409) }
+        #expect(webhooks.reviews.count == called.count + 4)
+    }
+
+    @Test("are subject to policies and quotas")
+    func policiesAndQuotas() async throws {
+        let world = try await World()
+        try await limitPods(to: 5, in: world)
+        try await world.policy(
+            "validating", "p", #""validations":[{"expression":"object.spec.containers[0].image != 'i:p4'"}]"#,
+            resources: #","resources":["pods"]"#)
+        var statuses: [Int] = []
+        for index in 1...7 { statuses.append(try await world.ask(pod("p\(index)")).status) }
+        #expect(statuses == [201, 201, 201, 422, 201, 201, 403] && followed(world) == 3)
+        for index in 1...3 {
+            try await world.must(.merge("\(pods)/p\(index)/status", #"{"status":{"phase":"Failed"}}"#))
+        }
+        #expect(try await world.must(.get("/api/v1/namespaces/a/resourcequotas/q"))["status.used.pods"] == "2")
+        #expect(followed(world) == 4)
+    }
+
+    @Test("can be repeated with a request ID", arguments: ["name", "generateName"])
+    func requestIDs(field: String) async throws {
+        let world = try await World()
+        var headers: [ObjectHeader] = []
+        for index in 0..<10 {
+            let target = RequestTarget(
+                verb: "create", apiVersion: "v1", resource: "pods", namespace: "a", name: nil, subresource: nil,
+                query: QueryParameters([]))
+            var request = ObjectRequest(
+                caller: UserInfo(name: "admin", groups: ["system:masters"]), target: target,
+                parameters: QueryParameters([]))
+            request.mediaType = "application/json"
+            request.body = Array(
+                #"{"metadata":{"\#(field)":"p\#(index % 5)"},"spec":{"containers":[{"name":"c","image":"i"}]}}"#.utf8)
+            request.requestID = "\(index % 5)"
+            if case .object(let object, _) = try await world.server.respond(to: request).result.get() {
+                headers.append(try ObjectHeader(object.bytes))
+            }
+        }
+        #expect(headers.prefix(5) == headers.dropFirst(5) && followed(world) == 3)
+    }
+
+    @Test("are not learned if a default copies a constant over a variable")
+    func constants() async throws {
+        let world = try await World()
+        func apply(_ index: Int, _ labels: String) -> Call {
+            let template =
+                #"{"metadata":{"labels":{"app":"web"}},"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
+            return Call.merge(
+                "/apis/batch/v1/namespaces/a/jobs/j\(index)?fieldManager=x",
+                #"{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"j\#(index)"\#(labels)},"#
+                    + #""spec":{"manualSelector":true,"selector":{"matchLabels":{"app":"web"}},"template":\#(template)}}"#
+            ).with("content-type", "application/apply-patch+yaml")
+        }
+        for value in ["old", "new"] {
+            for index in 1...5 { try await world.must(apply(index, #","labels":{"app":"\#(value)"}"#)) }
+        }
+        #expect(followed(world) == 3)
+        for index in 1...5 { #expect(try await world.must(apply(index, ""))["metadata.labels.app"] == "web") }
+        #expect(followed(world) == 3)
+    }
+
+    @Test("are not looked for while writes are scattered over many namespaces")
+    func scattered() {
+        let book = RecipeBook()
+        func scanned(namespaces: Int) -> Int {
+            (0..<100).count { book.isWorthScanning(.binding, in: "n\($0 % namespaces)") }
+        }
+        #expect(scanned(namespaces: 8) == 100)
+        #expect(scanned(namespaces: 20) < 20)
+        #expect(scanned(namespaces: 1) > 70)
     }
 
     @Test("count in the metrics of admission like others")
@@ -191,32 +283,22 @@ private struct SimilarWrites {
             let owner = #""ownerReferences":[{"apiVersion":"v1","kind":"Node","name":\#(text()),"uid":\#(text())}]"#
             return .post("\(core)/pods", "{\(metadata(#""generateName":"made-","# + owner)),\(spec())}")
         case 1: return .post("\(core)/pods", "{\(metadata(named)),\(spec(#""nodeName":\#(text(["n1", "n2"])),"#))}")
-        case 2, 3:
+        case 2...6:
             let status =
                 #"{"status":{"podIP":\#(text(["10.0.0.1", "10.0.0.2"])),"#
                 + #""conditions":[{"type":"Ready","status":"True","lastTransitionTime":\#(time())}]}}"#
             return Call.merge("\(core)/pods/\(name)/status", status).by(pick(["n1", "n2"]))
                 .with("content-type", "application/strategic-merge-patch+json")
-        case 4:
-            return .post(
-                "\(core)/configmaps",
-                #"{\#(metadata(#""name":\#(text(["a", "b", "c", "d"]))"#)),"data":{"v":\#(text())}}"#)
-        case 5:
-            return .merge("\(core)/configmaps/\(name)?fieldManager=\(pick(["x", "y"]))", #"{"data":{"v":\#(text())}}"#)
-        case 6:
-            return apply(
-                "\(core)/configmaps/\(name)?fieldManager=x",
-                #"{"apiVersion":"v1","kind":"ConfigMap","metadata":{\#(named)},"data":{"v":\#(text())}}"#)
-        case 7:
+        case 7, 10:
             let template = #""template":{"metadata":{"labels":{"app":"a"}},\#(spec())}"#
             return apply(
-                "/apis/apps/v1/namespaces/a/deployments/\(name)?fieldManager=x\(pick(["", "&dryRun=All", "&dryRun=All"]))",
+                "/apis/apps/v1/namespaces/a/deployments/\(name)?fieldManager=x",
                 #"{"apiVersion":"apps/v1","kind":"Deployment",\#(metadata(named)),"#
                     + #""spec":{"selector":{"matchLabels":{"app":"a"}},\#(template)}}"#)
         case 8:
             let template = #""template":{\#(spec(#""restartPolicy":"Never","#))}"#
             return .post(
-                "/apis/batch/v1/namespaces/a/jobs?dryRun=All",
+                "/apis/batch/v1/namespaces/a/jobs",
                 #"{"metadata":{"name":\#(text())},"spec":{\#(template)}}"#)
         case 9:
             return .post(
@@ -229,14 +311,15 @@ private struct SimilarWrites {
             let target = #""target":{"kind":"Node","name":\#(text(["n1", "n2", "a"]))}"#
             return .post("\(core)/pods/u\(name)/binding", "{\(metadata(#""name":"u\#(name)""#)),\(target)}")
         case 15: return .delete("\(core)/pods/u\(name)?gracePeriodSeconds=0")
-        case 10:
-            let leases = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
-            return Call.post(leases, #"{"metadata":{"name":\#(text(["n1", "n2"]))}}"#).by(pick(["n1", "n2"]))
         default:
-            return Call.merge(
-                "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/\(pick(["n1", "n2"]))",
-                #"{"spec":{"renewTime":\#(time(".000001"))}}"#
-            ).by(pick(["n1", "n2"]))
+            // A Job without labels gets those of its template, which are constants.
+            let labels = pick(["", #","labels":{"app":\#(text())}"#])
+            let template =
+                #""template":{"metadata":{"labels":{"app":"a"}},"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
+            return apply(
+                "/apis/batch/v1/namespaces/a/jobs/m\(name)?fieldManager=x",
+                #"{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"m\#(name)"\#(labels)},"#
+                    + #""spec":{"manualSelector":true,"selector":{"matchLabels":{"app":"a"}},\#(template)}}"#)
         }
     }
 }

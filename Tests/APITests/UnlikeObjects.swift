@@ -1,7 +1,7 @@
 import SeededRandomness
 import Wire
 
-/// New objects of the kinds with a one pass: typical ones, and random variations that are often invalid.
+/// New objects of common kinds: typical ones, and random variations that are often invalid.
 struct UnlikeObjects {
     var random: SeededRandom
 
@@ -83,7 +83,7 @@ struct UnlikeObjects {
         return object
     }
 
-    private mutating func change(_ message: inout Message) {
+    mutating func change(_ message: inout Message) {
         let present = message.fieldNumbers.compactMap(message.type.field)
         let nested = present.filter { $0.kind == .message && !$0.isMap }
         if !nested.isEmpty, random.chance(permille: 750) {

@@ -29,7 +29,7 @@ final class World: Sendable {
         longRequests: (any TaskExecutor & Pausable)? = nil,
         limits: RequestLimits = RequestLimits(), tokenLifetime: TokenLifetime = TokenLifetime(),
         optionalAPIs: OptionalAPIs = OptionalAPIs(), flags: [String: String] = [:], keysURL: String? = nil,
-        recipeUse: RecipeUse = .repeated, usesOnePass: Bool = true
+        recipeUse: RecipeUse = .repeated
     ) async throws {
         directory = FileManager.default.temporaryDirectory
             .appendingPathComponent("martlet-api-\(UUID().uuidString)")
@@ -41,7 +41,7 @@ final class World: Sendable {
         self.time = time
         server = try Self.server(
             over: store, services, counter, time, collectionDeletionMax, admission, forwarder, audit, longRequests,
-            limits, tokenLifetime, optionalAPIs, flags, keysURL, recipeUse, usesOnePass)
+            limits, tokenLifetime, optionalAPIs, flags, keysURL, recipeUse)
         for name in namespaces {
             try await must(.post("/api/v1/namespaces", #"{"metadata":{"name":"\#(name)"}}"#))
             try await must(
@@ -62,7 +62,7 @@ final class World: Sendable {
         _ longRequests: (any TaskExecutor & Pausable)? = nil,
         _ limits: RequestLimits = RequestLimits(), _ tokenLifetime: TokenLifetime = TokenLifetime(),
         _ optionalAPIs: OptionalAPIs = OptionalAPIs(), _ flags: [String: String] = [:], _ keysURL: String? = nil,
-        _ recipeUse: RecipeUse = .repeated, _ usesOnePass: Bool = true, hasBuiltInObjects: Bool = true
+        _ recipeUse: RecipeUse = .repeated, hasBuiltInObjects: Bool = true
     ) throws -> APIServer {
         guard let range = ServiceRange(services) else { throw WorldError(what: services) }
         var environment = Registry.Environment(
@@ -70,7 +70,6 @@ final class World: Sendable {
             isTimeZone: { $0 == "UTC" }, sleep: { try await time.pause(for: $0) })
         environment.collectionDeletionMax = collectionDeletionMax
         environment.recipeUse = recipeUse
-        environment.usesOnePass = usesOnePass
         let registry = try Registry(
             store: store, environment: environment,
             serviceRange: range, authorizer: Authorizer(),

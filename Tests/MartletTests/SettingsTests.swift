@@ -39,9 +39,9 @@ struct SettingsTests {
     @Test("can turn the fast paths of writes off")
     func fastPaths() throws {
         let usual = try settings().get()
-        #expect(usual.usesOnePass && usual.recipeUse == .repeated)
+        #expect(usual.recipeUse == .repeated)
         let general = try settings("--one-pass-creates=false", "--write-recipes=never").get()
-        #expect(!general.usesOnePass && general.recipeUse == .never)
+        #expect(general.recipeUse == .never)
         #expect(throws: SettingError.self) { try settings("--one-pass-creates=sometimes").get() }
     }
 

@@ -20,8 +20,7 @@ COUNT = 400
 LISTS = 20
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 #: The columns of the table, and the server's flags for each.
-COLUMNS = {"similar objects": [], "without recipes": ["--write-recipes", "never"],
-           "general path": ["--write-recipes", "never", "--one-pass-creates", "false"]}
+COLUMNS = {"similar objects": [], "without recipes": ["--write-recipes", "never"]}
 
 Load = Callable[[int], object]
 

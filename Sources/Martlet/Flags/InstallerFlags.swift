@@ -15,7 +15,7 @@ struct InstallerFlags: ParsableArguments {
     var shutdownDelayDuration: String = "0s"
     @Option(help: "When a write reuses the checks of a similar one: repeated, never, or always (slower, for tests).")
     var writeRecipes: String = RecipeUse.repeated.rawValue
-    @Option(help: "Whether creates of pods, workloads, events, leases and ConfigMaps try the one pass: true or false.")
+    @Option(help: "Deprecated, and has no effect: true or false.")
     var onePassCreates: Bool = true
     @Option(
         help: ArgumentHelp(
@@ -44,7 +44,6 @@ struct InstallerFlags: ParsableArguments {
             throw SettingError("--write-recipes", "takes repeated, never or always")
         }
         settings.recipeUse = recipeUse
-        settings.usesOnePass = onePassCreates
         settings.shutdownDelay =
             try Settings.duration(shutdownDelayDuration, flag: "--shutdown-delay-duration") ?? .zero
         guard ["lease", "master-count", "none"].contains(endpointReconcilerType) else {

@@ -24,7 +24,6 @@ extension Registry {
         let key = tokenKeys.signing
         var environment: Environment = .system(time)
         environment.recipeUse = settings.recipeUse
-        environment.usesOnePass = settings.usesOnePass
         environment.encryption = settings.encryption?.encryption
         environment.otherMembers = members
         try self.init(

@@ -1,10 +1,9 @@
-public import Wire
+internal import Wire
 
 extension CoreV1.Pod {
     public static let mirrorAnnotation: String = "kubernetes.io/config.mirror"
 
-    /// ``isMirror`` as a condition, which also applies to drafts.
-    public static let mirrorCondition: ConditionPlan = ConditionPlan(
+    private static let mirrorCondition: ConditionPlan = ConditionPlan(
         .entry("metadata.annotations") { key, _ in key == mirrorAnnotation }, of: messageType)
 
     /// Whether the pod represents a static pod, which a kubelet runs from a file.

@@ -106,7 +106,6 @@ package struct Settings: Sendable {
     /// For how long the server is not ready, but serves, before it stops.
     package var shutdownDelay: Duration = .zero
     package var recipeUse: RecipeUse = .repeated
-    package var usesOnePass: Bool = true
     /// Whether the server writes the endpoints of the Service `kubernetes`.
     package var maintainsEndpoints: Bool = true
     /// Reviews the tokens that no other authenticator knows.

@@ -70,11 +70,16 @@ extension SecurityStandard {
     ///
     /// - Parameter latest: The minor version that `latest` stands for.
     package func violations(by pod: CheckedPod, latest: Int = .max) -> [Violation] {
-        checks(latest: latest).compactMap { $0(pod) }
+        let minor = if case .minor(let minor) = version { min(minor, latest) } else { latest }
+        let known = minor >= StandardVersion.newestMinor ? Self.newestChecks[level] : nil
+        return (known ?? Self.checks(level, minor)).compactMap { $0(pod) }
     }
 
-    private func checks(latest: Int) -> [SecurityCheck.Run] {
-        let minor = if case .minor(let minor) = version { min(minor, latest) } else { latest }
+    private static let newestChecks: [SecurityLevel: [SecurityCheck.Run]] = [
+        .baseline: checks(.baseline, .max), .restricted: checks(.restricted, .max),
+    ]
+
+    private static func checks(_ level: SecurityLevel, _ minor: Int) -> [SecurityCheck.Run] {
         switch level {
         case .privileged: return []
         case .baseline: return Self.baseline.compactMap { $0.revision(at: minor) }

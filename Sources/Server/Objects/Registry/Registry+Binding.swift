@@ -29,7 +29,7 @@ extension Registry {
     /// Updates a pod with a binding that is admitted and valid.
     func assign(_ binding: CoreV1.Binding, _ operation: Operation) async throws(APIError) -> EncodedObject {
         let now = Timestamp(seconds: environment.now().seconds)
-        return try await change(operation, name: binding.metadata.name, retries: true) {
+        return try await change(operation, name: binding.metadata.name, retries: true, isComplete: true) {
             (current: Message) throws(APIError) in
             guard let pod = CoreV1.Pod(current) else { return current }
             return try Self.bound(pod, by: binding, at: now).tree

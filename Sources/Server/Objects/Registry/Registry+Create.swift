@@ -6,7 +6,6 @@ import Wire
 
 extension Registry {
     func create(_ operation: Operation) async throws(APIError) -> EncodedObject {
-        if !operation.write.isUndelete, let created = try await createInOnePass(operation) { return created }
         var tree = try decode(operation)
         if operation.definition?.custom?.isTerminating.isSet == true {
             throw .forbidden(

@@ -13,12 +13,12 @@ import Wire
 extension Registry {
     /// Creates an object, or returns the one that an earlier request with the same ID has created.
     func createOnce(_ wanted: Message, _ operation: Operation) async throws(APIError) -> EncodedObject {
-        let identity = RepeatedCreate(of: wanted, operation)
+        let identity = RepeatedCreate(name: wanted.metadata.name, prefix: wanted.metadata.generateName, operation)
         var operation = operation
         operation.write.uid = identity.uid
         for attempt in 0..<RepeatedCreate.namesMax {
             var object = wanted
-            let isGenerated = wanted.metadata.name.isEmpty && !wanted.metadata.generateName.isEmpty
+            let isGenerated = wanted.needsName
             if isGenerated {
                 object.metadata.name = identity.name(prefix: wanted.metadata.generateName, attempt: attempt)
             }
@@ -69,20 +69,22 @@ struct RepeatedCreate {
 
     /// A UUID, version 8.
     let uid: String
-    private let seed: UInt64
+    /// The random bits of the first generated name.
+    let seed: UInt64
 
-    init(of object: Message, _ operation: Operation) {
+    init(name: String, prefix: String, _ operation: Operation) {
         // The ID is the last part, since a zero byte in it could otherwise be taken for a border.
         let parts = [
             operation.caller.name, operation.type.group, operation.resource.name, operation.namespace ?? "",
-            object.metadata.name, object.metadata.generateName, operation.write.requestID,
+            name, prefix, operation.write.requestID,
         ]
         var digest = SHA256.digest(Array(parts.joined(separator: "\0").utf8))
         seed = digest[16..<24].reduce(0) { $0 << 8 | UInt64($1) }
         digest[6] = digest[6] & 0x0f | 0x80
         digest[8] = digest[8] & 0x3f | 0x80
-        let digits = Array(Hexadecimal.encode(digest.prefix(16)))
-        uid = [0..<8, 8..<12, 12..<16, 16..<20, 20..<32].map { String(digits[$0]) }.joined(separator: "-")
+        let digits = Array(Hexadecimal.encode(digest.prefix(16)).utf8)
+        uid = [0..<8, 8..<12, 12..<16, 16..<20, 20..<32].map { String(decoding: digits[$0], as: UTF8.self) }.joined(
+            separator: "-")
     }
 
     func name(prefix: String, attempt: Int) -> String {

@@ -31,12 +31,28 @@ extension Registry {
     ///   - old: Nil for a create.
     ///   - new: Nil for a deletion.
     func usage(from old: Message?, to new: Message?, _ operation: Operation) -> [Merge] {
-        guard let namespace = operation.namespace, let object = new ?? old else { return [] }
-        let quotas = quotas.current(in: namespace)
-        guard !quotas.isEmpty, QuotaUsage.counts(object.type), let resource = CoreV1.ResourceQuota.messageType.resource
-        else { return [] }
+        let quotas = quotas(for: operation)
+        if quotas.isEmpty { return [] }
         let now = environment.now()
-        let isLimited = admission.has(ResourceQuotaPlugin.self) && operation.subresource?.name != "status"
+        guard let old, let new, QuotaUsage.isUnchanged(from: old, to: new, now: now) else {
+            return changes(of: quotas, from: old, to: new, now: now, operation)
+        }
+        assert(changes(of: quotas, from: old, to: new, now: now, operation).isEmpty, "a skipped quota has changed")
+        return []
+    }
+
+    /// The quotas that may count the object of an operation.
+    func quotas(for operation: Operation) -> [CoreV1.ResourceQuota] {
+        QuotaUsage.counts(operation.type) ? quotas.current(in: operation.namespace ?? "") : []
+    }
+
+    private func changes(
+        of quotas: [CoreV1.ResourceQuota], from old: Message?, to new: Message?, now: Timestamp, _ operation: Operation
+    ) -> [Merge] {
+        guard let namespace = operation.namespace, let object = new ?? old,
+            let resource = CoreV1.ResourceQuota.messageType.resource
+        else { return [] }
+        let isLimited = admission.enforcesQuotas && operation.subresource?.name != "status"
         let resources = deviceResources(of: object, operation)
         let before = old.map { QuotaUsage.of($0, now: now, resources: resources) }
         let after = new.map { QuotaUsage.of($0, now: now, resources: resources) }

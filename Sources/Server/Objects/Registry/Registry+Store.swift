@@ -22,7 +22,7 @@ extension Registry {
         if current == nil, !operation.write.isDryRun, !object.metadata.namesNoVersion {
             throw .failure("resourceVersion should not be set on objects to be created")
         }
-        rehearsal?.check(object, replacing: current?.tree, operation, self)
+        rehearsal?.check(object, replacing: current?.tree)
         var object = object
         if object.type.isCustom {
             if let current, object.isSame(as: current.tree), try !isOutdated(name, operation) { return current.stored }
@@ -58,7 +58,7 @@ extension Registry {
     }
 
     /// 409 for a new object whose name is taken. Says so if the other object is being deleted, as a client may wait then.
-    private func alreadyExists(_ operation: Operation, _ name: String) throws(APIError) -> APIError {
+    func alreadyExists(_ operation: Operation, _ name: String) throws(APIError) -> APIError {
         var error = APIError.alreadyExists(operation.qualified, name)
         if let other = try find(operation, name: name), problem(of: other) == nil, try other.isBeingDeleted() {
             error.message = "object is being deleted: \(error.message)"

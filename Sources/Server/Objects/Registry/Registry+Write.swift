@@ -23,8 +23,9 @@ extension Registry {
     /// Reads an object, calls `propose` for the new content, and writes it.
     ///
     /// - Parameter retries: Whether to retry after a conflict with another write.
+    /// - Parameter isComplete: Whether the proposal is stored as it is, since the caller has admitted and validated it.
     func change(
-        _ operation: Operation, name: String, retries: Bool,
+        _ operation: Operation, name: String, retries: Bool, isComplete: Bool = false,
         _ propose: @Sendable (Message) async throws(APIError) -> Message
     ) async throws(APIError) -> EncodedObject {
         let deadline = ContinuousClock.now + Self.changeDurationMax
@@ -34,6 +35,7 @@ extension Registry {
             let wanted = try await propose(current.tree)
             try checkIdentity(wanted, current.tree, operation)
             do throws(APIError) {
+                if isComplete { return try await store(wanted, over: current, operation) }
                 return try await write(wanted, over: current, operation)
             } catch {
                 let isOfOthers = error == .conflict(operation.qualified, name)
@@ -55,11 +57,6 @@ extension Registry {
         _ proposal: Message, over current: CurrentObject?, _ operation: Operation
     ) async throws(APIError) -> EncodedObject {
         let old = current?.tree
-        if let old, let hooks = proposal.type.hooks,
-            let complete = try await hooks.shortcut(for: proposal, replacing: old, operation, self)
-        {
-            return try await store(complete, over: current, operation)
-        }
         let isSentWithoutLabels = old == nil && proposal.metadata.tree["labels"] == nil
         let admitted: Message = try await admitted(proposal, replacing: old, operation)
         let isNameGenerated = old == nil && admitted.needsName
@@ -88,7 +85,7 @@ extension Registry {
         if let kind = operation.definition?.custom, admitted.content == old?.content {
             kind.applyDefaults(to: &admitted)
         } else {
-            ObjectRules.applyDefaults(to: &admitted, keepsSpec: old != nil && operation.subresource?.name == "status")
+            ObjectRules.applyDefaults(to: &admitted, replacing: old)
         }
         try Budget.chargeRequest()
         await recordOwners(of: &admitted, replacing: old, operation)
@@ -170,7 +167,7 @@ extension Registry {
 }
 
 extension Message {
-    fileprivate var needsName: Bool { metadata.name.isEmpty && !metadata.generateName.isEmpty }
+    var needsName: Bool { metadata.name.isEmpty && !metadata.generateName.isEmpty }
 
     /// A new object is not being deleted, so its creator must not own the fields that say so.
     fileprivate mutating func removeDeletion() {

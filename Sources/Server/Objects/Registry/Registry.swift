@@ -35,7 +35,6 @@ public final class Registry: Sendable {
     private let decodedObjects: DecodedObjects
     let quotaReserve: QuotaReserve
     let recipes: RecipeBook
-    let onePassCount: OnePassCount
     /// Nil if writes are real.
     let rehearsal: Rehearsal?
 
@@ -56,7 +55,6 @@ public final class Registry: Sendable {
         /// - Source: kube-apiserver's `--request-timeout`. The shorter limit of other changes does not apply.
         public var collectionDeletionMax = Duration.seconds(60)
         public var recipeUse: RecipeUse = .repeated
-        public var usesOnePass: Bool = true
         /// Decrypts the entries of snapshots.
         package var encryption: EncryptionAtRest?
         /// Nil for a registry that is not part of a control plane.
@@ -93,7 +91,6 @@ public final class Registry: Sendable {
         (policy, decodedObjects) = (RBACPolicyCache(), DecodedObjects())
         quotaReserve = QuotaReserve()
         recipes = RecipeBook()
-        onePassCount = OnePassCount()
         rehearsal = nil
         (priorityClasses, limitRanges, quotas) = (ObservedObjects(), ObservedObjects(), ObservedObjects())
         (flowSchemas, priorityLevels) = (ObservedObjects(), ObservedObjects())
@@ -133,7 +130,6 @@ public final class Registry: Sendable {
         quotas = other.quotas.over(batch)
         quotaReserve = other.quotaReserve
         recipes = other.recipes
-        onePassCount = other.onePassCount
         self.rehearsal = rehearsal
         self.environment = environment
         (flowSchemas, priorityLevels) = (other.flowSchemas, other.priorityLevels)

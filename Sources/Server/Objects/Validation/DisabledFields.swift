@@ -130,7 +130,6 @@ public struct DisabledFields: Sendable {
     public static let standard = DisabledFields(Features())
 
     private let plans: [MessageType: Plan]
-    private let uses: [MessageType: ConditionPlan]
     /// The feature of each row that is off.
     private let features: [String]
 
@@ -161,9 +160,6 @@ public struct DisabledFields: Sendable {
         }
         self.plans = plans
         self.features = rows.map(\.feature)
-        uses = OnePassRules.kinds.reduce(into: [:]) { uses, type in
-            uses[type] = plans[type].map { ConditionPlan($0.isUsed(in: type), of: type) }
-        }
     }
 
     /// Removes the fields from an object that is written.
@@ -171,7 +167,7 @@ public struct DisabledFields: Sendable {
     /// - Parameter old: The stored object for an update, nil for a create.
     func remove(from new: inout Message, old: Message?) {
         guard let plan = plans[new.type] else { return }
-        var used = plan.rows(in: new)
+        var used = plan.rows(in: new, besides: old)
         if used.isEmpty { return }
         if let old { used.subtract(plan.rows(in: old)) }
         if !used.isEmpty { plan.remove(used, from: &new) }
@@ -205,31 +201,22 @@ public struct DisabledFields: Sendable {
         }
     }
 
-    /// Whether a draft of a kind in ``OnePassRules`` may have one of the fields.
-    func mayBeUsed(by draft: Draft) -> Bool { uses[draft.type].map(draft.meets) ?? false }
-
     /// Where the fields are in a message type and its nested types.
     private final class Plan: @unchecked Sendable {  // written only while the table of plans is created
         var own: [(mark: Rows, place: Place)] = []
         var children: [(number: Int, plan: Plan)] = []
 
-        func isUsed(in type: MessageType) -> FieldCondition {
-            let set: [FieldCondition] = own.flatMap(\.place.fields).compactMap(type.field).map { .isSet($0.name) }
-            let inner: [FieldCondition] = children.compactMap { number, plan in
-                guard let field = type.field(number), let inner = field.type else { return nil }
-                return .some(field.name, plan.isUsed(in: inner))
-            }
-            return .any(set + inner)
-        }
-
-        /// Returns the rows with a field that a message uses.
-        func rows(in message: Message) -> Rows {
+        /// Returns the rows with a field that a message uses, without looking into parts that `old` has too.
+        func rows(in message: Message, besides old: Message? = nil) -> Rows {
             var used: Rows = []
             for (mark, place) in own where place.isUsed(by: message) { used.insert(mark) }
             let present = message.fieldNumbers
             for (number, plan) in children where present.contains(number) {
+                if let old, message.hasSame(number, as: old) { continue }
                 switch message[number] {
-                case .message(let child)?: used.formUnion(plan.rows(in: child))
+                case .message(let child)?:
+                    let before: Message? = if case .message(let before)? = old?[number] { before } else { nil }
+                    used.formUnion(plan.rows(in: child, besides: before))
                 case .list(let elements)?:
                     for case .message(let child) in elements { used.formUnion(plan.rows(in: child)) }
                 case .map(let map)?:

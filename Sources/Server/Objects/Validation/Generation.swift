@@ -34,12 +34,12 @@ enum Generation {
         case .changes(let parts):
             if parts.isEmpty { break }
             let (new, old) = (ObjectRules.metadata(of: new), ObjectRules.metadata(of: old))
-            if parts.contains(.labels), new.labels != old.labels { return true }
-            if parts.contains(.annotations), new.annotations != old.annotations { return true }
+            if parts.contains(.labels), !new.tree.hasSame("labels", as: old.tree) { return true }
+            if parts.contains(.annotations), !new.tree.hasSame("annotations", as: old.tree) { return true }
         }
         return new.type.fields.contains { field in
             field.name != "metadata" && field.name != "status"
-                && new[field.number] != old[field.number]
+                && !new.hasSame(field.number, as: old)
         }
     }
 }

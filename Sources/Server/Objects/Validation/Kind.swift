@@ -25,7 +25,7 @@ struct Kind<View: MessageView> {
     var prepareForUpdate: (@Sendable (inout View, View, String?, ValidationContext) -> Void)?
     /// Checks only new objects.
     var checkCreate: (@Sendable (View, inout ErrorCollector) -> Void)?
-    /// Which objects `checkCreate` runs for.
+    /// Holds for all objects in which `checkCreate` can find an error. Debug builds verify that.
     var checksCreateIf: FieldCondition = .always
     /// Compares the new object with the old one.
     var checkUpdate: (@Sendable (View, View, String?, inout ErrorCollector) -> Void)?
@@ -39,7 +39,7 @@ struct Kind<View: MessageView> {
 
     /// Warnings about a valid object; the old one is nil for a create.
     var warnings: (@Sendable (View, View?) -> [Diagnostic])?
-    /// Which objects `warnings` runs for.
+    /// Holds for all objects that can have `warnings`. Debug builds verify that.
     var warnsIf: FieldCondition = .always
     /// Warnings about an updated status.
     var statusWarnings: (@Sendable (View) -> [Diagnostic])?
@@ -61,7 +61,10 @@ extension Kind {
     var erasedCheckCreate: KindRules.CreateCheck? {
         guard let checkCreate else { return nil }
         let condition: ConditionPlan = ConditionPlan(checksCreateIf, of: View.messageType)
-        return { tree, errors in if tree.meets(condition) { checkCreate(View(unchecked: tree), &errors) } }
+        return { tree, errors in
+            guard tree.meets(condition) else { return errors.skip(for: View(unchecked: tree), checkCreate) }
+            checkCreate(View(unchecked: tree), &errors)
+        }
     }
 
     var erasedCheckUpdate: KindRules.UpdateCheck? {

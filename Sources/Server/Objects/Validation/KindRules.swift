@@ -42,7 +42,6 @@ public final class KindRules: Sendable {
     let preparation: EditPlan<ValidationContext>
     let prepareForUpdate: UpdateStep?
     let checkCreate: CreateCheck?
-    let checksCreateIf: FieldCondition
     let checkUpdate: UpdateCheck?
     let metadataKeptByStatus: [String]
     let checksStatus: Bool
@@ -89,7 +88,6 @@ public final class KindRules: Sendable {
         preparation = EditPlan(kind.editsForCreate, of: View.messageType)
         prepareForUpdate = kind.erasedPrepareForUpdate
         checkCreate = kind.erasedCheckCreate
-        checksCreateIf = kind.checksCreateIf
         checkUpdate = kind.erasedCheckUpdate
         metadataKeptByStatus = kind.metadataKeptByStatus
         checksStatus = kind.checksStatus

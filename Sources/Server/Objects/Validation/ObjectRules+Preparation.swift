@@ -9,42 +9,18 @@ extension ObjectRules {
     public static func prepareForCreate(_ tree: inout Message, _ context: ValidationContext) {
         guard isStored(tree.type) else { return fillQuestion(&tree, context) }
         let rules = KindRules.of(tree.type)
-        tree.apply(newMetadata, NewMetadata(context, rules))
-        if dropsStatus(of: tree.type) { tree["status"] = nil }
+        tree.modify("metadata") { (metadata: inout MetaV1.ObjectMeta) in
+            metadata.uid = context.uid
+            metadata.creationTimestamp = context.now
+            metadata.deletionTimestamp = nil
+            metadata.deletionGracePeriodSeconds = nil
+            metadata.selfLink = ""
+            if let first = rules.generation.first { metadata.generation = first }
+        }
+        if tree.type.hasStatusSubresource, tree.type !== CoreV1.Node.messageType { tree["status"] = nil }
         context.disabledFields.remove(from: &tree, old: nil)
         tree.apply(rules.preparation, context)
         CustomObjectRules.prepareForCreate(&tree)
-    }
-
-    /// What the server puts into the metadata of a new object.
-    struct NewMetadata {
-        let uid: String
-        let now: Timestamp
-        let generation: Int?
-
-        init(_ context: ValidationContext, _ rules: KindRules) {
-            uid = context.uid
-            now = context.now
-            generation = rules.generation.first
-        }
-    }
-
-    /// Edits an object of any kind, since all have their metadata in the same field.
-    static let newMetadata: EditPlan<NewMetadata> = EditPlan(
-        [
-            .within(
-                "metadata",
-                [
-                    .set("uid", .input { .string($0.uid) }), .set("creationTimestamp", .input { .timestamp($0.now) }),
-                    .set("deletionTimestamp", .value(nil)), .set("deletionGracePeriodSeconds", .value(nil)),
-                    .set("selfLink", .value(nil)),
-                    .set("generation", .computed(["generation"]) { $1.generation?.value ?? $0[0].unlessNull }),
-                ])
-        ], of: MetaV1.PartialObjectMetadata.messageType)
-
-    /// Whether the status that a client sends with a new object is removed.
-    static func dropsStatus(of type: MessageType) -> Bool {
-        type.hasStatusSubresource && type !== CoreV1.Node.messageType
     }
 
     /// Sets the creation time of a SelfSubjectReview. Other reviews, which are not stored, have none.
@@ -114,7 +90,7 @@ extension MetaV1.ObjectMeta {
 
     /// Restores `fields` of the metadata to their old values.
     mutating func restore(_ fields: [String], from old: MetaV1.ObjectMeta) {
-        for name in fields { tree[name] = old.tree[name] }
+        for name in fields where !tree.hasSame(name, as: old.tree) { tree[name] = old.tree[name] }
     }
 }
 

@@ -4,8 +4,8 @@ internal import Kubernetes
 
 /// Defaults, preparation and validation of objects.
 ///
-/// A create calls ``applyDefaults(to:)``, ``prepareForCreate(_:_:)`` and ``validate(_:old:subresource:_:)`` in this
-/// order. An update calls ``applyDefaults(to:)``, ``prepareForUpdate(_:old:subresource:_:)`` and
+/// A create calls ``applyDefaults(to:replacing:)``, ``prepareForCreate(_:_:)`` and ``validate(_:old:subresource:_:)`` in this
+/// order. An update calls ``applyDefaults(to:replacing:)``, ``prepareForUpdate(_:old:subresource:_:)`` and
 /// ``validate(_:old:subresource:_:)``. Mutating admission runs after the defaults. All functions are pure.
 /// ``KindRules`` has the differences between kinds.
 public enum ObjectRules {
@@ -24,30 +24,21 @@ public enum ObjectRules {
     ]
 
     /// Runs the rules of a nested message, from within another rule.
-    static func check(_ message: Message, _ errors: inout ErrorCollector) {
-        checkPlans[message.type]?.run(message, &errors)
+    static func check(_ message: Message, replacing old: Message? = nil, _ errors: inout ErrorCollector) {
+        checkPlans[message.type]?.run(message, replacing: old, &errors)
     }
 
     /// Sets the defaults of absent fields, in the object and in all nested messages.
     ///
     /// Idempotent. The cost is about that of reading the fields with defaults.
-    public static func applyDefaults(to tree: inout Message) {
+    ///
+    /// - Parameter old: The stored object. Parts of a built-in kind that it has too are skipped.
+    public static func applyDefaults(to tree: inout Message, replacing old: Message? = nil) {
         if let structure = tree.type.structure {
             structure.applyDefaults(to: &tree.content)
         } else {
-            defaultPlans[tree.type]?.apply(to: &tree)
+            defaultPlans[tree.type]?.apply(to: &tree, replacing: old)
         }
-    }
-
-    /// - Parameter keepsSpec: Whether the write cannot change the spec. One that is still encoded then stays so, and is
-    ///   compared and copied as bytes.
-    public static func applyDefaults(to tree: inout Message, keepsSpec: Bool) {
-        guard keepsSpec, let field = tree.type.field("spec"), case .message(let spec)? = tree[field.number],
-            spec.isEncoded
-        else { return applyDefaults(to: &tree) }
-        // Defaults of the status may depend on the spec.
-        defaultPlans[tree.type]?.apply(to: &tree, except: field)
-        tree[field.number] = .message(spec)
     }
 
     /// Returns the errors in an object, in Kubernetes' order.
@@ -113,7 +104,7 @@ public enum ObjectRules {
             rules.checkStatus?(new, old, &errors)
             return errors.all
         }
-        if rules.checksWholeUpdate { check(new, &errors) }
+        if rules.checksWholeUpdate { check(new, replacing: old, &errors) }
         for field in rules.immutableFields { field.check(new, old, &errors) }
         rules.checkUpdate?(new, old, subresource, &errors)
         if errors.all.isEmpty { return [] }
@@ -143,7 +134,12 @@ public enum ObjectRules {
     ) -> [Diagnostic] {
         let rules = KindRules.of(new.type)
         if subresource == "status" { return rules.statusWarnings?(new, old) ?? [] }
-        guard let warnings = rules.warnings, new.meets(rules.warnsIf) else { return [] }
+        guard let warnings = rules.warnings else { return [] }
+        // For an unchanged spec, the warnings return sooner than their guard.
+        guard old.map(metadata)?.generation == metadata(of: new).generation || new.meets(rules.warnsIf) else {
+            assert(Budget.separate { warnings(new, old) }?.isEmpty != false, "warnsIf hides \(warnings(new, old))")
+            return []
+        }
         if let old, isRelease(new, of: old) { return Budget.separate { warnings(new, old) } ?? [] }
         return warnings(new, old)
     }

@@ -30,8 +30,30 @@ enum PodUsage {
         return amounts(requests: wanted.requests, limits: wanted.limits)
     }
 
+    static func isUnchanged(from old: CoreV1.Pod, to new: CoreV1.Pod, now: Timestamp) -> Bool {
+        new.spec.tree.equals(old.spec.tree, except: uncounted) && new.hasEnded(by: now) == old.hasEnded(by: now)
+            && (new.status == old.status || hasWantedAmounts(new) && hasWantedAmounts(old))
+    }
+
+    private static let uncounted: FieldNumbers = CoreV1.PodSpec.messageType.fields.reduce(into: FieldNumbers()) {
+        if $1.name == "nodeName" { $0.insert($1.number) }
+    }
+
+    /// Whether the status reports no other amounts than the spec has, which it does during a resize.
+    private static func hasWantedAmounts(_ pod: CoreV1.Pod) -> Bool {
+        let spec: CoreV1.PodSpec = pod.spec
+        guard spec.resources == nil else { return false }
+        let statuses = (pod.status.containerStatuses + pod.status.initContainerStatuses).filter { $0.resources != nil }
+        if statuses.isEmpty { return true }
+        let wanted = Dictionary((spec.containers + spec.initContainers).map { ($0.name, $0.resources) }) { $1 }
+        return statuses.allSatisfy { status in
+            status.resources == wanted[status.name]
+                && status.tree["allocatedResources"] == status.resources?.tree["requests"]
+        }
+    }
+
     /// Returns amounts by the names that quotas have for them.
-    static func amounts(
+    private static func amounts(
         requests: [String: Quantity], limits: [String: Quantity]
     ) -> [String: Quantity] {
         var used = ["pods": QuotaUsage.one]

@@ -3,8 +3,10 @@ public import Wire
 /// What a quota demands of the objects that it counts, besides its limits.
 public enum QuotaRequirements {
     /// Amounts of these must be set by every container if a quota limits them.
-    private static let required: Set = [
-        "cpu", "memory", "requests.cpu", "requests.memory", "limits.cpu", "limits.memory",
+    private static let required: [String: (field: String, resource: String)] = [
+        "cpu": ("requests", "cpu"), "requests.cpu": ("requests", "cpu"), "limits.cpu": ("limits", "cpu"),
+        "memory": ("requests", "memory"), "requests.memory": ("requests", "memory"),
+        "limits.memory": ("limits", "memory"),
     ]
 
     /// Returns whether a write needs the permission of quotas. Others only change what is used.
@@ -38,13 +40,15 @@ public enum QuotaRequirements {
     private static func missing(in pod: CoreV1.Pod, of names: [String]) -> String? {
         let own = pod.spec.resources.map { Array($0.requests.keys) + $0.limits.keys } ?? []
         guard !own.contains(where: PodAmounts.isOfPods) else { return nil }
-        let containers = (pod.spec.containers + pod.spec.initContainers).map { container in
-            let resources = container.resources
-            return (container.name, PodUsage.amounts(requests: resources.requests, limits: resources.limits))
-        }
-        let missing = names.filter(required.contains).compactMap { name -> String? in
-            let without = Set(containers.filter { $0.1[name] == nil }.map(\.0)).sorted { $0.precedes($1) }
-            return without.isEmpty ? nil : "\(name) for: \(without.joined(separator: ","))"
+        let containers = pod.spec.containers + pod.spec.initContainers
+        let missing = names.compactMap { name -> String? in
+            guard let (field, resource) = required[name] else { return nil }
+            let without = containers.filter { container in
+                guard case .map(let amounts)? = container.resources.tree[field] else { return true }
+                return amounts[resource] == nil
+            }
+            if without.isEmpty { return nil }
+            return "\(name) for: \(Set(without.map(\.name)).sorted { $0.precedes($1) }.joined(separator: ","))"
         }
         return missing.isEmpty ? nil : missing.joined(separator: "; ")
     }

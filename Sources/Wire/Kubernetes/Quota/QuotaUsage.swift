@@ -35,6 +35,17 @@ public enum QuotaUsage {
         return used
     }
 
+    /// Whether an update is known to keep an object's usage and scopes. Adds up nothing.
+    public static func isUnchanged(from old: Message, to new: Message, now: Timestamp) -> Bool {
+        switch new.type {
+        case CoreV1.Pod.messageType:
+            PodUsage.isUnchanged(from: CoreV1.Pod(unchecked: old), to: CoreV1.Pod(unchecked: new), now: now)
+        case CoreV1.PersistentVolumeClaim.messageType, ResourceV1.ResourceClaim.messageType: false
+        case CoreV1.Service.messageType: new.hasSame("spec", as: old)
+        default: true
+        }
+    }
+
     /// Returns whether objects of a type can use a resource of a quota.
     public static func covers(_ name: String, for type: MessageType) -> Bool {
         if name == countName(of: type) || name == alias(of: type) { return true }

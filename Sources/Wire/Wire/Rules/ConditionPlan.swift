@@ -27,59 +27,54 @@ public final class ConditionPlan: Sendable {
         var comparisons: [Comparison] = []
     }
 
-    public let condition: FieldCondition
     private let tables: Tables
 
     /// Traps on a path that the type does not have, which every test detects.
     public init(_ condition: FieldCondition, of type: MessageType) {
         var tables: Tables = Tables()
         Self.add(condition, of: type, to: &tables)
-        self.condition = condition
         self.tables = tables
     }
 
     // MARK: Evaluation
 
-    func holds<Tree: RuleTree>(for message: Tree.Node, in tree: Tree) -> Bool {
-        holds(tables.steps[0], at: 0, message, tree.numbers(of: message), tree)
-    }
+    func holds(for message: Message) -> Bool { holds(at: 0, .message(message), message.fieldNumbers.bits) }
 
-    /// - Parameter present: The fields of `node`, if it is a message.
+    /// - Parameter present: The fields of `value`, if it is a message.
     @inline(__always)
-    private func holds<Tree: RuleTree>(_ step: Step, at index: Int, _ node: Tree.Node, _ present: UInt64, _ tree: Tree)
-        -> Bool
-    {
+    private func holds(at index: Int, _ value: Value, _ present: UInt64) -> Bool {
+        let step: Step = tables.steps[index]
         if step.needs != 0, step.needs & present == 0 { return false }
-        return step.code == .isSet || evaluate(step, at: index, node, present, tree)
+        return step.code == .isSet || evaluate(step, at: index, value, present)
     }
 
-    private func evaluate<Tree: RuleTree>(
-        _ step: Step, at index: Int, _ node: Tree.Node, _ present: UInt64, _ tree: Tree
-    ) -> Bool {
+    private func evaluate(_ step: Step, at index: Int, _ value: Value, _ present: UInt64) -> Bool {
         let operand: Int = Int(step.operand)
         switch step.code {
         case .isSet: return true
         case .several:
             let given: UInt64 = step.needs & present
-            return given.nonzeroBitCount > 1 || tree.count(given.trailingZeroBitCount, of: node) > 1
+            return given.nonzeroBitCount > 1 || value.asMessage?[given.trailingZeroBitCount]?.asList?.count ?? 0 > 1
         case .some:
-            let inner: Step = tables.steps[index + 1]
-            return tree.contains(operand, of: node) { holds(inner, at: index + 1, $0, tree.numbers(of: $0), tree) }
-        case .isOneOf: return tables.choices[operand].contains { tree.equals(node, $0) }
-        case .test: return tables.tests[operand](tree.value(of: node))
-        case .entry: return tables.entryTests[operand](tree.key(of: node), tree.value(of: node))
+            return value.asMessage?[operand]?.containsElement {
+                holds(at: index + 1, $0, $0.asMessage?.fieldNumbers.bits ?? 0)
+            } ?? false
+        case .isOneOf: return tables.choices[operand].contains(value)
+        case .test: return tables.tests[operand](value)
+        case .entry:
+            guard case .map(let map)? = value.asMessage?[step.needs.trailingZeroBitCount] else { return false }
+            return map.entries.contains { tables.entryTests[operand]($0.key, $0.value) }
         case .compares:
+            guard let message = value.asMessage else { return false }
             let comparison: Comparison = tables.comparisons[operand]
-            return comparison.test(
-                comparison.first.values(of: node, in: tree), comparison.second.values(of: node, in: tree))
-        case .not: return !holds(tables.steps[index + 1], at: index + 1, node, present, tree)
+            return comparison.test(message.values(at: comparison.first), message.values(at: comparison.second))
+        case .not: return !holds(at: index + 1, value, present)
         case .any, .all:
             let decisive: Bool = step.code == .any
             var child: Int = index + 1
             while child < step.end {
-                let part: Step = tables.steps[child]
-                if holds(part, at: child, node, present, tree) == decisive { return decisive }
-                child = Int(part.end)
+                if holds(at: child, value, present) == decisive { return decisive }
+                child = Int(tables.steps[child].end)
             }
             return !decisive
         }
@@ -103,7 +98,9 @@ public final class ConditionPlan: Sendable {
         case .test(let path, let test):
             add(type.fields(along: path), Step(code: .test, operand: tables.tests.add(test)), to: &tables)
         case .entry(let path, let test):
-            add(type.fields(along: path), Step(code: .entry, operand: tables.entryTests.add(test)), to: &tables)
+            let fields: [Field] = type.fields(along: path)
+            let step: Step = Step(code: .entry, operand: tables.entryTests.add(test), needs: bits(fields.suffix(1)))
+            add(fields.dropLast(), step, to: &tables)
         case .compares(let first, let second, let test):
             let comparison: Comparison = Comparison(
                 first: FieldPaths(first, in: type), second: FieldPaths(second, in: type), test: test)

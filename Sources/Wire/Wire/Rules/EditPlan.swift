@@ -1,6 +1,5 @@
 /// A list of ``FieldEdit``s of one message type, with their names resolved.
 public final class EditPlan<Input>: Sendable {
-    public let edits: [FieldEdit<Input>]
     private let program: EditProgram
     private let functions: [@Sendable ([Value], Input) -> Value?]
     private let codes: [@Sendable (inout Message, Input) -> Void]
@@ -9,14 +8,13 @@ public final class EditPlan<Input>: Sendable {
     public init(_ edits: [FieldEdit<Input>], of type: MessageType) {
         var compiler: Compiler = Compiler()
         compiler.add(edits, of: type)
-        self.edits = edits
         program = EditProgram(compiler.tables)
         functions = compiler.functions
         codes = compiler.codes
     }
 
     @inline(__always)
-    func apply(to tree: inout some RuleTree, _ input: Input) {
+    func apply(to tree: inout Message, _ input: Input) {
         program.run(0..<program.count, on: &tree, { functions[$0]($1, input) }, { codes[$0](&$1, input) })
     }
 
@@ -55,12 +53,10 @@ public final class EditPlan<Input>: Sendable {
             var step: EditProgram.Step = EditProgram.Step(code: code, number: UInt8(field.number))
             switch source {
             case .value(let value): step.operand = tables.values.add(value)
-            case .checked(let message):
-                step.operand = tables.values.add(.message(message.encoded))
-                step.source = .checked
+            case .message(let message): step.operand = tables.values.add(.message(message.encoded))
             case .computed(let paths, let function):
                 step.operand = functions.add(function)
-                step.source = .computed
+                step.isComputed = true
                 tables.arguments.append(FieldPaths(paths, in: type))
             }
             add(step) { _ in }
@@ -78,16 +74,15 @@ public final class EditPlan<Input>: Sendable {
     }
 }
 
-/// The interpreter of an ``EditPlan``. It is not generic in the input, so that it is specialized for each tree.
+/// The interpreter of an ``EditPlan``. It is not generic in the input, so that it needs no specialization.
 private final class EditProgram: Sendable {
     enum Code: UInt8 { case set, fill, append, appendNew, each, within, when, code }
-    enum Source: UInt8 { case value, checked, computed }
 
     /// The steps are a tree in prefix order.
     struct Step {
         let code: Code
         var number: UInt8 = 0
-        var source: Source = .value
+        var isComputed: Bool = false
         /// An index in the array for its code or its source.
         var operand: Int32 = 0
         /// The index after its last child.
@@ -108,8 +103,8 @@ private final class EditProgram: Sendable {
 
     var count: Int { tables.steps.count }
 
-    func run<Tree: RuleTree>(
-        _ range: Range<Int>, on tree: inout Tree, _ compute: (Int, [Value]) -> Value?,
+    func run(
+        _ range: Range<Int>, on tree: inout Message, _ compute: (Int, [Value]) -> Value?,
         _ call: (Int, inout Message) -> Void
     ) {
         var index: Int = range.lowerBound
@@ -119,27 +114,27 @@ private final class EditProgram: Sendable {
             let number: Int = Int(step.number)
             index = children.upperBound
             switch step.code {
-            case .fill where tree.numbers(of: tree.current) >> number & 1 == 1: break
-            case .each where tree.numbers(of: tree.current) >> number & 1 == 0: break
-            case .set, .fill: tree.set(number, to: value(step, tree, compute), isChecked: step.source == .checked)
+            case .fill where tree.fieldNumbers.contains(number): break
+            case .each where !tree.fieldNumbers.contains(number): break
+            case .set, .fill: tree[number] = value(step, tree, compute)
             case .append:
                 guard let value = value(step, tree, compute) else { break }
-                tree.append(number, value, isChecked: step.source == .checked)
+                tree.append(number, value)
             case .appendNew: tree.append(number) { run(children, on: &$0, compute, call) }
             case .each, .within:
                 tree.modify(number, creates: step.code == .within) { run(children, on: &$0, compute, call) }
             case .when:
-                guard tables.conditions[Int(step.operand)].holds(for: tree.current, in: tree) else { break }
+                guard tables.conditions[Int(step.operand)].holds(for: tree) else { break }
                 run(children, on: &tree, compute, call)
-            case .code: tree.change { call(Int(step.operand), &$0) }
+            case .code: call(Int(step.operand), &tree)
             }
         }
     }
 
-    private func value(_ step: Step, _ tree: some RuleTree, _ compute: (Int, [Value]) -> Value?) -> Value? {
+    private func value(_ step: Step, _ tree: Message, _ compute: (Int, [Value]) -> Value?) -> Value? {
         let operand: Int = Int(step.operand)
-        guard step.source == .computed else { return tables.values[operand] }
-        return compute(operand, tables.arguments[operand].values(of: tree.current, in: tree))
+        guard step.isComputed else { return tables.values[operand] }
+        return compute(operand, tables.arguments[operand].values(of: tree))
     }
 }
 

@@ -1,4 +1,4 @@
-/// A statement about a message, as data. A ``ConditionPlan`` evaluates it on a ``Message`` or a ``Draft``.
+/// A statement about a message, as data. A ``ConditionPlan`` evaluates it.
 ///
 /// A path is a list of JSON names such as `containers.ports.name`, and names inlined messages too. It leads to every
 /// element of the lists that it passes.
@@ -24,7 +24,6 @@ public indirect enum FieldCondition: Sendable {
 
 extension FieldCondition {
     public static let always: FieldCondition = .all([])
-    public static let never: FieldCondition = .any([])
 
     /// One of the fields is set.
     public static func has(_ paths: String...) -> FieldCondition { .any(paths.map(isSet)) }
@@ -44,15 +43,6 @@ extension FieldCondition {
             }
             var seen: Set<Value> = []
             return values.contains { $0.isSet && !seen.insert($0).inserted }
-        }
-    }
-
-    /// A value at one of the paths is absent, or is none of the values at `known`.
-    public static func refers(_ paths: String..., outsideOf known: String) -> FieldCondition {
-        .compares(paths, [known]) { values, known in
-            guard known.count > pairwiseMax else { return values.contains { !$0.isSet || !known.contains($0) } }
-            let all: Set<Value> = Set(known)
-            return values.contains { !$0.isSet || !all.contains($0) }
         }
     }
 

@@ -1,4 +1,4 @@
-/// A change of a message, as data. An ``EditPlan`` applies it to a ``Message`` or a ``Draft``.
+/// A change of a message, as data. An ``EditPlan`` applies it.
 ///
 /// Paths are those of ``FieldCondition``. `Input` is what the caller supplies for computed values.
 public indirect enum FieldEdit<Input>: Sendable {
@@ -6,9 +6,8 @@ public indirect enum FieldEdit<Input>: Sendable {
     public enum Source: Sendable {
         /// Nil removes the field.
         case value(Value?)
-        /// A message that the server adds, which is valid and has its defaults. A ``Draft`` keeps it as a whole, and its
-        /// conditions and edits do not look into it.
-        case checked(Message)
+        /// A constant message, which is encoded once.
+        case message(Message)
         /// A function of the values at the paths. See ``FieldPaths`` for the values.
         case computed([String], @Sendable ([Value], Input) -> Value?)
     }
@@ -26,7 +25,7 @@ public indirect enum FieldEdit<Input>: Sendable {
     /// The same, but creates the messages of the path that are absent.
     case within(String, [FieldEdit])
     case when(FieldCondition, [FieldEdit])
-    /// Swift code, for what data cannot say. A ``Draft`` converts the whole message for it, and back.
+    /// Swift code, for what data cannot say.
     case code(@Sendable (inout Message, Input) -> Void)
 }
 

@@ -11,24 +11,34 @@ public struct FieldPaths: Sendable {
         numbers = paths.flatMap { type.fields(along: $0).map { UInt8($0.number) } + [0] }
     }
 
-    func values<Tree: RuleTree>(of node: Tree.Node, in tree: Tree) -> [Value] {
+    func values(of message: Message) -> [Value] {
         var values: [Value] = []
         for start in numbers.indices where start == 0 || numbers[start - 1] == 0 {
-            collect(from: start, of: node, in: tree, into: &values)
+            collect(from: start, of: message, into: &values)
         }
         return values
     }
 
-    private func collect<Tree: RuleTree>(from index: Int, of node: Tree.Node, in tree: Tree, into values: inout [Value])
-    {
-        let number: Int = Int(numbers[index])
+    private func collect(from index: Int, of message: Message, into values: inout [Value]) {
+        let value: Value? = message[Int(numbers[index])]
         guard numbers[index + 1] != 0 else {
             if values.isEmpty { values.reserveCapacity(4) }
-            return values.append(tree.field(number, of: node) ?? .null)
+            return values.append(value ?? .null)
         }
-        _ = tree.contains(number, of: node) { inner in
-            collect(from: index + 1, of: inner, in: tree, into: &values)
+        _ = value?.containsElement { element in
+            if let inner = element.asMessage { collect(from: index + 1, of: inner, into: &values) }
             return false
+        }
+    }
+}
+
+extension Value {
+    /// Whether an element of a list, a value of a map, or else the value itself passes `test`.
+    func containsElement(where test: (Value) -> Bool) -> Bool {
+        switch self {
+        case .list(let list): list.contains(where: test)
+        case .map(let map): map.entries.contains { test($0.value) }
+        default: test(self)
         }
     }
 }

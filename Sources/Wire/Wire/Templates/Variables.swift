@@ -70,6 +70,15 @@ public struct Variables: Sendable {
         return markers
     }
 
+    /// Whether each value is one of `others`, with the same kind. All times count as one kind.
+    public func isSubset(of others: Variables) -> Bool {
+        entries.allSatisfy { own in
+            others.entries.contains {
+                ($0.kind == own.kind || $0.kind.isTime && own.kind.isTime) && others.bytes[$0.range] == bytes[own.range]
+            }
+        }
+    }
+
     /// Returns a text that is easy to find in a result, for a variable that will be appended.
     public func nextMarker(_ kind: VariableKind, seed: UInt64) -> String { kind.marker(count, seed: seed) }
 

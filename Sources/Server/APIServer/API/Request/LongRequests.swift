@@ -47,7 +47,7 @@ extension Registry {
         case .list, .deletecollection: return true
         case .create, .update, .patch, .delete: break
         }
-        if operation.type.isCustom || admission.hasExpressions { return true }
+        if operation.type.isCustom || mayEvaluateExpressions(operation) { return true }
         if case .encoded(let body, _) = operation.body, body.count >= LongRequests.bytesMin { return true }
         if operation.mayExpand { return true }
         guard let name = operation.name else { return false }

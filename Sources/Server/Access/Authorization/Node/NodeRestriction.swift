@@ -1,6 +1,7 @@
 internal import APIErrors
 public import Authentication
 public import Kubernetes
+internal import Wire
 
 /// Restricts the writes of a node to its own Node without the fields that affect scheduling, its mirror pods, and what it
 /// reports of its pods and their claims.
@@ -26,7 +27,7 @@ public struct NodeRestriction: Sendable {
 
     /// Checks the node's own Node.
     public func refusal(of new: CoreV1.Node, replacing old: CoreV1.Node?) -> Refusal? {
-        let changed = Self.changes(new.metadata.labels, old?.metadata.labels ?? [:])
+        let changed = Self.changedLabels(new.metadata, old?.metadata)
             .filter { !Self.isNodesOwn(label: $0) }.sorted().joined(separator: ", ")
         let source = new.spec.configSource
         guard let old else {
@@ -115,7 +116,7 @@ public struct NodeRestriction: Sendable {
             return "node \(node.quoted) can only update pod status for pods with spec.nodeName "
                 + "set to itself"
         }
-        guard old.metadata.labels == new.metadata.labels else {
+        guard Self.changedLabels(new.metadata, old.metadata).isEmpty else {
             return "node \(node.quoted) cannot update labels through pod status"
         }
         guard old.status.resourceClaimStatuses == new.status.resourceClaimStatuses else {
@@ -218,8 +219,11 @@ public struct NodeRestriction: Sendable {
 
     // MARK: Labels
 
-    private static func changes(_ new: [String: String], _ old: [String: String]) -> Set<String> {
-        Set(new.keys).union(old.keys).filter { new[$0] != old[$0] }
+    private static func changedLabels(_ new: MetaV1.ObjectMeta, _ old: MetaV1.ObjectMeta?) -> Set<String> {
+        if let old, new.tree.hasSame("labels", as: old.tree) { return [] }
+        let after: [String: String] = new.labels
+        let before: [String: String] = old?.labels ?? [:]
+        return Set(after.keys).union(before.keys).filter { after[$0] != before[$0] }
     }
 
     /// Whether a node may set a label on itself: any label outside Kubernetes' domains, and some within them.

@@ -1,6 +1,7 @@
 import APIErrors
 import Kubernetes
 import Monitoring
+import Synchronization
 import Validation
 import Wire
 
@@ -8,8 +9,7 @@ import Wire
 enum Admission {
     /// All plugins in Kubernetes' order. A new plugin needs its own file and an entry here. The flags accept only these names.
     ///
-    /// Writes that follow a ``Recipe`` skip them. A plugin that has effects, or distinguishes callers or the values of a
-    /// ``RecipeKind``'s variables, must refuse the ``Registry/rehearsal``.
+    /// Writes that follow a ``Recipe`` skip them, except for each ``PerWritePlugin``.
     static let plugins: [any AdmissionPlugin] = [
         AlwaysAdmit(),
         NamespaceAutoProvision(),
@@ -71,7 +71,7 @@ enum Admission {
     }
 
     private static func runMutating(_ request: inout AdmissionRequest) async throws(APIError) {
-        let plugins = request.registry.admission.mutatingPlugins(for: request.object.type)
+        let plugins = request.registry.rehearsal?.mutatingPlugins(for: request) ?? request.plan.mutating
         try await run(plugins, on: &request)
         guard request.policyReinvocation.isNeeded || request.webhookReinvocation.isNeeded else { return }
         request.policyReinvocation.isRunning = true
@@ -92,9 +92,14 @@ enum Admission {
     ///
     /// - Throws: As ``mutate(_:)``.
     static func validate(_ request: AdmissionRequest) async throws(APIError) {
+        try await validate(
+            request, by: request.registry.rehearsal?.validatingPlugins(for: request) ?? request.plan.validating)
+    }
+
+    static func validate(_ request: AdmissionRequest, by plugins: [any AdmissionPlugin]) async throws(APIError) {
         let start = ContinuousClock.now
         do throws(APIError) {
-            for plugin in request.registry.admission.plugins(for: request.object.type) {
+            for plugin in plugins {
                 try await plugin.validate(request)
                 try Budget.chargeRequest()
             }
@@ -102,6 +107,8 @@ enum Admission {
             request.recordPhase(isMutating: false, isRejected: true, since: start)
             throw error
         }
+        // Otherwise the phase goes on for each write, and is counted then.
+        guard request.registry.rehearsal?.hasPerWritePlugins != true else { return }
         request.recordPhase(isMutating: false, isRejected: false, since: start)
     }
 }
@@ -109,10 +116,6 @@ enum Admission {
 extension AdmissionRequest {
     fileprivate func recordPhase(isMutating: Bool, isRejected: Bool, since start: ContinuousClock.Instant) {
         let duration: Duration = registry.rehearsal == nil ? start.duration(to: .now) : .zero
-        recordPhase(isMutating: isMutating, isRejected: isRejected, taking: duration)
-    }
-
-    func recordPhase(isMutating: Bool, isRejected: Bool, taking duration: Duration) {
         let phase = AdmissionMetrics.Phase(isMutating: isMutating, operation: operationName, isRejected: isRejected)
         measure { $0.phases.observe(duration, phase) }
     }
@@ -128,35 +131,28 @@ package final class AdmissionChain: Sendable {
     let mutatingPolicies = PolicySource<MutatingPolicy>()
     let validatingPolicies = PolicySource<ValidatingPolicy>()
     let defaultTolerations: EditPlan<Void>
-    private let plugins: [any AdmissionPlugin]
-    /// The plugins of each kind, so that a write runs only these.
-    private let pluginsByType: [MessageType: [any AdmissionPlugin]]
-    private let mutating: [any MutatingPlugin]
-    private let mutatingByType: [MessageType: [any MutatingPlugin]]
+    let plugins: [any AdmissionPlugin]
+    let enforcesQuotas: Bool
+    private let plans: Mutex<(generation: UInt64, byClass: [WriteClass: WritePlan])> = Mutex((0, [:]))
 
     init(_ settings: AdmissionSettings) {
         self.settings = settings
         // The escalation check is not a plugin in Kubernetes, and no flag disables it.
-        let plugins: [any AdmissionPlugin] = Admission.plugins.filter(settings.isEnabled) + [RoleEscalation()]
-        var table: [MessageType: [any AdmissionPlugin]] = [:]
-        for type in Schema.resourceTypes { table[type] = plugins.filter { $0.handles(type) } }
-        self.plugins = plugins
-        pluginsByType = table
-        let mutating: [any MutatingPlugin] = plugins.compactMap { $0 as? any MutatingPlugin }
-        self.mutating = mutating
-        mutatingByType = table.keys.reduce(into: [:]) { all, type in all[type] = mutating.filter { $0.handles(type) } }
+        plugins = Admission.plugins.filter(settings.isEnabled) + [RoleEscalation()]
+        enforcesQuotas = settings.isEnabled(ResourceQuotaPlugin())
         defaultTolerations = settings.defaultTolerations.edits()
     }
 
-    /// Whether a plugin is enabled.
-    func has(_ plugin: (some AdmissionPlugin).Type) -> Bool { plugins.contains { type(of: $0) == plugin } }
-
-    func plugins(for type: MessageType) -> [any AdmissionPlugin] {
-        pluginsByType[type] ?? plugins.filter { $0.handles(type) }
-    }
-
-    func mutatingPlugins(for type: MessageType) -> [any MutatingPlugin] {
-        mutatingByType[type] ?? mutating.filter { $0.handles(type) }
+    /// O(1), except for the first write of a class after a change of the configuration.
+    func plan(for write: WriteClass, _ registry: Registry) -> WritePlan {
+        let generation: UInt64 = registry.hub.generation
+        if let known = plans.withLock({ $0.generation == generation ? $0.byClass[write] : nil }) { return known }
+        let plan: WritePlan = Budget.suspended { WritePlan(write, self, registry.resources.current) }
+        plans.withLock { plans in
+            if plans.generation < generation { plans = (generation, [:]) }
+            if plans.generation == generation { plans.byClass[write] = plan }
+        }
+        return plan
     }
 
     /// Loads the existing configurations and observes changes.

@@ -7,10 +7,12 @@ import Wire
 protocol AdmissionPlugin: Sendable {
     /// The name in `--disable-admission-plugins`. The default is the type's name without `Plugin`.
     var name: String { get }
-    /// Whether the plugin applies to objects of a kind. Called once for each kind.
+    /// Whether the plugin applies to objects of a kind. Called once for each ``WritePlan``.
     func handles(_ type: MessageType) -> Bool
     /// Checks an object in the form in which it will be stored, or its deletion.
     func validate(_ request: AdmissionRequest) async throws(APIError)
+    /// Whether ``validate(_:)`` belongs in the plan for some writes of a kind that it handles. The default is true.
+    func validates(_ write: WriteClass) -> Bool
 }
 
 extension AdmissionPlugin {
@@ -20,6 +22,8 @@ extension AdmissionPlugin {
     }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {}
+
+    func validates(_ write: WriteClass) -> Bool { true }
 }
 
 /// A plugin that runs only if `--enable-admission-plugins` names it.
@@ -31,12 +35,33 @@ protocol MutatingPlugin: AdmissionPlugin {
     ///
     /// Called a second time if a webhook has changed the object since.
     func mutate(_ request: inout AdmissionRequest) async throws(APIError)
-    /// Does the same for a new object in the one pass, without waiting and without effects.
-    ///
-    /// - Returns: false to leave the create to the general path, which is the default. So does an error.
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool
+    /// Whether ``mutate(_:)`` belongs in the plan for some writes of a kind that it handles. The default is true.
+    func mutates(_ write: WriteClass) -> Bool
 }
 
 extension MutatingPlugin {
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool { false }
+    func mutates(_ write: WriteClass) -> Bool { true }
+}
+
+/// A plugin whose result a ``Recipe`` cannot reuse: it has effects, or distinguishes callers or the values of a
+/// ``RecipeKind``'s variables. It validates each write that follows a recipe.
+protocol PerWritePlugin: AdmissionPlugin {
+    /// Whether it may act on any write that is similar to this one. The default is true.
+    func mayAct(onWritesLike request: AdmissionRequest) -> Bool
+}
+
+extension PerWritePlugin {
+    func mayAct(onWritesLike request: AdmissionRequest) -> Bool { true }
+}
+
+/// A plugin that runs the cluster's policies or webhooks.
+protocol DynamicPlugin: PerWritePlugin {
+    /// The scopes of those that a plan has.
+    func scopes(in matched: WritePlan.Matched) -> [RequestScope]
+}
+
+extension DynamicPlugin {
+    func mayAct(onWritesLike request: AdmissionRequest) -> Bool {
+        scopes(in: request.plan.matched).contains { $0.mayInclude(namespaceOf: request.operation, request.registry) }
+    }
 }

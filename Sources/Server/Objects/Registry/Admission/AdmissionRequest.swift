@@ -4,10 +4,10 @@ import Wire
 
 /// A write with the data that admission plugins need.
 struct AdmissionRequest: Sendable {
-    enum Verb {
-        case create, update, delete
+    enum Verb: String {
+        case create = "CREATE", update = "UPDATE", delete = "DELETE"
         /// A connection to a pod, node or service, whose object is its parameters.
-        case connect
+        case connect = "CONNECT"
     }
 
     let verb: Verb
@@ -20,11 +20,21 @@ struct AdmissionRequest: Sendable {
     let registry: Registry
     var webhookReinvocation = Reinvocation()
     var policyReinvocation = Reinvocation()
+    let plan: WritePlan
+
+    init(verb: Verb, operation: Operation, object: Message, old: Message?, registry: Registry) {
+        self.verb = verb
+        self.operation = operation
+        self.object = object
+        self.old = old
+        self.registry = registry
+        plan = registry.admission.plan(for: WriteClass(verb, operation, objectType: object.type), registry)
+    }
 
     var subresource: String? { operation.subresource?.name }
     var namespace: String { operation.namespace ?? "" }
     /// Whether the request creates an object, not a subresource of an existing one.
-    var isCreation: Bool { verb == .create && operation.subresource == nil }
+    var isCreation: Bool { plan.write.isCreation }
 
     /// Calls `change` with the object, which must be a pod, without copying it.
     mutating func changePod<Failure>(_ change: (inout CoreV1.Pod) throws(Failure) -> Void) throws(Failure) {

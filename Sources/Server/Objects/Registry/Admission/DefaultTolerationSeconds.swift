@@ -6,13 +6,11 @@ import Wire
 struct DefaultTolerationSeconds: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
-    func mutate(_ request: inout AdmissionRequest) throws(APIError) {
-        guard request.subresource == nil else { return }
-        request.object.apply(request.registry.admission.defaultTolerations)
-    }
+    func mutates(_ write: WriteClass) -> Bool { write.subresource == nil }
 
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool {
-        draft.apply(request.registry.admission.defaultTolerations)
-        return true
+    func validates(_ write: WriteClass) -> Bool { false }
+
+    func mutate(_ request: inout AdmissionRequest) throws(APIError) {
+        request.object.apply(request.registry.admission.defaultTolerations)
     }
 }

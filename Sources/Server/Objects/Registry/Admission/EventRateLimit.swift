@@ -7,7 +7,7 @@ import Wire
 /// Rejects events above the rates of its configuration, with 429.
 ///
 /// - Source: plugin/pkg/admission/eventratelimit.
-struct EventRateLimit: OptionalPlugin, ConfigurablePlugin {
+struct EventRateLimit: OptionalPlugin, PerWritePlugin, ConfigurablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Event.messageType }
 
     func read(_ configuration: Value, into settings: inout AdmissionSettings) throws(ConfigurationError) {
@@ -19,7 +19,6 @@ struct EventRateLimit: OptionalPlugin, ConfigurablePlugin {
     func validate(_ request: AdmissionRequest) throws(APIError) {
         let settings: AdmissionSettings = request.registry.admission.settings
         guard request.verb != .delete, !request.operation.write.isDryRun else { return }
-        if let rehearsal = request.registry.rehearsal { return rehearsal.refuse() }
         let now: Timestamp = request.registry.environment.now()
         // Each limit counts the event, also if another one rejects it.
         let problems: [String] = settings.eventLimits.compactMap { $0.take(for: request, now: now) }

@@ -10,16 +10,19 @@ struct LimitRanger: MutatingPlugin {
         type === CoreV1.Pod.messageType || type === CoreV1.PersistentVolumeClaim.messageType
     }
 
+    func mutates(_ write: WriteClass) -> Bool { write.objectType === CoreV1.Pod.messageType && validates(write) }
+
+    func validates(_ write: WriteClass) -> Bool {
+        write.isCreation
+            || write.verb == .update
+                && write.subresource == (write.objectType === CoreV1.Pod.messageType ? "resize" : nil)
+    }
+
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {
-        guard request.object.type === CoreV1.Pod.messageType else { return }
         let ranges = ranges(for: request)
         guard !ranges.isEmpty, var pod = CoreV1.Pod(request.object) else { return }
         for range in ranges where Budget.spend(steps: 10) { Self.applyDefaults(of: range, to: &pod) }
         request.object = pod.tree
-    }
-
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool {
-        request.registry.limitRanges.current(in: request.namespace).isEmpty
     }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {
@@ -42,16 +45,8 @@ struct LimitRanger: MutatingPlugin {
         }
     }
 
-    /// Returns the limit ranges for a request, by name. Empty for updates that cannot change resources.
+    /// Returns the limit ranges for a request, by name.
     private func ranges(for request: AdmissionRequest) -> [CoreV1.LimitRange] {
-        let isPod = request.object.type === CoreV1.Pod.messageType
-        let isConcerned =
-            switch request.verb {
-            case .create: request.subresource == nil
-            case .update: request.subresource == (isPod ? "resize" : nil)
-            case .delete, .connect: false
-            }
-        guard isConcerned else { return [] }
         let ranges = request.registry.limitRanges.current(in: request.namespace)
         guard !ranges.isEmpty, request.old?.metadata.deletionTimestamp == nil else { return [] }
         return ranges.sorted { $0.metadata.name.precedes($1.metadata.name) }

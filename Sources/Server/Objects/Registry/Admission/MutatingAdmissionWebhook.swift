@@ -5,15 +5,19 @@ import Validation
 import Wire
 
 /// Calls mutating webhooks one after the other, in the order of the names of their configurations.
-struct MutatingAdmissionWebhook: MutatingPlugin {
+struct MutatingAdmissionWebhook: MutatingPlugin, DynamicPlugin {
     func handles(_ type: MessageType) -> Bool { !Self.isExempt(type) }
+
+    func scopes(in matched: WritePlan.Matched) -> [RequestScope] { matched.mutatingWebhooks.map(\.scope) }
+
+    func validates(_ write: WriteClass) -> Bool { write.verb == .delete }
 
     /// Webhooks are not called for webhook configurations. Otherwise a failing one could not be removed.
     static func isExempt(_ type: MessageType) -> Bool { type.group == "admissionregistration.k8s.io" }
 
     /// - Throws: The refusal of a webhook; 500 if a webhook fails and its failurePolicy is Fail.
     func mutate(_ request: inout AdmissionRequest) async throws(APIError) {
-        let webhooks = try request.webhooks(request.registry.admission.mutatingWebhooks.table)
+        let webhooks = request.isExempt ? [] : request.plan.matched.mutatingWebhooks
         guard !webhooks.isEmpty else { return }
         let deadline = ContinuousClock.now + AdmissionRequest.webhooksDurationMax
         let slot = request.operation.slot
@@ -35,15 +39,9 @@ struct MutatingAdmissionWebhook: MutatingPlugin {
         request.webhookReinvocation.end(request.object)
     }
 
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
-        let table: WebhookTable = request.registry.admission.mutatingWebhooks.table
-        return try table.isEmpty || request.withoutObject.webhooks(table).isEmpty
-    }
-
     /// Calls the webhooks for a deletion, which they can refuse but not change.
     func validate(_ request: AdmissionRequest) async throws(APIError) {
-        guard request.verb == .delete else { return }
-        let webhooks = try request.webhooks(request.registry.admission.mutatingWebhooks.table)
+        let webhooks = request.isExempt ? [] : request.plan.matched.mutatingWebhooks
         guard !webhooks.isEmpty else { return }
         let deadline = ContinuousClock.now + AdmissionRequest.webhooksDurationMax
         let slot = request.operation.slot

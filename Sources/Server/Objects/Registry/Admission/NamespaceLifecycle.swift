@@ -13,9 +13,13 @@ struct NamespaceLifecycle: MutatingPlugin {
         type === Registry.namespaceType || type.resource?.isNamespaced != false && !type.isReview
     }
 
+    func mutates(_ write: WriteClass) -> Bool { write.verb == .create }
+
+    func validates(_ write: WriteClass) -> Bool { write.verb == .delete && write.objectType === Registry.namespaceType }
+
     func mutate(_ request: inout AdmissionRequest) async throws(APIError) {
         // Also for subresources, such as an eviction.
-        guard request.verb == .create, request.operation.resource.isNamespaced else { return }
+        guard request.operation.resource.isNamespaced else { return }
         guard let namespace = try await namespace(request) else {
             throw .notFound(GroupResource(Registry.namespaceType), request.namespace)
         }
@@ -23,11 +27,6 @@ struct NamespaceLifecycle: MutatingPlugin {
         throw .namespaceTerminating(
             request.operation.qualified, name: request.operation.name ?? request.object.metadata.name,
             namespace: request.namespace)
-    }
-
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
-        let namespace: CoreV1.Namespace? = try request.registry.find(namespace: nil, name: request.namespace)
-        return namespace.map { $0.metadata.deletionTimestamp == nil } ?? false
     }
 
     private func namespace(
@@ -42,9 +41,7 @@ struct NamespaceLifecycle: MutatingPlugin {
     }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {
-        guard request.verb == .delete, request.object.type === Registry.namespaceType,
-            Self.immortal.contains(request.object.metadata.name)
-        else { return }
+        guard Self.immortal.contains(request.object.metadata.name) else { return }
         throw request.refusal("this namespace may not be deleted")
     }
 }

@@ -6,9 +6,13 @@ import Wire
 struct NodeDeclaredFeatureValidator: AdmissionPlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
+    func validates(_ write: WriteClass) -> Bool {
+        write.verb == .update && [nil, "resize"].contains(write.subresource)
+    }
+
     func validate(_ request: AdmissionRequest) throws(APIError) {
-        guard [nil, "resize"].contains(request.subresource), let pod = CoreV1.Pod(request.object),
-            let old = request.old.flatMap({ CoreV1.Pod($0) })
+        guard let pod = CoreV1.Pod(request.object),
+            let old = request.old.flatMap({ CoreV1.Pod($0) }), pod.spec != old.spec
         else { return }
         let needed = Self.features(for: pod.spec, replacing: old.spec)
         guard !needed.isEmpty, let (_, node) = try request.changedPodWithNode() else { return }

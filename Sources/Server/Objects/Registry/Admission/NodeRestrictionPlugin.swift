@@ -10,22 +10,13 @@ struct NodeRestrictionPlugin: MutatingPlugin {
     /// A node without a name may write nothing, whatever its kind.
     func handles(_ type: MessageType) -> Bool { true }
 
-    func mutate(_ request: inout AdmissionRequest) throws(APIError) {
-        if request.verb != .connect { try check(request) }
-    }
+    func mutates(_ write: WriteClass) -> Bool { write.verb != .connect }
 
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
-        guard NodeRestriction(of: request.operation.caller) != nil else { return true }
-        let object: Message = request.operation.conversion?.stored(draft.message) ?? draft.message
-        try check(request.registry.admissionRequest(object, replacing: nil, request.operation))
-        return true
-    }
+    func validates(_ write: WriteClass) -> Bool { write.verb == .delete }
+
+    func mutate(_ request: inout AdmissionRequest) throws(APIError) { try validate(request) }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {
-        if request.verb == .delete { try check(request) }
-    }
-
-    private func check(_ request: AdmissionRequest) throws(APIError) {
         guard let node = NodeRestriction(of: request.operation.caller) else { return }
         guard !node.node.isEmpty else {
             throw request.refusal("could not determine node from user \(request.operation.caller.name.quoted)")

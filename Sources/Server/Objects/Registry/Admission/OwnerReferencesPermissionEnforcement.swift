@@ -7,7 +7,7 @@ import Wire
 /// Requires `delete` on an object to change its owners, and `update` on an owner's finalizers to block its deletion.
 ///
 /// - Source: plugin/pkg/admission/gc.
-struct OwnerReferencesPermissionEnforcement: OptionalPlugin {
+struct OwnerReferencesPermissionEnforcement: OptionalPlugin, PerWritePlugin {
     /// What one authorization spends from the request's budget.
     private static let stepsPerDecision: Int = 1_000
 
@@ -20,8 +20,6 @@ struct OwnerReferencesPermissionEnforcement: OptionalPlugin {
         else { return }
         let new: [MetaV1.OwnerReference] = request.object.metadata.ownerReferences
         let old: [MetaV1.OwnerReference] = request.old?.metadata.ownerReferences ?? []
-        if new.isEmpty, old.isEmpty { return }
-        if let rehearsal = request.registry.rehearsal { return rehearsal.refuse() }
         guard new != old else { return }
         if request.verb == .update {
             let deletion = Attributes(

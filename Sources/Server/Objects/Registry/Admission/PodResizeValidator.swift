@@ -7,8 +7,10 @@ import Wire
 struct PodResizeValidator: AdmissionPlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
+    func validates(_ write: WriteClass) -> Bool { write.subresource == "resize" }
+
     func validate(_ request: AdmissionRequest) throws(APIError) {
-        guard request.subresource == "resize", let (pod, node) = try request.changedPodWithNode() else { return }
+        guard let (pod, node) = try request.changedPodWithNode() else { return }
         let system = node.metadata.labels["kubernetes.io/os"] ?? "linux"
         guard system == "linux" else {
             throw request.refusal(

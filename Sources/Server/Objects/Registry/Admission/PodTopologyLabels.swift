@@ -1,6 +1,5 @@
 import APIErrors
 import Kubernetes
-import StoreCore
 import Wire
 
 /// Gives pods the zone and the region of their node as labels: a binding, or a new pod that names its node.
@@ -11,8 +10,11 @@ struct PodTopologyLabels: MutatingPlugin {
         type === CoreV1.Pod.messageType || type === CoreV1.Binding.messageType
     }
 
+    func mutates(_ write: WriteClass) -> Bool { write.verb == .create }
+
+    func validates(_ write: WriteClass) -> Bool { false }
+
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {
-        guard request.verb == .create else { return }
         let node: String
         if let binding = CoreV1.Binding(request.object) {
             guard binding.target.kind == "Node" else { return }
@@ -22,22 +24,12 @@ struct PodTopologyLabels: MutatingPlugin {
         } else {
             return
         }
-        guard !node.isEmpty, let labels = try request.registry.labels(ofNode: node) else { return }
+        guard !node.isEmpty, let found: CoreV1.Node = try request.registry.find(namespace: nil, name: node) else {
+            return
+        }
         for name in Self.labels {
-            guard let value = labels[name] else { continue }
+            guard let value = found.metadata.label(name) else { continue }
             request.object.metadata.labels[name] = value
         }
-    }
-
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool { !draft.meets(Self.namesNode) }
-
-    private static let namesNode: ConditionPlan = ConditionPlan(.has("spec.nodeName"), of: CoreV1.Pod.messageType)
-}
-
-extension Registry {
-    /// Returns nil if there is no such node.
-    fileprivate func labels(ofNode name: String) throws(APIError) -> [String: String]? {
-        let node: CoreV1.Node? = try find(namespace: nil, name: name)
-        return node?.metadata.labels
     }
 }

@@ -10,11 +10,15 @@ struct PriorityPlugin: MutatingPlugin {
             || type === SchedulingV1alpha2.PodGroup.messageType
     }
 
+    func mutates(_ write: WriteClass) -> Bool { write.subresource == nil }
+
+    func validates(_ write: WriteClass) -> Bool { write.objectType === SchedulingV1.PriorityClass.messageType }
+
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {
         if request.isCreation, let group = SchedulingV1alpha2.PodGroup(request.object) {
             return request.object = try withPriority(group, request).tree
         }
-        guard request.subresource == nil, let pod = CoreV1.Pod(request.object) else { return }
+        guard let pod = CoreV1.Pod(request.object) else { return }
         if let old = request.old.flatMap({ CoreV1.Pod($0) }) {
             request.changePod { pod in
                 // Clients that update a pod from a manifest do not send its priority.
@@ -27,12 +31,6 @@ struct PriorityPlugin: MutatingPlugin {
                 try PodAdmission.applyPriority(of: priorityClass, to: &request.object)
             } catch { throw request.refusal(error.message) }
         }
-    }
-
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
-        let name: String = PodAdmission.priorityClassName(of: draft)
-        try PodAdmission.applyPriority(of: priorityClass(name, request.registry), to: &draft)
-        return true
     }
 
     /// Returns the group with the priority of its class, which counts for all of its pods.
@@ -77,7 +75,7 @@ struct PriorityPlugin: MutatingPlugin {
     }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {
-        guard request.subresource == nil, let priorityClass = SchedulingV1.PriorityClass(request.object) else { return }
+        guard let priorityClass = SchedulingV1.PriorityClass(request.object) else { return }
         let name = priorityClass.metadata.name
         if request.verb == .delete {
             guard PodAdmission.isSystemPriorityClass(name) else { return }

@@ -22,12 +22,8 @@ struct RequestSelector: Sendable {
 
     /// - Throws: 404 if the namespace is gone, 500 for an invalid selector.
     func selects(_ request: AdmissionRequest) throws(APIError) -> Bool {
-        let namespaces = try Self.get(namespaces)
-        if !namespaces.isEverything, request.operation.resource.isNamespaced || request.isOfNamespace,
-            !namespaces.matches(try request.namespaceLabels())
-        {
-            return false
-        }
+        if request.isOfNamespace, try !Self.get(namespaces).matches(request.object) { return false }
+        guard try selects(namespaceOf: request.operation, request.registry) else { return false }
         let objects = try Self.get(objects)
         if objects.isEverything { return true }
         // The options of a connection have no labels, not even none.
@@ -35,7 +31,33 @@ struct RequestSelector: Sendable {
         return objects.matches(request.object) || request.old.map { objects.matches($0) } == true
     }
 
+    fileprivate func selects(namespaceOf operation: Operation, _ registry: Registry) throws(APIError) -> Bool {
+        let namespaces = try Self.get(namespaces)
+        guard !namespaces.isEverything, operation.resource.isNamespaced else { return true }
+        let namespace: CoreV1.Namespace = try registry.existing(nil, operation.namespace ?? "")
+        return namespaces.matches(namespace.tree)
+    }
+
+    fileprivate var selectsAllObjects: Bool {
+        if case .success(let objects) = objects { objects.isEverything } else { true }
+    }
+
     private static func get(_ selector: Result<LabelSelector, SelectorError>) throws(APIError) -> LabelSelector {
         do throws(SelectorError) { return try selector.get() } catch { throw .internalError(error.description) }
     }
+}
+
+/// The selectors that a request must all match: a webhook's, or those of a policy and one of its bindings.
+///
+/// A selector that fails counts as matching, so that its plugin runs and reports the error.
+struct RequestScope: Sendable {
+    let selectors: [RequestSelector]
+
+    var includesAllObjects: Bool { selectors.allSatisfy(\.selectsAllObjects) }
+
+    func mayInclude(namespaceOf operation: Operation, _ registry: Registry) -> Bool {
+        selectors.allSatisfy { (try? $0.selects(namespaceOf: operation, registry)) ?? true }
+    }
+
+    func mayInclude(_ request: AdmissionRequest) -> Bool { selectors.allSatisfy { (try? $0.selects(request)) ?? true } }
 }

@@ -6,11 +6,17 @@ import Wire
 
 /// Refuses objects that lack what the namespace's quotas demand. The limits are checked when the object is stored, and
 /// here for a dry run.
-struct ResourceQuotaPlugin: AdmissionPlugin {
+struct ResourceQuotaPlugin: PerWritePlugin {
     func handles(_ type: MessageType) -> Bool { QuotaUsage.counts(type) && !type.isReview }
 
+    func mayAct(onWritesLike request: AdmissionRequest) -> Bool {
+        !request.registry.quotas(for: request.operation).isEmpty
+            || !request.registry.admission.settings.limitedResources.isEmpty
+    }
+
+    func validates(_ write: WriteClass) -> Bool { write.verb != .delete && write.subresource != "status" }
+
     func validate(_ request: AdmissionRequest) throws(APIError) {
-        guard request.verb != .delete else { return }
         let quotas = request.registry.quotas.current(in: request.namespace)
         let limited = request.registry.admission.settings.limitedResources
         guard !quotas.isEmpty || !limited.isEmpty,

@@ -6,9 +6,13 @@ import Wire
 struct RuntimeClassPlugin: MutatingPlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
+    func mutates(_ write: WriteClass) -> Bool { write.isCreation }
+
+    func validates(_ write: WriteClass) -> Bool { write.isCreation }
+
     /// - Throws: 403 if the class does not exist or conflicts with the pod.
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {
-        guard request.isCreation, var pod = CoreV1.Pod(request.object),
+        guard var pod = CoreV1.Pod(request.object),
             let runtime = try runtimeClass(of: pod, request)
         else { return }
         if let overhead = runtime.overhead {
@@ -21,14 +25,9 @@ struct RuntimeClassPlugin: MutatingPlugin {
         request.object = pod.tree
     }
 
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool { !draft.meets(Self.namesClass) }
-
-    private static let namesClass: ConditionPlan = ConditionPlan(
-        .has("spec.runtimeClassName"), of: CoreV1.Pod.messageType)
-
     /// - Throws: 403 for an overhead that is not the class's. A webhook can have changed both.
     func validate(_ request: AdmissionRequest) throws(APIError) {
-        guard request.isCreation, let pod = CoreV1.Pod(request.object) else { return }
+        guard let pod = CoreV1.Pod(request.object) else { return }
         guard let overhead = try runtimeClass(of: pod, request)?.overhead else {
             if pod.spec.overhead.isEmpty { return }
             throw request.refusal("pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead")

@@ -10,22 +10,17 @@ struct ServiceAccountPlugin: MutatingPlugin {
 
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
+    func mutates(_ write: WriteClass) -> Bool { write.isCreation }
+
+    func validates(_ write: WriteClass) -> Bool { write.isCreation || write.subresource == "ephemeralcontainers" }
+
     func mutate(_ request: inout AdmissionRequest) async throws(APIError) {
-        guard request.isCreation, let pod = CoreV1.Pod(request.object) else { return }
+        guard let pod = CoreV1.Pod(request.object) else { return }
         // A kubelet would delete a mirror pod that differs from its own.
         guard !pod.isMirror else { return try checkMirror(pod, request) }
         let account = try await existingAccount(of: pod, request)
         let random = request.registry.environment.random()
         PodAdmission.applyServiceAccount(account, to: &request.object, volumeSuffix: GeneratedName.suffix(random))
-    }
-
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) throws -> Bool {
-        let name: String = PodAdmission.serviceAccountName(of: draft)
-        guard !draft.meets(CoreV1.Pod.mirrorCondition),
-            let account: CoreV1.ServiceAccount = try request.registry.find(namespace: request.namespace, name: name)
-        else { return false }
-        PodAdmission.applyServiceAccount(account, to: &draft, volumeSuffix: GeneratedName.suffix(request.random()))
-        return true
     }
 
     func validate(_ request: AdmissionRequest) async throws(APIError) {

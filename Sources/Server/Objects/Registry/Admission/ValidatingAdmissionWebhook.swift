@@ -3,12 +3,14 @@ internal import Threads
 import Wire
 
 /// Calls validating webhooks, all at the same time.
-struct ValidatingAdmissionWebhook: AdmissionPlugin {
+struct ValidatingAdmissionWebhook: DynamicPlugin {
     func handles(_ type: MessageType) -> Bool { !MutatingAdmissionWebhook.isExempt(type) }
+
+    func scopes(in matched: WritePlan.Matched) -> [RequestScope] { matched.validatingWebhooks.map(\.scope) }
 
     /// - Throws: The first refusal received; 500 if a webhook fails and its failurePolicy is Fail.
     func validate(_ request: AdmissionRequest) async throws(APIError) {
-        let webhooks = try request.webhooks(request.registry.admission.validatingWebhooks.table)
+        let webhooks = request.isExempt ? [] : request.plan.matched.validatingWebhooks
         guard !webhooks.isEmpty else { return }
         let deadline = ContinuousClock.now + AdmissionRequest.webhooksDurationMax
         let slot = request.operation.slot

@@ -10,12 +10,6 @@ protocol KindHooks: Sendable {
     /// Returns the operation to execute in place of one whose body is not decoded yet; nil to keep it.
     func corrected(_ operation: Operation) -> Operation?
 
-    /// Returns the object to store in place of the result of defaults, admission and validation; nil if a proposal needs
-    /// these steps.
-    func shortcut(
-        for proposal: Message, replacing old: Message, _ operation: Operation, _ registry: Registry
-    ) async throws(APIError) -> Message?
-
     /// Returns errors to report before the errors of the kind's rules.
     func errors(
         in object: Message, replacing old: Message?, _ operation: Operation, _ registry: Registry
@@ -56,7 +50,6 @@ struct Reservation: Sendable {
 extension MessageType {
     private static let hooksByKind: [MessageType: any KindHooks] = [
         ApiextensionsV1.CustomResourceDefinition.messageType: DefinitionHooks(),
-        CoordinationV1.Lease.messageType: LeaseHooks(),
         CoreV1.Namespace.messageType: NamespaceHooks(),
         CoreV1.Pod.messageType: PodHooks(),
         CoreV1.Secret.messageType: SecretHooks(),
@@ -72,10 +65,6 @@ extension MessageType {
 
 extension KindHooks {
     func corrected(_ operation: Operation) -> Operation? { nil }
-
-    func shortcut(
-        for proposal: Message, replacing old: Message, _ operation: Operation, _ registry: Registry
-    ) async throws(APIError) -> Message? { nil }
 
     func errors(
         in object: Message, replacing old: Message?, _ operation: Operation, _ registry: Registry

@@ -1,8 +1,8 @@
 import Kubernetes
 import Wire
 
-/// The changes that end prepared requests and recipes: those of objects that decide how other objects are served and
-/// admitted. ``WatchHub/generation`` counts them.
+/// The changes that end prepared requests, plans and recipes: those of objects that decide how other objects are served
+/// and admitted. ``WatchHub/generation`` counts them.
 enum ConfigurationGeneration {
     private enum Changes {
         case all

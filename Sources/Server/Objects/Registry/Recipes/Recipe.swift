@@ -13,8 +13,7 @@ final class Recipe: Sendable {
     /// The response, whose last variable is the revision; nil if it is not wanted in JSON.
     let json: Template?
     let status: Int
-    let randomCount: Int
-    let measurements: [Rehearsal.Measurement]
+    let steps: Rehearsal.Steps
 
     var byteCount: Int { key.count + (stored?.byteCount ?? 0) + (json?.byteCount ?? 0) }
 
@@ -22,7 +21,10 @@ final class Recipe: Sendable {
     private static let randomsMax: Int = 2
 
     /// Returns nil if the write has no recipe.
-    init?(for write: ScannedWrite, _ operation: Operation, _ registry: Registry) async {
+    init?(for write: ScannedWrite, _ original: Operation, _ registry: Registry) async {
+        var operation: Operation = original
+        // An ID only replaces the server's random choices.
+        operation.write.requestID = ""
         let seed: UInt64 = .random(in: 0 ... .max)
         var values: Variables = write.variables
         var markers: Variables = write.variables.markers(seed: seed)
@@ -38,16 +40,17 @@ final class Recipe: Sendable {
             let real = await Rehearsal.run(
                 operation, over: write.current, at: write.now(values), choices, in: registry),
             real.object.isCanonical, let (probe, current) = try? write.replacing(markers, in: operation),
-            let result = await Rehearsal.run(probe, over: current, at: write.now(markers), marked, in: registry)
+            let result = await Rehearsal.run(probe, over: current, at: write.now(markers), marked, in: registry),
+            result.steps.annotations == real.steps.annotations,
+            current == nil || Self.keepsVariablesApart(result.object, markers, values, write.kind)
         else { return nil }
-        choices.randoms.removeLast(choices.randoms.count - real.randomCount)
-        marked.randoms.removeLast(marked.randoms.count - real.randomCount)
+        choices.randoms.removeLast(choices.randoms.count - real.steps.randomCount)
+        marked.randoms.removeLast(marked.randoms.count - real.steps.randomCount)
         choices.add(to: &values)
         marked.add(to: &markers)
         key = write.key
         status = real.status
-        randomCount = real.randomCount
-        measurements = real.measurements
+        steps = real.steps
         if real.object.bytes == write.current?.bytes {
             guard result.object.bytes == current?.bytes else { return nil }
             stored = nil
@@ -57,6 +60,20 @@ final class Recipe: Sendable {
         stored = Template(result.object.bytes, of: result.object.type, markers: markers)
         guard stored?.filled(with: values) == real.object.bytes else { return nil }
         json = operation.write.wantsJSON ? Self.json(result.object, markers, giving: real.object, values, seed) : nil
+    }
+
+    /// Whether the variable fields of a result have only markers, and its other fields have none.
+    ///
+    /// An update compares each field with its stored value, and a key says only which *variables* are equal. If a default
+    /// copies a constant into a variable field, or the reverse, the key does not say whether the field changes.
+    private static func keepsVariablesApart(
+        _ result: EncodedObject, _ markers: Variables, _ values: Variables, _ kind: RecipeKind
+    ) -> Bool {
+        var skeleton: Skeleton = Skeleton()
+        guard (try? skeleton.add(protobuf: result.bytes, kind.paths)) != nil else { return false }
+        let constants: [UInt8] = skeleton.key()
+        return skeleton.variables.isSubset(of: markers)
+            && Template(constants, of: nil, markers: markers)?.filled(with: values) == constants
     }
 
     private static func json(

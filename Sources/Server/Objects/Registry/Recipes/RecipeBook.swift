@@ -26,7 +26,26 @@ final class RecipeBook: Sendable {
         var sightings: [(fingerprint: UInt64, count: Int)] = Array(repeating: (0, 0), count: 2048)
         /// Each write earns one, and each attempt to learn costs ``learningCost``.
         var credit: Int = RecipeBook.creditMax
-        var followed: Int = 0
+        var traffic: [ObjectIdentifier: Traffic] = [:]
+    }
+
+    /// Where the latest writes of one ``RecipeKind`` went.
+    private struct Traffic {
+        private static let namespacesMax: Int = 8
+
+        private var namespaces: [String] = []
+        /// One bit for each of the last 32 writes: whether its namespace was new.
+        private var changes: UInt32 = 0
+
+        /// Returns whether the writes stay within few namespaces.
+        mutating func add(_ namespace: String) -> Bool {
+            changes <<= 1
+            if !namespaces.contains(namespace) {
+                changes |= 1
+                namespaces = [namespace] + namespaces.prefix(Self.namespacesMax - 1)
+            }
+            return changes.nonzeroBitCount <= Self.namespacesMax
+        }
     }
 
     private static let bytesMax: Int = 4 * 1024 * 1024
@@ -35,13 +54,18 @@ final class RecipeBook: Sendable {
     private static let creditMax: Int = 64 * learningCost
 
     private let state: Mutex<State> = Mutex(State())
+    private let followed: Atomic<Int> = Atomic(0)
+
+    /// Each namespace has its own recipes, so writes that are scattered over many do not repay scanning and learning.
+    func isWorthScanning(_ kind: RecipeKind, in namespace: String) -> Bool {
+        state.withLock { $0.traffic[ObjectIdentifier(kind), default: Traffic()].add(namespace) }
+    }
 
     func advice(for write: ScannedWrite, _ use: RecipeUse) -> Advice {
         let fingerprint: UInt64 = write.key.fingerprint
         return state.withLock { state in
             state.credit = min(state.credit + 1, Self.creditMax)
             if let recipe = state.recipes[fingerprint], recipe.key.hasSameBytes(as: write.key) {
-                state.followed += 1
                 return .follow(recipe)
             }
             let index: Int = Int(fingerprint % UInt64(state.sightings.count))
@@ -74,6 +98,8 @@ final class RecipeBook: Sendable {
         }
     }
 
-    /// The number of writes that have found a recipe.
-    var followedCount: Int { state.withLock { $0.followed } }
+    func countFollowed() { followed.wrappingAdd(1, ordering: .relaxed) }
+
+    /// The number of writes that have followed the recipe of an earlier one.
+    var followedCount: Int { followed.load(ordering: .relaxed) }
 }

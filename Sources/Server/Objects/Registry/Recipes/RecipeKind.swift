@@ -11,48 +11,44 @@ final class RecipeKind: Sendable {
     /// The kind of the objects' names.
     let names: VariableKind
     let paths: VariablePaths
-    /// Whether there are recipes for updates and patches, in addition to creates.
-    let isChanged: Bool
 
-    private init(_ view: any MessageView.Type, names: VariableKind = .name, isChanged: Bool = true, _ fields: Fields) {
+    private init(_ view: any MessageView.Type, names: VariableKind = .name, _ fields: Fields) {
         self.names = names
-        self.isChanged = isChanged
         paths = VariablePaths(of: view.messageType, Self.metadata(names) + fields)
     }
 
-    /// Returns nil if writes of a type always take the general path.
-    static func of(_ type: MessageType, subresource: String?) -> RecipeKind? {
-        guard let subresource else { return kinds[type] }
-        return type === CoreV1.Pod.messageType && (subresource == "status" || subresource == "binding")
-            ? podStatus : nil
+    /// Returns nil for a write without recipes, which would save less than a third of it.
+    static func of(_ operation: Operation) -> RecipeKind? {
+        if let subresource = operation.subresource?.name {
+            let isOfPod: Bool = operation.type === CoreV1.Pod.messageType && operation.write.patch != .json
+            return isOfPod && (subresource == "status" || subresource == "binding") ? podStatus : nil
+        }
+        let type: MessageType = operation.servedType
+        if operation.verb == .create { return podsAndEvents[type] ?? workloads[type] }
+        return operation.write.patch == .apply ? workloads[type] : nil
     }
 
     /// The body of a write to a pod's subresource `binding`.
     static let binding: RecipeKind = RecipeKind(CoreV1.Binding.self, values(.subdomain, "target.name"))
 
-    private static let kinds: [MessageType: RecipeKind] = {
-        var kinds: [MessageType: RecipeKind] = [
-            CoreV1.Pod.messageType: RecipeKind(CoreV1.Pod.self, isChanged: false, containers(in: "spec")),
-            CoreV1.ConfigMap.messageType: RecipeKind(
-                CoreV1.ConfigMap.self, names: .subdomain, [("data", .values(.text))]),
-            CoordinationV1.Lease.messageType: RecipeKind(
-                CoordinationV1.Lease.self, names: .subdomain,
-                values(.text, "spec.holderIdentity") + values(.microTime, "spec.acquireTime", "spec.renewTime")),
-            CoreV1.Event.messageType: RecipeKind(
-                CoreV1.Event.self, names: .subdomain,
-                event(about: "involvedObject") + values(.note, "message") + values(.text, "source.host")
-                    + values(.time, "firstTimestamp", "lastTimestamp")),
-            EventsV1.Event.messageType: RecipeKind(
-                EventsV1.Event.self, names: .subdomain,
-                event(about: "regarding") + values(.note, "note") + values(.text, "deprecatedSource.host")
-                    + values(.time, "deprecatedFirstTimestamp", "deprecatedLastTimestamp")),
-        ]
-        let workloads: [any MessageView.Type] = [
+    private static let podsAndEvents: [MessageType: RecipeKind] = [
+        CoreV1.Pod.messageType: RecipeKind(CoreV1.Pod.self, containers(in: "spec")),
+        CoreV1.Event.messageType: RecipeKind(
+            CoreV1.Event.self, names: .subdomain,
+            event(about: "involvedObject") + values(.note, "message") + values(.text, "source.host")
+                + values(.time, "firstTimestamp", "lastTimestamp")),
+        EventsV1.Event.messageType: RecipeKind(
+            EventsV1.Event.self, names: .subdomain,
+            event(about: "regarding") + values(.note, "note") + values(.text, "deprecatedSource.host")
+                + values(.time, "deprecatedFirstTimestamp", "deprecatedLastTimestamp")),
+    ]
+
+    private static let workloads: [MessageType: RecipeKind] = {
+        let views: [any MessageView.Type] = [
             AppsV1.Deployment.self, AppsV1.ReplicaSet.self, AppsV1.StatefulSet.self, AppsV1.DaemonSet.self,
             BatchV1.Job.self,
         ]
-        for view in workloads { kinds[view.messageType] = RecipeKind(view, containers(in: "spec.template.spec")) }
-        return kinds
+        return views.reduce(into: [:]) { $0[$1.messageType] = RecipeKind($1, containers(in: "spec.template.spec")) }
     }()
 
     /// A binding or a write of the status does not check the spec, so more of it can vary.

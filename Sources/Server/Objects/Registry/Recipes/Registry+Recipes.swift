@@ -7,63 +7,110 @@ extension Registry {
     /// Executes a create, update or patch by the recipe of a similar one.
     ///
     /// - Returns: nil if it has to take the general path. Nothing is written then.
-    /// - Throws: Errors of the store.
+    /// - Throws: Errors of validating admission, quotas and the store.
     func followRecipe(_ operation: Operation) async throws(APIError) -> Outcome? {
         guard environment.recipeUse != .never, rehearsal == nil, case .store = storage,
-            let write = ScannedWrite(operation, self), let recipe = await recipe(for: write, operation)
+            let write = ScannedWrite(operation, self)
         else { return nil }
-        var variables: Variables = write.variables
-        var choices: ServerChoices = ServerChoices()
-        if write.current == nil {
-            choices.uid = environment.makeUID()
-            for _ in 0..<recipe.randomCount { choices.randoms.append(environment.random()) }
-            choices.add(to: &variables)
+        switch recipes.advice(for: write, environment.recipeUse) {
+        case .takeGeneralPath: return nil
+        case .follow(let recipe):
+            let outcome: Outcome? = try await follow(recipe, write, operation)
+            if case .some = outcome { recipes.countFollowed() }
+            return outcome
+        case .learn:
+            guard let recipe = await Recipe(for: write, operation, self) else { return nil }
+            recipes.add(recipe, generation: write.generation)
+            return try await follow(recipe, write, operation)
         }
-        let revision: Revision = write.current?.revision ?? .none
-        guard let bytes = recipe.stored?.filled(with: variables) ?? write.current?.bytes,
-            let name = operation.name ?? bytes.withRawSpan({ try? ObjectCodec.text(at: [1, 1], of: $0) })
-        else { return nil }
-        var object: EncodedObject = EncodedObject(type: operation.type, bytes: bytes, revision: revision)
+    }
+
+    private func follow(_ recipe: Recipe, _ write: ScannedWrite, _ operation: Operation) async throws(APIError)
+        -> Outcome?
+    {
+        let choices: ServerChoices = write.current == nil ? choose(recipe, write, operation) : ServerChoices()
+        var variables: Variables = write.variables
+        choices.add(to: &variables)
+        guard let bytes = recipe.stored?.filled(with: variables) ?? write.current?.bytes else { return nil }
+        let name: String = operation.name ?? bytes.metadataText(Self.nameField)
+        let hasID: Bool = write.current == nil && !operation.write.requestID.isEmpty
+        if hasID, try find(operation, name: name) != nil { return nil }
+        var object: EncodedObject = EncodedObject(
+            type: operation.type, bytes: bytes, revision: write.current?.revision ?? .none)
         object.isCanonical = true
         #if DEBUG
             await Budget.suspended { await compare(object, withGeneralPath: write, operation, choices) }
         #endif
-        do throws(StoreError) {
-            let key: [UInt8] = key(operation, name: name)
-            if recipe.stored == nil {
-                guard try !storage.isOutdated(key) else { return nil }
-            } else if operation.write.isDryRun {
-                if write.current == nil, try storage.get(key) != nil { return nil }
-            } else {
-                guard case .written(let written) = try await put(object, at: key, for: operation) else { return nil }
-                object.revision = written
-                if let json = recipe.json {
-                    variables.append("\(written.number)", .version)
-                    object.json = json.filled(with: variables)
-                }
-            }
-        } catch {
+        let key: [UInt8] = key(operation, name: name)
+        // The general path rewrites an outdated object, and reports errors of the store.
+        guard recipe.stored != nil || (try? storage.isOutdated(key)) == false,
+            let companions = try await admit(object, over: write.current, recipe.steps, operation)
+        else { return nil }
+        if recipe.stored == nil { return .object(object, status: recipe.status) }
+        let result: ObjectStorage.WriteResult
+        do throws(StoreError) { result = try await put(object, at: key, with: companions, for: operation) } catch {
             guard case .conflict = error else { throw APIError(store: error) }
-            return nil
+            guard write.current == nil, !recipe.steps.generatesName, !hasID else { return nil }
+            throw try alreadyExists(operation, name)
         }
-        for measurement in recipe.measurements { measurement(admission.metrics) }
+        switch result {
+        case .isTaken: return nil
+        case .exceedsQuota(let why): throw .forbidden(operation.qualified, name, because: why)
+        case .written(let revision): object.revision = revision
+        }
+        if let json = recipe.json {
+            variables.append("\(object.revision.number)", .version)
+            object.json = json.filled(with: variables)
+        }
         return .object(object, status: recipe.status)
     }
 
-    private func recipe(for write: ScannedWrite, _ operation: Operation) async -> Recipe? {
-        switch recipes.advice(for: write, environment.recipeUse) {
-        case .follow(let recipe): return recipe
-        case .takeGeneralPath: return nil
-        case .learn:
-            guard let recipe = await Recipe(for: write, operation, self) else { return nil }
-            recipes.add(recipe, generation: write.generation)
-            return recipe
+    /// The numbers of `name` and `generateName` in the metadata.
+    private static let nameField: Int = 1
+    private static let prefixField: Int = 2
+
+    /// Returns random choices for a new object, or those that follow from the request's ID.
+    private func choose(_ recipe: Recipe, _ write: ScannedWrite, _ operation: Operation) -> ServerChoices {
+        var choices: ServerChoices = ServerChoices(uid: environment.makeUID())
+        for _ in 0..<recipe.steps.randomCount { choices.randoms.append(environment.random()) }
+        guard !operation.write.requestID.isEmpty, let template = recipe.stored else { return choices }
+        var variables: Variables = write.variables
+        choices.add(to: &variables)
+        let sample: [UInt8] = template.filled(with: variables)
+        let identity: RepeatedCreate = RepeatedCreate(
+            name: recipe.steps.generatesName ? "" : sample.metadataText(Self.nameField),
+            prefix: sample.metadataText(Self.prefixField), operation)
+        choices.uid = identity.uid
+        if recipe.steps.generatesName { choices.randoms = choices.randoms.dropLast() + [identity.seed] }
+        return choices
+    }
+
+    /// Takes the steps that no recipe can replace, and returns what to store with the object.
+    ///
+    /// - Returns: nil, before any step, if a mutating webhook or policy selects the object.
+    private func admit(
+        _ object: EncodedObject, over current: EncodedObject?, _ steps: Rehearsal.Steps, _ operation: Operation
+    ) async throws(APIError) -> ObjectStorage.Companions? {
+        func record() throws(APIError) {
+            for measurement in steps.measurements { measurement(admission.metrics) }
+            guard let audit = operation.audit else { return }
+            if steps.recordsBody { _ = try decode(operation) }
+            for (key, value) in steps.annotations { audit.annotate(key, value) }
         }
+        if steps.excluded.isEmpty, steps.plugins.isEmpty, quotas(for: operation).isEmpty {
+            try record()
+            return ObjectStorage.Companions()
+        }
+        let request: AdmissionRequest = try admissionRequest(object.tree(), replacing: current?.tree(), operation)
+        if steps.excluded.contains(where: { $0.mayInclude(request) }) { return nil }
+        try record()
+        if !steps.plugins.isEmpty { try await Admission.validate(request, by: steps.plugins) }
+        return companions(of: request.object, replacing: request.old, nil, operation)
     }
 
     #if DEBUG
         /// Whether admission reads the same objects as at a generation.
-        func isUnchanged(since generation: UInt64) async -> Bool {
+        private func isUnchanged(since generation: UInt64) async -> Bool {
             // The general path may have read a change that the generation does not count yet.
             let read: Revision = storage.revision
             while hub.progress.offered < read, hub.problem == nil { await Task.yield() }
@@ -84,4 +131,11 @@ extension Registry {
             preconditionFailure("a recipe gives \(json(object)), and the general path \(json(expected?.object))")
         }
     #endif
+}
+
+extension [UInt8] {
+    /// A text in the metadata of a filled template, whose bytes are valid; empty if it is absent.
+    fileprivate func metadataText(_ number: Int) -> String {
+        withRawSpan { try? ObjectCodec.text(at: [1, number], of: $0) } ?? ""
+    }
 }

@@ -20,26 +20,39 @@ struct ServerChoices: Sendable {
 final class Rehearsal: Sendable {
     typealias Measurement = @Sendable (AdmissionMetrics) -> Void
 
+    /// What each write that follows the recipe does in addition to filling it in.
+    struct Steps: Sendable {
+        /// How many random numbers it takes.
+        var randomCount: Int = 0
+        /// Whether the last of them is for its name.
+        var generatesName: Bool = false
+        /// Whether the audit log gets the decoded body.
+        var recordsBody: Bool = false
+        var annotations: [String: String] = [:]
+        var measurements: [Measurement] = []
+        /// The scopes of mutating webhooks and policies, which its labels must be outside of.
+        var excluded: [RequestScope] = []
+        var plugins: [any AdmissionPlugin] = []
+    }
+
     struct Result: Sendable {
         let object: EncodedObject
         let status: Int
-        /// How many of the random numbers were used.
-        let randomCount: Int
-        /// What admission would have counted.
-        let measurements: [Measurement]
+        let steps: Steps
     }
 
     private struct State {
         var isRepeatable: Bool = true
-        var randomCount: Int = 0
-        var measurements: [Measurement] = []
+        var steps: Steps = Steps()
+        /// The labels in mutating admission.
+        var labels: Value?
     }
 
     /// Stands for the stored object.
     let current: EncodedObject?
     private let state: Mutex<State> = Mutex(State())
 
-    init(current: EncodedObject?) { self.current = current }
+    private init(current: EncodedObject?) { self.current = current }
 
     /// Records that a similar write can have another result.
     func refuse() { state.withLock { $0.isRepeatable = false } }
@@ -47,7 +60,7 @@ final class Rehearsal: Sendable {
     /// Records that the result depends on a stored object.
     func read(_ type: MessageType) { if !ConfigurationGeneration.covers(type) { refuse() } }
 
-    func add(_ measurement: @escaping Measurement) { state.withLock { $0.measurements.append(measurement) } }
+    func add(_ measurement: @escaping Measurement) { state.withLock { $0.steps.measurements.append(measurement) } }
 
     /// Returns nil if the write fails, has warnings, or cannot be repeated.
     static func run(
@@ -57,17 +70,18 @@ final class Rehearsal: Sendable {
         let rehearsal: Rehearsal = Rehearsal(current: current)
         var operation: Operation = original
         operation.slot = nil
+        operation.audit = rehearsal
         operation.warnings = Warnings()
         let outcome: Outcome? = try? await rehearsal.registry(like: registry, at: now, choices).executeHere(
             .objects, operation)
         let state: State = rehearsal.state.withLock { $0 }
         guard case .object(let object, let status)? = outcome, state.isRepeatable, operation.warnings.all.isEmpty
         else { return nil }
-        return Result(object: object, status: status, randomCount: state.randomCount, measurements: state.measurements)
+        return Result(object: object, status: status, steps: state.steps)
     }
 
     /// Returns a registry that rehearses with this time and these choices.
-    func registry(like registry: Registry, at now: Timestamp, _ choices: ServerChoices) -> Registry {
+    private func registry(like registry: Registry, at now: Timestamp, _ choices: ServerChoices) -> Registry {
         let environment: Registry.Environment = Registry.Environment(
             now: { now }, makeUID: { choices.uid }, random: { self.next(of: choices.randoms) },
             isTimeZone: registry.environment.isTimeZone, sleep: { _ in throw CancellationError() })
@@ -76,22 +90,60 @@ final class Rehearsal: Sendable {
 
     private func next(of randoms: [UInt64]) -> UInt64 {
         state.withLock { state in
-            guard state.randomCount < randoms.count else {
+            guard state.steps.randomCount < randoms.count else {
                 state.isRepeatable = false
                 return 0
             }
-            state.randomCount += 1
-            return randoms[state.randomCount - 1]
+            state.steps.randomCount += 1
+            return randoms[state.steps.randomCount - 1]
         }
     }
 
+    /// Returns the plugins to run now. Policies and webhooks must not select the object.
+    func mutatingPlugins(for request: AdmissionRequest) -> [any MutatingPlugin] {
+        let scopes: [RequestScope] = request.plan.mutating
+            .flatMap { ($0 as? any DynamicPlugin)?.scopes(in: request.plan.matched) ?? [] }
+            .filter { $0.mayInclude(namespaceOf: request.operation, request.registry) }
+        if scopes.contains(where: \.includesAllObjects) { refuse() }
+        state.withLock { state in
+            state.steps.excluded = scopes
+            state.labels = request.object.metadata.tree["labels"]
+        }
+        return request.plan.mutating.filter { !($0 is any DynamicPlugin) }
+    }
+
+    /// Returns the plugins to run now, and keeps the others for each write.
+    func validatingPlugins(for request: AdmissionRequest) -> [any AdmissionPlugin] {
+        let later = request.plan.validating.filter {
+            ($0 as? any PerWritePlugin)?.mayAct(onWritesLike: request) == true
+        }
+        state.withLock { $0.steps.plugins = later }
+        return request.plan.validating.filter { !($0 is any PerWritePlugin) }
+    }
+
+    var hasPerWritePlugins: Bool { state.withLock { !$0.steps.plugins.isEmpty } }
+
     /// Checks the objects of a write that is about to be stored.
-    func check(_ new: Message, replacing old: Message?, _ operation: Operation, _ registry: Registry) {
-        let hasQuota: Bool = !registry.quotas.current(in: operation.namespace ?? "").isEmpty
-        if hasQuota && QuotaUsage.counts(new.type) || RecipeKind.isIrregular(new)
-            || old.map(RecipeKind.isIrregular) == true
-        {
-            refuse()
+    func check(_ new: Message, replacing old: Message?) {
+        // A write's result stands in for what the selectors would have seen.
+        let hasOtherLabels: Bool = state.withLock {
+            !$0.steps.excluded.isEmpty && $0.labels != new.metadata.tree["labels"]
+        }
+        if hasOtherLabels || RecipeKind.isIrregular(new) || old.map(RecipeKind.isIrregular) == true { refuse() }
+    }
+}
+
+extension Rehearsal: OperationAudit {
+    var hasRequestObject: Bool { false }
+
+    func annotate(_ key: String, _ value: String) {
+        state.withLock { $0.steps.annotations[key] = $0.steps.annotations[key] ?? value }
+    }
+
+    func record(request object: Message) {
+        state.withLock { state in
+            state.steps.recordsBody = true
+            state.steps.generatesName = current == nil && object.needsName
         }
     }
 }

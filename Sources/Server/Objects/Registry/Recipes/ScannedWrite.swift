@@ -11,6 +11,7 @@ struct ScannedWrite: Sendable {
     /// Everything that the result depends on, except for the values of the variables.
     let key: [UInt8]
     let variables: Variables
+    let kind: RecipeKind
     /// The object to replace; nil for a create.
     let current: EncodedObject?
     let generation: UInt64
@@ -27,10 +28,10 @@ struct ScannedWrite: Sendable {
     init?(_ operation: Operation, _ registry: Registry) {
         let subresource = operation.subresource?.name
         let isCreate = operation.verb == .create
-        guard operation.audit == nil, operation.write.requestID.isEmpty, operation.write.patch != .json,
-            let kind = RecipeKind.of(operation.type, subresource: subresource), isCreate || kind.isChanged,
-            let served = operation.conversion == nil ? kind : RecipeKind.of(operation.servedType, subresource: nil)
+        guard let kind = RecipeKind.of(operation), !operation.write.isDryRun, !operation.write.isUndelete,
+            registry.recipes.isWorthScanning(kind, in: operation.namespace ?? "")
         else { return nil }
+        self.kind = kind
         generation = registry.hub.generation
         var skeleton: Skeleton = Skeleton()
         do {
@@ -45,7 +46,7 @@ struct ScannedWrite: Sendable {
                 node: try NodeRestriction(of: operation.caller).flatMap { try skeleton.add($0.node, as: .subdomain) }
             )
             stored = try current.map { try skeleton.add(protobuf: $0.bytes, kind.paths) }
-            let paths: VariablePaths = subresource == "binding" ? RecipeKind.binding.paths : served.paths
+            let paths: VariablePaths = subresource == "binding" ? RecipeKind.binding.paths : kind.paths
             guard let body = try Self.add(operation.body, paths, to: &skeleton) else { return nil }
             self.body = body
         } catch { return nil }
@@ -60,7 +61,7 @@ struct ScannedWrite: Sendable {
         skeleton.add(UInt64(UInt(bitPattern: ObjectIdentifier(operation.servedType))))
         skeleton.add(
             bit(operation.verb == .create, 0) | bit(operation.verb == .patch, 1)
-                | bit(operation.write.isDryRun, 3) | bit(operation.write.isForced, 4)
+                | bit(operation.write.hasOwners, 3) | bit(operation.write.isForced, 4)
                 | bit(operation.write.readsWarnings, 5) | bit(operation.write.wantsJSON, 6)
                 | bit(operation.write.fieldValidation == .ignore, 7)
                 | bit(operation.write.fieldValidation == .strict, 8)

@@ -24,7 +24,7 @@ public struct DefaultTolerations: Hashable, Sendable {
             let includesIt: FieldCondition =
                 (.lacks("key") || .equals("key", standard.key))
                 && (.lacks("effect") || .equals("effect", standard.effect))
-            return .when(!.some("tolerations", includesIt), [.append("tolerations", .checked(standard.tree))])
+            return .when(!.some("tolerations", includesIt), [.append("tolerations", .message(standard.tree))])
         }
         return EditPlan([.within("spec", edits)], of: CoreV1.Pod.messageType)
     }

@@ -16,7 +16,7 @@ public enum PodAdmission {
     // MARK: Service accounts
 
     /// Returns the service account of a pod, `default` if it has none.
-    public static func serviceAccountName(of pod: some RuleSubject) -> String {
+    public static func serviceAccountName(of pod: Message) -> String {
         let name: String = pod.text(at: accountName)
         return name.isEmpty ? "default" : name
     }
@@ -41,7 +41,7 @@ public enum PodAdmission {
     ///
     /// - Parameter volumeSuffix: Five random characters.
     public static func applyServiceAccount(
-        _ account: CoreV1.ServiceAccount, to pod: inout some RuleSubject, volumeSuffix: String
+        _ account: CoreV1.ServiceAccount, to pod: inout Message, volumeSuffix: String
     ) {
         pod.apply(accountEdits, account)
         guard pod.values(at: automount).first.flatMap(Bool.init) ?? account.automountServiceAccountToken ?? true else {
@@ -68,7 +68,7 @@ public enum PodAdmission {
     private static let tokenVolume: EditPlan<String> = ofSpec(
         .when(
             .some("initContainers", lacksToken) || .some("containers", lacksToken),
-            [.appendNew("volumes", [.set("name", .input(\.value)), .set("volumeSource", .checked(tokenSource.tree))])]))
+            [.appendNew("volumes", [.set("name", .input(\.value)), .set("volumeSource", .message(tokenSource.tree))])]))
 
     private static let tokenMounts: EditPlan<String> = {
         let mount: [FieldEdit<String>] = [
@@ -122,7 +122,7 @@ public enum PodAdmission {
     /// - Parameter priorityClass: The class that the pod names, else the cluster's default class, else nil.
     /// - Throws: ``Refusal`` if the class does not exist or the pod has a different priority.
     public static func applyPriority(
-        of priorityClass: SchedulingV1.PriorityClass?, to pod: inout some RuleSubject
+        of priorityClass: SchedulingV1.PriorityClass?, to pod: inout Message
     ) throws(Refusal) {
         let name: String = priorityClassName(of: pod)
         if !name.isEmpty, priorityClass == nil {
@@ -146,7 +146,7 @@ public enum PodAdmission {
         pod.apply(priorityEdits, (priorityClass?.metadata.name ?? "", priority, policy))
     }
 
-    public static func priorityClassName(of pod: some RuleSubject) -> String { pod.text(at: className) }
+    public static func priorityClassName(of pod: Message) -> String { pod.text(at: className) }
 
     private static let className: FieldPaths = paths("spec.priorityClassName")
     private static let priorityFields: FieldPaths = paths("spec.priority", "spec.preemptionPolicy")

@@ -27,10 +27,9 @@ enum ContainerChecks {
     // MARK: Ports
 
     private static let ports: Check = .when(
-        .has("ports"), .enableRelated(.several(["ports"]) && .repeats("ports.name")),
-        .context { (_: CoreV1.Container, errors) in errors.pod.portNames = [] },
+        .has("ports"), .message { _, errors in errors.pod.portNames.removeAll() },
         .inside(
-            "ports", .form("name", Syntax.portName), .related(portName), .required("containerPort"),
+            "ports", .form("name", Syntax.portName), .rule(portName), .required("containerPort"),
             .zeroOrWithin("containerPort", 1...65535), .zeroOrWithin("hostPort", 1...65535),
             .oneOf("protocol", protocols)))
 

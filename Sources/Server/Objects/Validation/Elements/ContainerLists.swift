@@ -5,11 +5,10 @@ internal import Wire
 enum ContainerLists {
     /// The checks of a pod's spec.
     static let all: Check = .all(
-        .enableRelated(.repeats("containers.name", "initContainers.name")),
         .required("containers"),
         .inside(
             "containers", .own,
-            .related { (container: CoreV1.Container, errors) in
+            .rule { (container: CoreV1.Container, errors) in
                 if !errors.pod.containerNames.insert(container.name).inserted {
                     errors.duplicate("name", container.name)
                 }
@@ -25,13 +24,11 @@ enum ContainerLists {
     private static let initContainers: Check = .all(
         .inside(
             "initContainers", .own, restartRules,
-            .related { (container: CoreV1.Container, errors) in
+            .rule { (container: CoreV1.Container, errors) in
                 let name: String = container.name
                 if !errors.pod.containerNames.insert(name).inserted, !name.isEmpty { errors.duplicate("name", name) }
             }, .when(isSidecar, HandlerChecks.handlers),
-            .when(
-                .any((sidecarFields.map(\.0) + ["resizePolicy"]).map(FieldCondition.isSet)) && !isSidecar,
-                .message(body: onlyForSidecars))),
+            .when(!isSidecar, .message(body: onlyForSidecars))),
         .message(if: "initContainers.ports.hostPort") { spec, errors in
             // Init containers run one after the other, so each is compared only with itself.
             for container in list(spec[PodField.initContainers]) {
@@ -123,7 +120,7 @@ enum ContainerLists {
         let policy: String? = container.optional(ContainerField.restartPolicy)
         if let policy {
             errors.oneOf(["Always", "Never", "OnFailure"], "restartPolicy", policy)
-        } else {
+        } else if container["restartPolicyRules"] != nil {
             errors.required("restartPolicy", "must specify restartPolicy when restart rules are used")
         }
         let rules = CoreV1.Container(unchecked: container).restartPolicyRules
@@ -143,9 +140,7 @@ enum ContainerLists {
     }
 
     /// Checks that images of a pod have no surrounding white space. Templates may have it, for compatibility.
-    static let images: Check = .when(
-        .any(["containers", "initContainers"].map { .test("spec.\($0).image") { isPadded(String($0) ?? "") } }),
-        .rule(paddedImages))
+    static let images: Check = .rule(paddedImages)
 
     @Sendable private static func paddedImages(_ pod: CoreV1.Pod, _ errors: inout ErrorCollector) {
         errors.at("spec") { errors in

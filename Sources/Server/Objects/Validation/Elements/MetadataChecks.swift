@@ -46,7 +46,7 @@ enum MetadataChecks {
         for name in immutableFields where !new.tree.hasSame(name, as: old.tree) {
             errors.invalid(name, JSONValue(new.tree[name]), "field is immutable")
         }
-        labelsAndOwners(new, &errors)
+        labelsAndOwners(new, replacing: old, &errors)
     }
 
     private static func namespace(_ name: String, isNamespaced: Bool, _ errors: inout ErrorCollector) {
@@ -106,18 +106,26 @@ enum MetadataChecks {
         }
     }
 
-    static func labelsAndOwners(_ meta: MetaV1.ObjectMeta, _ errors: inout ErrorCollector) {
-        if case .map(let labels)? = meta.tree["labels"] { errors.labels("labels", labels) }
-        if case .map(let map)? = meta.tree["annotations"] { annotations(map, &errors) }
-        let owners = meta.ownerReferences
-        if !owners.isEmpty { self.owners(owners, &errors) }
+    static func labelsAndOwners(
+        _ meta: MetaV1.ObjectMeta, replacing old: MetaV1.ObjectMeta? = nil, _ errors: inout ErrorCollector
+    ) {
+        contents.run(meta.tree, replacing: old?.tree, &errors)
     }
+
+    private static let contents: CheckPlan = CheckPlan(
+        .all(
+            .labels("labels").reading("labels"),
+            .message { if case .map(let map)? = $0["annotations"] { annotations(map, &$1) } }.reading("annotations"),
+            .field("ownerReferences") { owners($0, &$1) }.reading("ownerReferences")),
+        of: MetaV1.ObjectMeta.messageType, [:])
 
     static func annotations(_ annotations: ValueMap, _ errors: inout ErrorCollector) {
         var byteCount = 0
         for entry in annotations.entries {
-            errors.invalid(
-                "annotations", entry.key, Syntax.qualifiedName(entry.key.lowercased()))
+            // A key that is valid as it is needs no conversion.
+            if !Syntax.qualifiedName(entry.key).isEmpty {
+                errors.invalid("annotations", entry.key, Syntax.qualifiedName(entry.key.lowercased()))
+            }
             byteCount += entry.key.utf8.count
             if case .string(let text) = entry.value { byteCount += text.utf8.count }
         }

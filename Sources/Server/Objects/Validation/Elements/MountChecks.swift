@@ -3,18 +3,11 @@ internal import Wire
 
 /// Checks of how containers use the pod's volumes.
 enum MountChecks {
-    /// Holds for a pod's spec if a mount names no volume.
-    static let unknownVolume: FieldCondition =
-        .has("ephemeralContainers")
-        || .container(.has("volumeMounts"))
-            && .refers("containers.volumeMounts.name", "initContainers.volumeMounts.name", outsideOf: "volumes.name")
-
     static let mounts: Check = .when(
         .has("volumeMounts"),
-        .enableRelated(
-            .has("volumeDevices"), .several(["volumeMounts"]) && .repeats("volumeMounts.mountPath"),
-            .some("volumeMounts", .lacks("mountPath") || .several(["subPath", "subPathExpr"]))),
-        .context { (container: CoreV1.Container, errors) in
+        .message { tree, errors in
+            // Ephemeral containers have the fields of other containers, with the same numbers.
+            let container = CoreV1.Container(unchecked: tree)
             errors.pod.mountPaths = []
             let devices = container.volumeDevices
             errors.pod.deviceNames = Set(devices.map(\.name))
@@ -23,7 +16,7 @@ enum MountChecks {
         },
         // Kubernetes reports the errors after the first rule's at the list.
         .inside(
-            "volumeMounts", .related(mount), subPath("subPath"), subPath("subPathExpr"),
+            "volumeMounts", .rule(mount), subPath("subPath"), subPath("subPathExpr"),
             .rule(
                 { (mount: CoreV1.VolumeMount, errors) in errors.atList { propagation(of: mount, &$0) } },
                 if: "mountPropagation", "recursiveReadOnly")))

@@ -5,25 +5,26 @@ internal import Wire
 enum PodChecks {
     static let tables: [TypeChecks] = [
         checks(
-            CoreV1.PodTemplateSpec.self, .context { (_: CoreV1.PodTemplateSpec, errors) in errors.pod.name = nil },
+            CoreV1.PodTemplateSpec.self, .rule { (_: CoreV1.PodTemplateSpec, errors) in errors.pod.name = nil },
             .field("metadata", MetadataChecks.template),
-            .when(
+            .guarded(
                 PodAnnotations.mayApply,
                 .rule { (template: CoreV1.PodTemplateSpec, errors) in
                     errors.at("annotations") { PodAnnotations.check(template.metadata, template.spec, &$0) }
                 }),
             .each("spec"),
-            .when(
+            .guarded(
                 PodAnnotations.mayApply,
                 .rule { (template: CoreV1.PodTemplateSpec, errors) in
                     PodAnnotations.compareWithFields(template.metadata, template.spec, &errors)
                 }),
-            .message(if: "spec.ephemeralContainers") { _, errors in
+            .rule { (template: CoreV1.PodTemplateSpec, errors) in
+                guard template.spec.tree[PodField.ephemeralContainers] != nil else { return }
                 errors.forbidden("spec.ephemeralContainers", "ephemeral containers not allowed in pod template")
             }),
         checks(
             CoreV1.PodSpec.self,
-            .context(PodContext.enter), VolumeChecks.volumes, .rule(deviceClaims, if: "resourceClaims"),
+            .rule(PodContext.enter), VolumeChecks.volumes, .rule(deviceClaims, if: "resourceClaims"),
             ContainerLists.all, .rule(PodResources.check, if: "overhead", "resources"),
             .rule(hostNetwork, if: "hostNetwork"),
             .oneOf("restartPolicy", "Always", "OnFailure", "Never", isRequired: true),
@@ -32,7 +33,7 @@ enum PodChecks {
                 isRequired: true),
             .labels("nodeSelector"), .each("securityContext"),
             .rule(PodSecurityChecks.host, if: "shareProcessNamespace", "securityContext.sysctls", "hostUsers"),
-            .each("affinity"), .when(.has("dnsConfig") || .equals("dnsPolicy", "None"), .rule(dns)),
+            .each("affinity"), .guarded(.has("dnsConfig") || .equals("dnsPolicy", "None"), .rule(dns)),
             .each("readinessGates"), .rule(schedulingGates, if: "schedulingGates"),
             .rule(schedulingGroup, if: "schedulingGroup"),
             .rule(PlacementChecks.spreading, if: "topologySpreadConstraints"),
@@ -45,10 +46,10 @@ enum PodChecks {
             .form("priorityClassName", Syntax.dnsSubdomain),
             .form("runtimeClassName", Syntax.dnsSubdomain),
             .oneOf("preemptionPolicy", "PreemptLowerPriority", "Never"),
-            .when(
+            .guarded(
                 .has("os", "securityContext.windowsOptions") || .container(.has("securityContext.windowsOptions")),
                 .rule(OperatingSystemChecks.check)),
-            .when(.container(.has("env.valueFrom.fileKeyRef")), .rule(fileVolumes))),
+            .guarded(.container(.has("env.valueFrom.fileKeyRef")), .rule(fileVolumes))),
         checks(
             CoreV1.PodReadinessGate.self,
             .rule { (gate: CoreV1.PodReadinessGate, errors) in

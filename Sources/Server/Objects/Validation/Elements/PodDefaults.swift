@@ -77,17 +77,13 @@ enum PodDefaults {
 
     /// Sets the defaults that a pod has, but not a pod template: requests from limits, host ports, service links. A
     /// negative grace period becomes a second.
-    static let pod: [FieldEdit<Void>] = [
-        PodAnnotations.removeInitContainers,
-        .each(
-            "spec",
-            [.fill("enableServiceLinks", true)] + ["containers", "initContainers"].flatMap(containers) + [
-                .when(
-                    .test("terminationGracePeriodSeconds") { Int($0) ?? 0 < 0 },
-                    [.set("terminationGracePeriodSeconds", 1)]),
-                .when(.has("resources"), [.view(wholePod)]),
-            ]),
-    ]
+    static let pod: [FieldEdit<Void>] =
+        [.fill("enableServiceLinks", true)] + ["containers", "initContainers"].flatMap(containers) + [
+            .when(
+                .test("terminationGracePeriodSeconds") { Int($0) ?? 0 < 0 },
+                [.set("terminationGracePeriodSeconds", 1)]),
+            .when(.has("resources"), [.view(wholePod)]),
+        ]
 
     private static func containers(_ list: String) -> [FieldEdit<Void>] {
         [

@@ -6,7 +6,7 @@ enum ResourceChecks {
     static let tables: [TypeChecks] = [
         checks(
             CoreV1.ResourceRequirements.self,
-            .when(
+            .guarded(
                 .has("claims") || .entry("limits", isUnusual) || .entry("requests", isUnusual)
                     || .has("limits") && .compares(["requests"], ["limits"], exceeds),
                 .message { requirements($0, ofPod: false, &$1) }))

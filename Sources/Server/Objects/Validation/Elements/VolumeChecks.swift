@@ -72,11 +72,7 @@ enum VolumeChecks {
     // MARK: All volumes
 
     /// Checks the sources and the unique names of a pod's volumes. Mounts cannot refer to an invalid volume.
-    static let volumes: Check = .all(
-        .enableRelated(
-            .several(["volumes"]) && .repeats("volumes.name"), MountChecks.unknownVolume,
-            .some("volumes.volumeSource", .has("iscsi", "ephemeral"))),
-        .walk(eachVolume, over: .inside("volumes", .each("volumeSource"), .own)))
+    static let volumes: Check = .rule(eachVolume)
 
     @Sendable private static func eachVolume(_ spec: CoreV1.PodSpec, _ errors: inout ErrorCollector) {
         for name in errors.pod.claimTemplates { errors.pod.volumes[name] = true }
@@ -96,12 +92,12 @@ enum VolumeChecks {
             let source = volume.volumeSource
             if source != PodAdmission.tokenSource { check(source, of: name, &errors) }
             ObjectRules.check(volume.tree, &errors)
-            if errors.comparesParts, errors.pod.volumes[name] != nil { errors.duplicate("name", name) }
+            if errors.pod.volumes[name] != nil { errors.duplicate("name", name) }
             let claim = source.persistentVolumeClaim
             if errors.isClean(since: mark) {
                 errors.pod.volumes[name] = claim != nil || source.ephemeral != nil
             }
-            if errors.comparesParts, let claim, made.contains(claim.claimName) {
+            if let claim, made.contains(claim.claimName) {
                 errors.invalid(
                     "persistentVolumeClaim.claimName", claim.claimName,
                     "must not reference a PVC that gets created for an ephemeral volume")
@@ -113,7 +109,6 @@ enum VolumeChecks {
         _ source: CoreV1.VolumeSource, of name: String, _ errors: inout ErrorCollector
     ) {
         ObjectRules.check(source.tree, &errors)
-        guard errors.comparesParts else { return }
         if let target = source.iscsi, target.initiatorName != nil,
             name.utf8.count + 1 + target.targetPortal.utf8.count > 64
         {

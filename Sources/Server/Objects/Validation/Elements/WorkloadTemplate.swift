@@ -3,23 +3,6 @@ internal import Wire
 
 /// Checks of the selector and the pod template that workload kinds share.
 enum WorkloadTemplate {
-    /// Returns the check of a workload's spec whose body calls ``selector(_:_:of:_:)`` and
-    /// ``template(_:_:_:claims:_:)``.
-    static func check<Spec: MessageView>(_ body: @escaping @Sendable (Spec, inout ErrorCollector) -> Void) -> Check {
-        .all(
-            .enableRelated(
-                mayNotSelect, .has("template.spec.activeDeadlineSeconds"),
-                !.equals("template.spec.restartPolicy", "Always")), .walk(body, over: .each("selector", "template")))
-    }
-
-    /// Holds for a workload's spec unless its selector is a list of labels that its template has.
-    static let mayNotSelect: FieldCondition =
-        .has("selector.matchExpressions")
-        || .compares(["selector.matchLabels"], ["template.metadata.labels"]) { wanted, given in
-            guard case .map(let wanted)? = wanted.first, case .map(let given)? = given.first else { return true }
-            return wanted.entries.contains { given[$0.key] != $0.value }
-        }
-
     static func selector(
         _ selector: MetaV1.LabelSelector?, _ spec: Message, of kind: String, _ errors: inout ErrorCollector
     ) {
@@ -37,7 +20,7 @@ enum WorkloadTemplate {
         claims: [String] = [], _ errors: inout ErrorCollector
     ) {
         errors.at("template") { errors in
-            if errors.comparesParts, !selects(selector, template) {
+            if !selects(selector, template) {
                 errors.invalid(
                     "metadata.labels", JSONValue(template.metadata.tree["labels"]),
                     "`selector` does not match template `labels`")
@@ -45,7 +28,6 @@ enum WorkloadTemplate {
             errors.pod.claimTemplates = Set(claims)
             ObjectRules.check(template.tree, &errors)
             errors.pod.claimTemplates = []
-            guard errors.comparesParts else { return }
             let policy = template.spec.restartPolicy
             if policy != "Always" {
                 errors.notSupported("spec.restartPolicy", policy, ["Always"])

@@ -8,51 +8,36 @@ struct ErrorCollector {
     }
 
     private(set) var all: [FieldError] = []
-    /// Whether a condition of ``Check/enableRelated(_:)`` has held.
-    var isRelatedEnabled: Bool = false
     /// Whether the validation is in a preferred node affinity, which allows any values.
     var isInPreference: Bool = false
     private var steps: [Step] = []
-    private let request: ValidationContext?
-    private var enclosingPod: PodContext = PodContext()
-    /// Whether a rule has used ``context`` or ``pod``.
-    private var isContextUsed: Bool = false
+    let context: ValidationContext
+    /// The pod that contains the current path.
+    var pod: PodContext = PodContext()
 
     init(_ context: ValidationContext) {
-        request = context
+        self.context = context
         steps.reserveCapacity(8)
     }
 
-    private init() { request = nil }
+    // MARK: Skipped rules
 
-    /// Runs a rule apart from its object and its request. Returns whether it finds an error, or needs either of them.
-    static func findsFault(_ rule: (inout ErrorCollector) -> Void) -> Bool {
-        var errors: ErrorCollector = ErrorCollector()
-        rule(&errors)
-        return errors.isContextUsed || errors.comparesParts
+    /// Skips a rule. Debug builds run it, and trap if it finds an error that the stored object does not have.
+    @inline(__always)
+    func skip<Subject>(for new: Subject, stored: Subject? = nil, _ rule: (Subject, inout ErrorCollector) -> Void) {
+        #if DEBUG
+            func errors(in subject: Subject) -> [FieldError]? {
+                var trial: ErrorCollector = self
+                trial.all = []
+                return Budget.separate {
+                    rule(subject, &trial)
+                    return trial.all
+                }
+            }
+            guard let found = errors(in: new), !found.isEmpty, let known = stored.map(errors) ?? [] else { return }
+            precondition(Set(found).isSubset(of: known), "a skipped rule reports \(found)")
+        #endif
     }
-
-    var context: ValidationContext {
-        mutating get {
-            isContextUsed = true
-            return request ?? ValidationContext(now: Timestamp(seconds: 0))
-        }
-    }
-
-    /// The pod that contains the current path.
-    var pod: PodContext {
-        mutating _read {
-            isContextUsed = true
-            yield enclosingPod
-        }
-        _modify {
-            isContextUsed = true
-            yield &enclosingPod
-        }
-    }
-
-    /// Whether rules that compare the parts of an object have to run.
-    var comparesParts: Bool { isRelatedEnabled || !all.isEmpty }
 
     // MARK: Paths
 
@@ -217,14 +202,10 @@ struct ErrorCollector {
     /// Checks the keys and values of labels.
     mutating func labels(_ field: String, _ labels: ValueMap) {
         for entry in labels.entries where Budget.spend(steps: 2) {
-            for (text, problem) in Self.problems(ofLabel: entry.key, entry.value) { invalid(field, text, problem) }
+            let text: String = String(entry.value) ?? ""
+            invalid(field, entry.key, Syntax.qualifiedName(entry.key))
+            invalid(field, text, Syntax.labelValue(text))
         }
-    }
-
-    static func problems(ofLabel key: String, _ value: Value) -> [(text: String, problem: String)] {
-        let text: String = String(value) ?? ""
-        let (ofKey, ofText): ([String], [String]) = (Syntax.qualifiedName(key), Syntax.labelValue(text))
-        return ofKey.isEmpty && ofText.isEmpty ? [] : ofKey.map { (key, $0) } + ofText.map { (text, $0) }
     }
 
     mutating func labels(_ field: String, _ labels: [String: String]) {

@@ -14,9 +14,8 @@ enum RuleGate: String {
     case strictAddresses = "StrictIPCIDRValidation"
 }
 
-// These read the context, which ends the one pass. Call them only for a value that the gate decides about.
 extension ErrorCollector {
-    mutating func isOn(_ gate: RuleGate) -> Bool { context.optionalAPIs.features[gate.rawValue] }
+    func isOn(_ gate: RuleGate) -> Bool { context.optionalAPIs.features[gate.rawValue] }
 
     /// Runs a rule that applies while a gate is on.
     mutating func with(_ gate: RuleGate, _ rule: (inout ErrorCollector) -> Void) {

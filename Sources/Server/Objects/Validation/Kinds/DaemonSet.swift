@@ -24,12 +24,12 @@ enum DaemonSetRules {
                 checks(AppsV1.DaemonSet.self, .each("spec")),
                 checks(
                     AppsV1.DaemonSetSpec.self,
-                    WorkloadTemplate.check { (spec: AppsV1.DaemonSetSpec, errors) in
+                    .rule { (spec: AppsV1.DaemonSetSpec, errors) in
                         if spec.tree["selector"] != nil {
                             WorkloadTemplate.selector(spec.selector, spec.tree, of: "daemonset", &errors)
                         }
                         WorkloadTemplate.template(spec.template, spec.selector, "DaemonSet", &errors)
-                    },
+                    }.reading("selector", "template"),
                     .atLeast(0, "minReadySeconds"), .rule(strategy),
                     .atLeast(0, "revisionHistoryLimit")),
                 checks(

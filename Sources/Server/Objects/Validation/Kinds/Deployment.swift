@@ -24,17 +24,15 @@ enum DeploymentRules {
                 checks(
                     AppsV1.DeploymentSpec.self,
                     .atLeast(0, "replicas"),
-                    WorkloadTemplate.check { (spec: AppsV1.DeploymentSpec, errors) in
+                    .rule { (spec: AppsV1.DeploymentSpec, errors) in
                         WorkloadTemplate.selector(spec.selector, spec.tree, of: "deployment", &errors)
                         WorkloadTemplate.template(spec.template, spec.selector, "ReplicaSet", &errors)
-                    },
+                    }.reading("selector", "template"),
                     .each("strategy"),
                     .atLeast(
                         0, "minReadySeconds", "revisionHistoryLimit",
                         "progressDeadlineSeconds"),
-                    .when(
-                        .has("minReadySeconds") || .test("progressDeadlineSeconds") { Int($0) ?? 0 <= 0 },
-                        .rule(progress))),
+                    .rule(progress)),
                 checks(AppsV1.DeploymentStrategy.self, .rule(strategy)),
                 checks(
                     AppsV1.DeploymentStatus.self,

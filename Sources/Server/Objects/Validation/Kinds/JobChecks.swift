@@ -11,13 +11,13 @@ enum JobChecks {
                 0, "parallelism", "completions", "activeDeadlineSeconds", "backoffLimit",
                 "ttlSecondsAfterFinished", "backoffLimitPerIndex", "maxFailedIndexes"),
             .rule(manager, if: "maxFailedIndexes", "managedBy"), .oneOf("completionMode", "NonIndexed", "Indexed"),
-            .when(
+            .guarded(
                 .equals("completionMode", "Indexed") || .has("backoffLimitPerIndex", "maxFailedIndexes"), .rule(indexed)
             ),
             .rule(failurePolicy, if: "podFailurePolicy"), .rule(successPolicy, if: "successPolicy"),
-            .when(
+            .guarded(
                 .has("podFailurePolicy") || !.equals("podReplacementPolicy", "TerminatingOrFailed"), .rule(replacement)),
-            .each("template"), .when(!.equals("template.spec.restartPolicy", "Never"), .rule(restartPolicy)))
+            .each("template"), .guarded(!.equals("template.spec.restartPolicy", "Never"), .rule(restartPolicy)))
     ]
 
     @Sendable private static func manager(_ spec: BatchV1.JobSpec, _ errors: inout ErrorCollector) {

@@ -11,11 +11,16 @@ enum NodeRules {
                 },
                 defaults(CoreV1.NodeSpec.self, then: podRanges),
             ]
-            node.checks = [checks(CoreV1.Node.self, .rule(taints), .rule(amounts), .rule(features))]
+            node.checks = [
+                checks(
+                    CoreV1.Node.self, .rule(taints).reading("spec.taints"),
+                    .rule(amounts).reading("status.capacity", "status.allocatable", "status.nodeInfo"),
+                    .rule(features).reading("status.declaredFeatures"))
+            ]
             node.checkCreate = { node, errors in podRanges(node.spec, &errors) }
             node.checkUpdate = { new, old, _, errors in checkUpdate(new, old, &errors) }
             node.checkStatus = { new, old, errors in
-                ObjectRules.check(new.tree, &errors)
+                ObjectRules.check(new.tree, replacing: old.tree, &errors)
                 checkUpdate(new, old, &errors)
             }
             node.warnings = { new, _ in OtherWarnings.node(new) }

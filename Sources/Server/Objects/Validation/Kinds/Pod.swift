@@ -8,13 +8,17 @@ enum PodRules {
             pod.traits = .deletionReturnsObject
             pod.generation = .changes()
             pod.defaults = [
-                defaults(CoreV1.Pod.self, ["spec": .empty(CoreV1.PodSpec.self)], edits: PodDefaults.pod),
+                defaults(
+                    CoreV1.Pod.self, ["spec": .empty(CoreV1.PodSpec.self)], edits: [PodAnnotations.removeInitContainers]
+                ),
+                defaults(CoreV1.Pod.self, in: "spec", edits: PodDefaults.pod),
                 defaults(CoreV1.PodStatus.self, then: podAddresses),
             ]
             pod.checks = [
                 checks(
-                    CoreV1.Pod.self, .context { (pod: CoreV1.Pod, errors) in errors.pod.name = pod.metadata.name },
-                    .when(PodAnnotations.mayApply, .rule(annotations)), .each("spec"), ContainerLists.images)
+                    CoreV1.Pod.self, .rule { (pod: CoreV1.Pod, errors) in errors.pod.name = pod.metadata.name },
+                    .guarded(PodAnnotations.mayApply, .rule(annotations)), .each("spec"),
+                    ContainerLists.images.reading("spec"))
             ]
             pod.preparation = [
                 .set(

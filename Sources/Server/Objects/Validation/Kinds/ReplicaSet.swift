@@ -14,10 +14,10 @@ enum ReplicaSetRules {
                 checks(
                     AppsV1.ReplicaSetSpec.self,
                     .atLeast(0, "replicas", "minReadySeconds"),
-                    WorkloadTemplate.check { (spec: AppsV1.ReplicaSetSpec, errors) in
+                    .rule { (spec: AppsV1.ReplicaSetSpec, errors) in
                         WorkloadTemplate.selector(spec.selector, spec.tree, of: "deployment", &errors)
                         WorkloadTemplate.template(spec.template, spec.selector, "ReplicaSet", &errors)
-                    }),
+                    }.reading("selector", "template")),
                 checks(
                     AppsV1.ReplicaSetStatus.self,
                     .atLeast(
@@ -45,7 +45,7 @@ enum ReplicaSetRules {
                 checks(
                     CoreV1.ReplicationControllerSpec.self,
                     .atLeast(0, "minReadySeconds"), .required("selector"), .atLeast(0, "replicas"),
-                    .enableRelated(.always), .rule(replicationController)),
+                    .rule(replicationController)),
                 checks(
                     CoreV1.ReplicationControllerStatus.self,
                     .atLeast(

@@ -35,14 +35,14 @@ enum StatefulSetRules {
                     .rule(claims, if: "volumeClaimTemplates"),
                     .atLeast(0, "replicas", "minReadySeconds"), .each("ordinals"),
                     .form("serviceName", Syntax.dnsLabel),
-                    WorkloadTemplate.check { (spec: AppsV1.StatefulSetSpec, errors) in
+                    .rule { (spec: AppsV1.StatefulSetSpec, errors) in
                         WorkloadTemplate.selector(spec.selector, spec.tree, of: "statefulset", &errors)
                         let claims = spec.volumeClaimTemplates.map(\.metadata.name)
                         // The set gives each pod a name of its own.
                         var template = spec.template
                         (template.spec.hostname, template.spec.subdomain) = ("", "")
                         WorkloadTemplate.template(template, spec.selector, "StatefulSet", claims: claims, &errors)
-                    },
+                    }.reading("selector", "template", "volumeClaimTemplates"),
                     .atLeast(0, "revisionHistoryLimit")),
                 checks(
                     AppsV1.StatefulSetStatus.self,

@@ -1,9 +1,6 @@
 internal import Wire
 
 /// Rules of a message type as data, which ``CheckPlan`` interprets. They are in the order of Kubernetes' errors.
-///
-/// The one pass derives its conditions from the same rules. It converts a message to a tree for each rule in Swift, so a
-/// rule of a large message should say when it applies.
 struct Check: Sendable {
     /// What is asked of a field that is set.
     enum Test: Sendable {
@@ -44,8 +41,8 @@ struct Check: Sendable {
         case inside(String, Check)
         /// The rules that are declared for the message's type.
         case own
-        case enableRelated(FieldCondition)
-        case walk(Body, over: Check)
+        case guarded(FieldCondition, Check)
+        case reading([String], Check)
     }
 
     let rules: [Rule]
@@ -108,7 +105,7 @@ extension Check {
 // MARK: Structure
 
 extension Check {
-    /// Applies checks only to a message that meets a condition.
+    /// Applies checks only to a message that meets a condition, which is a part of the rule.
     static func when(_ condition: FieldCondition, _ checks: Check...) -> Check {
         Check([.when(condition, Check(checks.flatMap(\.rules)))])
     }
@@ -122,31 +119,14 @@ extension Check {
     static let own: Check = Check([.own])
 }
 
-// MARK: Rules between the parts of an object
+// MARK: Skipping
 
 extension Check {
-    /// Makes the ``related(_:)`` rules run from here on if a message meets a condition. The one pass leaves such an
-    /// object to the general path, and skips these rules for all others.
-    static func enableRelated(_ conditions: FieldCondition...) -> Check { Check([.enableRelated(.any(conditions))]) }
+    /// Skips checks that can find an error only if a condition holds. Debug builds verify that.
+    static func guarded(_ condition: FieldCondition, _ check: Check) -> Check { Check([.guarded(condition, check)]) }
 
-    /// A rule in Swift that compares a message with others, through ``ErrorCollector/pod``. It runs only after a
-    /// ``enableRelated(_:)`` condition has held, or after an error.
-    static func related<View: MessageView>(_ body: @escaping @Sendable (View, inout ErrorCollector) -> Void) -> Check {
-        context { (view: View, errors) in if errors.comparesParts { body(view, &errors) } }
-    }
-
-    /// Prepares ``ErrorCollector/pod`` for later rules, and reports nothing.
-    static func context<View: MessageView>(_ body: @escaping @Sendable (View, inout ErrorCollector) -> Void) -> Check {
-        walk(body, over: .all())
-    }
-
-    /// Swift code that applies `checks` in an order of its own. It may report more only if
-    /// ``ErrorCollector/comparesParts``. The one pass applies `checks` in its place.
-    static func walk<View: MessageView>(
-        _ body: @escaping @Sendable (View, inout ErrorCollector) -> Void, over checks: Check
-    ) -> Check {
-        Check([.walk({ body(View(unchecked: $0), &$1) }, over: checks)])
-    }
+    /// Skips these checks in an update that changes none of the paths. Debug builds verify that they read no others.
+    func reading(_ paths: String...) -> Check { Check([.reading(paths, self)]) }
 }
 
 // MARK: Values
@@ -211,7 +191,7 @@ extension Check {
 extension Check {
     /// A rule with the typed view of the message.
     ///
-    /// - Parameter fields: Paths. If there are any, the rule is skipped unless one of them is set.
+    /// - Parameter fields: Paths. If there are any, the rule is ``guarded(_:_:)`` by one of them being set.
     static func rule<View: MessageView>(
         _ body: @escaping @Sendable (View, inout ErrorCollector) -> Void, if fields: String...
     ) -> Check {

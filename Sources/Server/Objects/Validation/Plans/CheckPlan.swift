@@ -1,10 +1,11 @@
+internal import Kubernetes
 internal import Wire
 
 /// The interpreter of one message type's rules. Their names are resolved once, at start.
 ///
-/// It looks once which fields a message has, and skips the rules that absent fields cannot break.
+/// It looks once which fields a message has, and skips the rules that absent or unchanged fields cannot break.
 final class CheckPlan: @unchecked Sendable {  // written only while the table of plans is created
-    enum Step {
+    private enum Step {
         case field(Field, Check.Test, Check.Absence, CheckPlan?)
         case union([(member: UnionMember, number: Int, plan: CheckPlan?)], none: String, several: String)
         case exactlyOne([Field])
@@ -12,30 +13,60 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         case when(ConditionPlan, CheckPlan)
         case inside(Field, CheckPlan)
         case own(CheckPlan)
-        case enableRelated(ConditionPlan)
-        case walk(Check.Body, over: CheckPlan)
+        case guarded(ConditionPlan, CheckPlan)
+        case reading([[String]], CheckPlan)
     }
 
-    let type: MessageType
-    private(set) var steps: [Step] = []
+    private let type: MessageType
+    private var steps: [Step] = []
     /// For each step, the fields of which one must be set for it to run; nil if it always runs.
-    private(set) var triggers: [FieldNumbers?] = []
+    private var triggers: [FieldNumbers?] = []
 
     init(_ check: Check, of type: MessageType, _ plans: [MessageType: CheckPlan]) {
         self.type = type
         for rule in check.rules { add(rule, plans) }
     }
 
-    func run(_ message: Message, _ errors: inout ErrorCollector) {
+    /// - Parameter old: The same message in the stored object. Errors that it has too may be left out.
+    func run(_ message: Message, replacing old: Message? = nil, _ errors: inout ErrorCollector) {
         guard Budget.spend(steps: triggers.count) else { return }
         let (present, steps) = (message.fieldNumbers, steps)
-        for (index, trigger) in triggers.enumerated() where trigger?.isDisjoint(with: present) != true {
-            Self.run(steps[index], message, present, &errors)
+        let changed: ChangedPaths? = old.map { ChangedPaths(from: $0, to: message) }
+        for (index, trigger) in triggers.enumerated() {
+            if trigger?.isDisjoint(with: present) == true {
+                #if DEBUG
+                    if case .message(let rule) = steps[index] { errors.skip(for: message, rule) }
+                #endif
+            } else if let old, let changed {
+                Self.run(steps[index], message, replacing: old, changed, present, &errors)
+            } else {
+                Self.run(steps[index], message, present, &errors)
+            }
         }
     }
 
+    private static func run(
+        _ step: Step, _ message: Message, replacing old: Message, _ changed: ChangedPaths, _ present: FieldNumbers,
+        _ errors: inout ErrorCollector
+    ) {
+        var isChanged: Bool = true
+        switch step {
+        case .reading(let paths, _): isChanged = paths.contains { changed.contains($0) }
+        case .field(let field, .nested, _, let plan?):
+            isChanged = changed.fields.contains(field.number)
+            // The parts of a pod's spec depend on each other through ``ErrorCollector/pod``.
+            guard isChanged, !field.isInline, field.type !== CoreV1.PodSpec.messageType,
+                case .message(let inner)? = message[field.number], case .message(let before)? = old[field.number]
+            else { break }
+            return errors.at(field.name) { plan.run(inner, replacing: before, &$0) }
+        default: break
+        }
+        if isChanged { return run(step, message, present, &errors) }
+        errors.skip(for: message, stored: old) { run(step, $0, $0.fieldNumbers, &$1) }
+    }
+
     @inline(__always)
-    static func run(_ step: Step, _ message: Message, _ present: FieldNumbers, _ errors: inout ErrorCollector) {
+    private static func run(_ step: Step, _ message: Message, _ present: FieldNumbers, _ errors: inout ErrorCollector) {
         switch step {
         case .field(let field, let test, let absence, let plan):
             guard let value = message[field.number] ?? errors.standIn(for: field, absence) else { return }
@@ -43,14 +74,18 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         case .union(let members, let none, let several):
             errors.union(members.filter { present.contains($0.number) }, of: message, none, several)
         case .exactlyOne(let fields): errors.exactlyOne(of: fields, present)
-        case .message(let rule), .walk(let rule, _): rule(message, &errors)
+        case .message(let rule): rule(message, &errors)
         case .when(let condition, let plan): if message.meets(condition) { plan.run(message, &errors) }
         case .inside(let field, let plan):
             guard let value = message[field.number] else { return }
             errors.check(value, of: field, in: message, .nested(key: nil), .allowed, plan)
-        case .own(let plan): plan.run(message, &errors)
-        case .enableRelated(let condition):
-            if !errors.comparesParts, message.meets(condition) { errors.isRelatedEnabled = true }
+        case .own(let plan), .reading(_, let plan): plan.run(message, &errors)
+        case .guarded(let condition, let plan):
+            if message.meets(condition) {
+                plan.run(message, &errors)
+            } else {
+                errors.skip(for: message) { plan.run($0, &$1) }
+            }
         }
     }
 
@@ -91,7 +126,7 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         case .message(let meant, let fields, let body):
             precondition(meant ?? type === type, "a rule of another type for \(type.name)")
             guard !fields.contains(where: { $0.utf8.contains(UInt8(ascii: ".")) }) else {
-                return add(.when(.any(fields.map(FieldCondition.isSet)), .message(body: body)), plans)
+                return add(.guarded(.any(fields.map(FieldCondition.isSet)), .message(body: body)), plans)
             }
             steps.append(.message(body))
             needed = fields
@@ -104,8 +139,12 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         case .own:
             guard let plan = plans[type] else { preconditionFailure("\(type.name) has no rules of its own") }
             steps.append(.own(plan))
-        case .enableRelated(let condition): steps.append(.enableRelated(ConditionPlan(condition, of: type)))
-        case .walk(let body, let check): steps.append(.walk(body, over: CheckPlan(check, of: type, plans)))
+        case .guarded(let condition, let check):
+            steps.append(.guarded(ConditionPlan(condition, of: type), CheckPlan(check, of: type, plans)))
+        case .reading(let paths, let check):
+            _ = FieldPaths(paths, in: type)  // traps on an unknown path
+            let names: [[String]] = paths.map { $0.split(separator: ".").map(String.init) }
+            steps.append(.reading(names, CheckPlan(check, of: type, plans)))
         }
         let numbers = needed.reduce(into: FieldNumbers()) { $0.insert(type.knownField($1).number) }
         triggers.append(needed.isEmpty ? nil : numbers)

@@ -22,6 +22,8 @@ struct TypeDefaults: Sendable {
     let type: MessageType
     let values: [(name: String, value: Value)]
     let then: [FieldEdit<Void>]
+    /// The only field that the edits read and change; nil if there are several.
+    var field: String?
 }
 
 /// Declares the defaults of a type: values, and edits that follow them.
@@ -29,6 +31,11 @@ func defaults<View: MessageView>(
     _ view: View.Type, _ values: KeyValuePairs<String, Default> = [:], edits: [FieldEdit<Void>] = []
 ) -> TypeDefaults {
     TypeDefaults(type: View.messageType, values: values.map { (name: $0.key, value: $0.value.value) }, then: edits)
+}
+
+/// Declares defaults that a nested message has only in one field.
+func defaults<View: MessageView>(_ view: View.Type, in field: String, edits: [FieldEdit<Void>]) -> TypeDefaults {
+    TypeDefaults(type: View.messageType, values: [], then: [.each(field, edits)], field: field)
 }
 
 /// Declares the defaults of a type: values, and a function that runs after them.
@@ -44,7 +51,7 @@ func defaults<View: MessageView>(
 final class DefaultPlan: @unchecked Sendable {  // written only while the table of plans is created
     private struct Content {
         var values: [(number: Int, value: Value)] = []
-        var then: [EditPlan<Void>] = []
+        var then: [(edits: EditPlan<Void>, field: Int?)] = []
         /// By the number of their field.
         var children: [DefaultPlan?] = []
         /// The messages that have defaults even if they are absent.
@@ -57,42 +64,41 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
     private static let defaultBytes: Int = 768
 
     /// Sets the defaults of a message and its nested messages. O(fields with defaults).
-    func apply(to message: inout Message, except skipped: Field? = nil) {
+    ///
+    /// - Parameter old: The same message in the stored object. Parts that it has too already have their defaults.
+    func apply(to message: inout Message, replacing old: Message? = nil) {
         let content = content  // one access, since exclusivity is checked at run time
         let present = message.fieldNumbers
         for (number, value) in content.values where !present.contains(number) { message[number] = value }
-        for then in content.then { message.apply(then) }
+        for (edits, field) in content.then {
+            if let old, let field, message.hasSame(field, as: old) { continue }
+            message.apply(edits)
+        }
         let numbers = message.fieldNumbers
         let added = numbers.count - present.count
         guard added <= 0 || Budget.spend(steps: 10 * added, bytes: Self.defaultBytes * added) else { return }
         for number in numbers.union(content.filled) where number < content.children.count {
-            guard let plan = content.children[number], let field = message.type.field(number), field !== skipped
-            else { continue }
-            plan.descend(into: field, of: &message)
+            guard let plan = content.children[number], let field = message.type.field(number) else { continue }
+            if let old, numbers.contains(number), message.hasSame(number, as: old) {
+                // Later comparisons with the stored part take constant time.
+                if !field.isList { message[number] = old[number] }
+                continue
+            }
+            plan.descend(into: field, of: &message, replacing: old?[number])
         }
     }
 
-    /// Returns what ``apply(to:except:)`` does, as one list. The type must not be recursive.
-    func edits(of type: MessageType) -> [FieldEdit<Void>] {
-        var edits: [FieldEdit<Void>] = content.values.compactMap { number, value in
-            type.field(number).map { .fill($0.name, .value(value)) }
-        }
-        edits += content.then.flatMap(\.edits)
-        for (number, plan) in content.children.enumerated() {
-            guard let plan, let field = type.field(number), let inner = field.type, !field.isMap else { continue }
-            let nested: [FieldEdit<Void>] = plan.edits(of: inner)
-            edits.append(content.filled.contains(number) ? .within(field.name, nested) : .each(field.name, nested))
-        }
-        return edits
-    }
-
-    private func descend(into field: Field, of message: inout Message) {
+    private func descend(into field: Field, of message: inout Message, replacing old: Value?) {
+        func stored(_ value: Value?) -> Message? { if case .message(let message)? = value { message } else { nil } }
         if field.isList {
-            message.modifyElements(field.number) { if Budget.spend(steps: 2) { apply(to: &$0) } }
-        } else if field.presence == .optional {
-            message.modifyMessage(field.number) { apply(to: &$0) }
-        } else if let type = field.type, !field.isMap {
-            message.modifyMessage(field.number, orEmpty: type) { apply(to: &$0) }
+            var elements: ArraySlice<Value> = if case .list(let list)? = old { list[...] } else { [] }
+            message.modifyElements(field.number) {
+                if Budget.spend(steps: 2) { apply(to: &$0, replacing: stored(elements.popFirst())) }
+            }
+        } else if !field.isMap {
+            message.modifyMessage(field.number, orEmpty: field.presence == .optional ? nil : field.type) {
+                apply(to: &$0, replacing: stored(old))
+            }
         }
     }
 
@@ -102,7 +108,10 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
         for table in tables {
             let plan = plans[table.type] ?? DefaultPlan()
             plan.content.values += table.values.map { (table.type.knownField($0).number, $1) }
-            if !table.then.isEmpty { plan.content.then.append(EditPlan(table.then, of: table.type)) }
+            if !table.then.isEmpty {
+                plan.content.then.append(
+                    (EditPlan(table.then, of: table.type), table.field.map { table.type.knownField($0).number }))
+            }
             plans[table.type] = plan
         }
         for type in Schema.messageTypes {
@@ -114,7 +123,7 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
                     .test(field.name) { $0.isFinerThanMilli },
                     [.code { message, _ in message.roundAmounts(field.number) }])
             }
-            plan.content.then.append(EditPlan(rounding, of: type))
+            plan.content.then.append((EditPlan(rounding, of: type), nil))
             plans[type] = plan
         }
         addHolders(to: &plans)

@@ -94,7 +94,9 @@ enum VolumeWarnings {
     private static func overlaps(_ volume: CoreV1.Volume, at path: String) -> [Diagnostic] {
         let source = volume.volumeSource
         var warnings: [Diagnostic] = []
-        func warn(_ description: String, _ files: [File]) {
+        func warn(_ describe: @autoclosure () -> String, _ files: [File]) {
+            guard files.count > 1 else { return }
+            let description: String = describe()
             for (file, other) in overlappingPairs(in: files)
             where Budget.spend(
                 steps: 20 + (file.path + other.path + file.source + other.source + description).utf8.count / 4)

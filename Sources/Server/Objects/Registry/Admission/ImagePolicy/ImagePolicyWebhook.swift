@@ -5,7 +5,7 @@ import Wire
 /// Asks a backend whether a pod may use its images.
 ///
 /// - Source: plugin/pkg/admission/imagepolicy.
-struct ImagePolicyWebhook: OptionalPlugin, ConfigurablePlugin {
+struct ImagePolicyWebhook: OptionalPlugin, PerWritePlugin, ConfigurablePlugin {
     static let section: String = "imagePolicy"
     private static let auditPrefix: String = "imagepolicywebhook.image-policy.k8s.io/"
 
@@ -19,7 +19,6 @@ struct ImagePolicyWebhook: OptionalPlugin, ConfigurablePlugin {
 
     func validate(_ request: AdmissionRequest) async throws(APIError) {
         guard let review = review(request) else { return }
-        if let rehearsal = request.registry.rehearsal { return rehearsal.refuse() }
         let settings: AdmissionSettings = request.registry.admission.settings
         guard let policy = settings.imagePolicy, let backend = settings.imagePolicyBackend else {
             throw request.refusal("\(name) has no backend")

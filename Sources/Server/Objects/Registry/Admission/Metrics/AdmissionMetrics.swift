@@ -121,8 +121,8 @@ extension Registry {
             "martlet_recipe_writes_total", .counter, "Writes that have reused the checks of a similar one.",
             [.init([], .integer(Int64(recipes.followedCount)))])
         let passed: MetricFamily = MetricFamily(
-            "martlet_one_pass_creates_total", .counter, "Creates that the one pass has accepted.",
-            [.init([], .integer(Int64(onePassCount.value)))])
+            "martlet_one_pass_creates_total", .counter, "Deprecated, and always 0.",
+            [.init([], .integer(0))])
         return admission.metrics.families + resources.current.remote.families + storageFamilies + [followed, passed]
     }
 }

@@ -19,10 +19,14 @@ struct PodSecurityPlugin: AdmissionPlugin {
         type === Registry.namespaceType || Message(type).hasPodTemplate
     }
 
+    func validates(_ write: WriteClass) -> Bool {
+        guard let subresource = write.subresource else { return write.verb != .delete }
+        return write.objectType === CoreV1.Pod.messageType && write.verb != .delete
+            && !Self.ignoredSubresources.contains(subresource)
+    }
+
     func validate(_ request: AdmissionRequest) throws(APIError) {
-        guard request.verb != .delete else { return }
         if let namespace = CoreV1.Namespace(request.object) {
-            guard request.subresource == nil else { return }
             try validate(namespace, request)
         } else {
             try validatePods(request)
@@ -34,9 +38,6 @@ struct PodSecurityPlugin: AdmissionPlugin {
     private func validatePods(_ request: AdmissionRequest) throws(APIError) {
         let configuration = request.registry.admission.settings.podSecurity
         let isPod = request.object.type === CoreV1.Pod.messageType
-        if let subresource = request.subresource {
-            guard isPod, !Self.ignoredSubresources.contains(subresource) else { return }
-        }
         if configuration.namespaces.contains(request.namespace) { return request.recordExemption("namespace") }
         if configuration.usernames.contains(request.operation.caller.name) { return request.recordExemption("user") }
         let namespace: CoreV1.Namespace? = try request.registry.find(namespace: nil, name: request.namespace)
@@ -60,6 +61,9 @@ struct PodSecurityPlugin: AdmissionPlugin {
         }
         let pod = CheckedPod(metadata, spec)
         let audited = policy.audit.violations(by: pod, latest: configuration.latestMinor)
+        func check(_ standard: SecurityStandard) -> [Violation] {
+            standard == policy.audit ? audited : standard.violations(by: pod, latest: configuration.latestMinor)
+        }
         if !audited.isEmpty {
             request.record(policy.audit, isAllowed: false, mode: "audit")
             request.annotate(
@@ -68,7 +72,7 @@ struct PodSecurityPlugin: AdmissionPlugin {
         }
         if isPod {
             request.annotate("enforce-policy", "\(policy.enforce)")
-            let violations = policy.enforce.violations(by: pod, latest: configuration.latestMinor)
+            let violations = check(policy.enforce)
             request.record(policy.enforce, isAllowed: violations.isEmpty, mode: "enforce")
             guard violations.isEmpty else {
                 let heading = "violates PodSecurity \(policy.enforce.description.quoted): "
@@ -77,7 +81,7 @@ struct PodSecurityPlugin: AdmissionPlugin {
                 throw error
             }
         }
-        let violations = policy.warn.violations(by: pod, latest: configuration.latestMinor)
+        let violations = check(policy.warn)
         if violations.isEmpty { return }
         request.record(policy.warn, isAllowed: false, mode: "warn")
         let heading = "would violate PodSecurity \(policy.warn.description.quoted): "
@@ -165,6 +169,7 @@ extension NamespacePolicy.Problem {
 extension CoreV1.PodSpec {
     /// Whether an update adds containers or changes their images. Other fields of a pod's containers cannot change.
     fileprivate func changesImages(of old: CoreV1.PodSpec) -> Bool {
+        if self == old { return false }
         if containers.map(\.image) != old.containers.map(\.image) { return true }
         if initContainers.map(\.image) != old.initContainers.map(\.image) { return true }
         let before = Set(old.ephemeralContainers.map(\.ephemeralContainerCommon).map { [$0.name, $0.image] })

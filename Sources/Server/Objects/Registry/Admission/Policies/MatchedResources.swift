@@ -15,7 +15,7 @@ struct MatchedResources: Sendable {
         }
 
         func matches(_ request: AdmissionRequest, as type: MessageType) -> Bool {
-            rule.matches(type, subresource: request.shownSubresource, operation: request.operationName)
+            rule.matches(request.plan.write, as: type)
                 && (names.isEmpty || names.contains(request.operation.name ?? request.object.metadata.name))
         }
     }
@@ -24,7 +24,7 @@ struct MatchedResources: Sendable {
     private let excluded: [Rule]
     /// Whether the rules also match requests for their resources in another group or version.
     private let matchesEquivalents: Bool
-    private let selector: RequestSelector
+    let selector: RequestSelector
 
     init(_ resources: AdmissionregistrationV1.MatchResources) {
         rules = resources.resourceRules.map(Rule.init)
@@ -33,20 +33,18 @@ struct MatchedResources: Sendable {
         selector = RequestSelector(namespaces: resources.namespaceSelector, objects: resources.objectSelector)
     }
 
+    /// Whether the rules can match some of the writes.
+    func mayMatch(_ write: WriteClass, _ equivalents: [MessageType]) -> Bool {
+        let types: [MessageType] = [write.servedType] + (matchesEquivalents ? equivalents : [])
+        func matches(_ rule: Rule) -> Bool { types.contains { rule.rule.matches(write, as: $0) } }
+        return (rules.isEmpty || rules.contains(where: matches))
+            && !excluded.contains { $0.names.isEmpty && matches($0) }
+    }
+
     /// Returns the resource's kind in the version of the rule that matches; nil if none does.
     ///
     /// - Parameter equivalents: The other kinds in which the resource's objects are served.
     func kind(of request: AdmissionRequest, _ equivalents: [MessageType]) throws(APIError) -> MessageType? {
-        if let rehearsal = request.registry.rehearsal {
-            // Names and labels may select another write of the recipe.
-            let mayMatch: Bool = ([request.operation.servedType] + equivalents).contains { type in
-                rules.contains {
-                    $0.rule.matches(type, subresource: request.shownSubresource, operation: request.operationName)
-                }
-            }
-            if mayMatch || rules.isEmpty { rehearsal.refuse() }
-            return nil
-        }
         guard match(excluded, request, equivalents) == nil,
             let kind = rules.isEmpty ? request.operation.servedType : match(rules, request, equivalents)
         else { return nil }

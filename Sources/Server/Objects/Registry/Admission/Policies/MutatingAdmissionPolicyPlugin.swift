@@ -5,13 +5,19 @@ import Monitoring
 import Wire
 
 /// Changes objects as each MutatingAdmissionPolicy demands, in the order of their names.
-struct MutatingAdmissionPolicyPlugin: MutatingPlugin {
+struct MutatingAdmissionPolicyPlugin: MutatingPlugin, DynamicPlugin {
     private typealias Problem = AdmissionMetrics.PolicyCheck.Problem
 
     func handles(_ type: MessageType) -> Bool { type.isSubjectToPolicies }
 
+    func scopes(in matched: WritePlan.Matched) -> [RequestScope] {
+        matched.mutatingPolicies.flatMap { $0.policy.scopes(with: $0.bindings) }
+    }
+
+    func validates(_ write: WriteClass) -> Bool { false }
+
     func mutate(_ request: inout AdmissionRequest) async throws(APIError) {
-        var (invocations, failures) = try await request.invocations(of: request.registry.admission.mutatingPolicies)
+        var (invocations, failures) = try await request.invocations(of: request.plan.matched.mutatingPolicies)
         if invocations.isEmpty, failures.isEmpty { return }
         request.policyReinvocation.begin(request.object)
         for invocation in invocations {
@@ -30,10 +36,6 @@ struct MutatingAdmissionPolicyPlugin: MutatingPlugin {
         error.details?.causes = failures.map { APIError.Cause(reason: "", message: $0.text) }
         error.diagnostics = failures.map { Diagnostic(.policy(name: $0.policy), field: "", text: $0.text) }
         throw error
-    }
-
-    func mutate(_ draft: inout Draft, _ request: DraftRequest) -> Bool {
-        request.registry.admission.mutatingPolicies.active.isEmpty
     }
 
     /// - Returns: The problem of a policy that fails. Its earlier mutations stay.

@@ -29,12 +29,10 @@ struct PolicyFailure: Sendable {
 extension AdmissionRequest {
     /// Returns what applies to this request.
     func invocations<Expressions: PolicyExpressions>(
-        of source: PolicySource<Expressions>
+        of active: [(policy: ActivePolicy<Expressions>, bindings: [PolicyBinding])]
     ) async throws(APIError) -> (all: [PolicyInvocation<Expressions>], failures: [PolicyFailure]) {
-        let active = source.active
-        // Writes by the server itself are exempt. Otherwise a policy could prevent its start.
-        guard !active.isEmpty, operation.caller != .system, !operation.write.isAdmitted else { return ([], []) }
-        let equivalents = equivalentKinds
+        if isExempt { return ([], []) }
+        let equivalents = plan.equivalents
         var (all, failures) = ([PolicyInvocation<Expressions>](), [PolicyFailure]())
         for (policy, bindings) in active {
             guard let type = try policy.resources?.kind(of: self, equivalents) else { continue }

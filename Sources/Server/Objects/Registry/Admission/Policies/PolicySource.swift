@@ -39,6 +39,12 @@ final class ActivePolicy<Expressions: PolicyExpressions>: Sendable {
         }
     }
 
+    func scopes(with bindings: [PolicyBinding]) -> [RequestScope] {
+        // A missing kind of parameters fails a request, whatever the bindings select.
+        let selectors: [RequestSelector?] = parameterKind == nil ? bindings.map(\.resources?.selector) : [nil]
+        return selectors.map { RequestScope(selectors: [resources?.selector, $0].compactMap { $0 }) }
+    }
+
     /// Whether this is the same generation of the same policy.
     fileprivate func isCurrent(_ metadata: MetaV1.ObjectMeta) -> Bool {
         let own = policy.metadata

@@ -4,11 +4,15 @@ import Monitoring
 import Wire
 
 /// Refuses requests that violate a ValidatingAdmissionPolicy, or warns about them.
-struct ValidatingAdmissionPolicyPlugin: AdmissionPlugin {
+struct ValidatingAdmissionPolicyPlugin: DynamicPlugin {
     func handles(_ type: MessageType) -> Bool { type.isSubjectToPolicies }
 
+    func scopes(in matched: WritePlan.Matched) -> [RequestScope] {
+        matched.validatingPolicies.flatMap { $0.policy.scopes(with: $0.bindings) }
+    }
+
     func validate(_ request: AdmissionRequest) async throws(APIError) {
-        let (invocations, failures) = try await request.invocations(of: request.registry.admission.validatingPolicies)
+        let (invocations, failures) = try await request.invocations(of: request.plan.matched.validatingPolicies)
         if invocations.isEmpty, failures.isEmpty { return }
         var refusals = failures.map { failure in
             (refusal(failure.policy, failure.binding, failure.message), reason: StatusReason.invalid)

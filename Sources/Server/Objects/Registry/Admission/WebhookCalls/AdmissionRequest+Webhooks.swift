@@ -10,26 +10,8 @@ extension AdmissionRequest {
     /// - Source: kube-apiserver limits requests that change objects to 34 seconds.
     static let webhooksDurationMax = Duration.seconds(34)
 
-    /// Returns the webhooks of a table whose rules match this request. Whether they are called also depends on the object,
-    /// which others may change before: see ``meetsConditions(of:)``.
-    func webhooks(
-        _ table: WebhookTable
-    ) throws(APIError) -> [WebhookTable.Match] {
-        guard !table.isEmpty, !operation.write.isAdmitted else { return [] }
-        let matches: [WebhookTable.Match] = table.matches(
-            operation.servedType, subresource: shownSubresource, operation: operationName,
-            equivalents: equivalentKinds)
-        if !matches.isEmpty { registry.rehearsal?.refuse() }
-        // Writes by the server itself call no webhooks. Otherwise a failing webhook could prevent its start.
-        return registry.rehearsal != nil || operation.caller == .system ? [] : matches
-    }
-
-    /// The labels of the request's namespace, which may be the object of the request.
-    func namespaceLabels() throws(APIError) -> [String: String] {
-        if isOfNamespace { return object.metadata.labels }
-        let found: CoreV1.Namespace = try registry.existing(nil, namespace)
-        return found.metadata.labels
-    }
+    /// Whether webhooks and policies skip the request. If they saw the server's own writes, one could prevent its start.
+    var isExempt: Bool { operation.write.isAdmitted || operation.caller == .system }
 
     /// Calls one webhook.
     ///

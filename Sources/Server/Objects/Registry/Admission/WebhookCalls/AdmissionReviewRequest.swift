@@ -5,14 +5,7 @@ import Wire
 
 extension AdmissionRequest {
     /// The name of the operation in webhooks' rules.
-    var operationName: String {
-        switch verb {
-        case .create: "CREATE"
-        case .update: "UPDATE"
-        case .delete: "DELETE"
-        case .connect: "CONNECT"
-        }
-    }
+    var operationName: String { verb.rawValue }
 
     /// Returns the body of the AdmissionReview for this request.
     ///
@@ -73,7 +66,7 @@ extension AdmissionRequest {
     }
 
     /// The subresource in the AdmissionRequest; empty if there is none.
-    var shownSubresource: String { operation.write.isOfScale ? "scale" : subresource ?? "" }
+    var shownSubresource: String { plan.write.shownSubresource }
 
     /// Whether the object of the request is a namespace.
     var isOfNamespace: Bool { operation.type === Registry.namespaceType }

@@ -4,16 +4,16 @@ import Wire
 
 // An object can be served in several groups or versions. A webhook receives it in one that it supports.
 
-extension AdmissionRequest {
-    /// The other kinds in which the resource's objects are served.
-    var equivalentKinds: [MessageType] {
-        let type = operation.servedType
-        guard type.isCustom else { return Conversion.equivalents(of: type) }
-        let catalog = registry.resources.current
-        let entry = catalog.entry(collection: "\(type.group)/\(operation.resource.name)")
+extension ResourceCatalog {
+    /// The other kinds in which a resource's objects are served.
+    func equivalents(of type: MessageType) -> [MessageType] {
+        guard type.isCustom, let resource = type.resource else { return Conversion.equivalents(of: type) }
+        let entry = entry(collection: "\(type.group)/\(resource.name)")
         return entry?.definitions.map(\.type).filter { $0.version != type.version } ?? []
     }
+}
 
+extension AdmissionRequest {
     /// Converts an object of the request, or the body of a subresource, to another version of the resource.
     func converted(_ tree: Message, to type: MessageType) async throws(APIError) -> Message {
         if operation.write.isOfScale { return try Registry.scale(of: tree, operation).tree }

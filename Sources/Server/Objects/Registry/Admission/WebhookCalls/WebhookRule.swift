@@ -21,16 +21,16 @@ struct WebhookRule: Sendable {
         scope = rule.rule.scope ?? "*"
     }
 
-    /// - Parameter type: The kind of the resource that the request names.
-    func matches(_ type: MessageType, subresource: String, operation: String) -> Bool {
+    /// - Parameter type: The resource's kind, in one of its versions.
+    func matches(_ write: WriteClass, as type: MessageType) -> Bool {
         guard let resource = type.resource else { return false }
         return isInScope(resource)
-            && operations.contains { $0 == "*" || $0 == operation }
+            && operations.contains { $0 == "*" || $0 == write.verb.rawValue }
             && groups.contains { $0 == "*" || $0 == type.group }
             && versions.contains { $0 == "*" || $0 == type.version }
             && resources.contains { rule in
                 (rule.name == "*" || rule.name == resource.name)
-                    && (rule.subresource == "*" || rule.subresource == subresource)
+                    && (rule.subresource == "*" || rule.subresource == write.shownSubresource)
             }
     }
 

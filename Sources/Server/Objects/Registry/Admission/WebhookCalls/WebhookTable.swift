@@ -5,24 +5,16 @@ import Wire
 
 /// All webhooks of one kind of configuration, in the order in which they are called.
 final class WebhookTable: Sendable {
-    /// The maximum number of cached matches. Most clusters have fewer kinds.
-    private static let answersMax = 4096
-
     /// A webhook that matches a class of requests.
     struct Match: Sendable {
         let webhook: Webhook
         /// The kind in the group and version that the webhook supports, which can differ from the request's.
         let type: MessageType
-    }
 
-    private struct Question: Hashable {
-        let type: MessageType
-        let subresource: String
-        let operation: String
+        var scope: RequestScope { RequestScope(selectors: [webhook.selector]) }
     }
 
     private let webhooks: [Webhook]
-    private let answers = Mutex<[Question: [Match]]>([:])
 
     init(_ webhooks: [Webhook]) { self.webhooks = webhooks }
 
@@ -31,37 +23,21 @@ final class WebhookTable: Sendable {
     /// The position of one of its webhooks. O(n)
     func index(of webhook: Webhook) -> Int { webhooks.firstIndex { $0.id == webhook.id } ?? webhooks.count }
 
-    /// Returns the webhooks whose rules match a request. O(1), except for the first request of a class.
+    /// Returns the webhooks whose rules match.
     ///
     /// - Parameter equivalents: The other kinds in which the resource's objects are served.
-    func matches(
-        _ type: MessageType, subresource: String, operation: String,
-        equivalents: @autoclosure () -> [MessageType]
-    ) -> [Match] {
-        let question = Question(type: type, subresource: subresource, operation: operation)
-        if let known = answers.withLock({ $0[question] }) { return known }
-        let others = equivalents()
-        let matches = webhooks.compactMap { match($0, question, others) }
-        answers.withLock { answers in
-            if answers.count >= Self.answersMax { answers.removeAll() }
-            answers[question] = matches
-        }
-        return matches
+    func matches(_ write: WriteClass, _ equivalents: [MessageType]) -> [Match] {
+        webhooks.compactMap { match($0, write, equivalents) }
     }
 
-    private func match(
-        _ webhook: Webhook, _ question: Question, _ equivalents: [MessageType]
-    ) -> Match? {
-        let matches = { (rule: WebhookRule, type: MessageType) in
-            rule.matches(type, subresource: question.subresource, operation: question.operation)
-        }
-        if webhook.rules.contains(where: { matches($0, question.type) }) {
-            return Match(webhook: webhook, type: question.type)
+    private func match(_ webhook: Webhook, _ write: WriteClass, _ equivalents: [MessageType]) -> Match? {
+        if webhook.rules.contains(where: { $0.matches(write, as: write.servedType) }) {
+            return Match(webhook: webhook, type: write.servedType)
         }
         guard webhook.matchesEquivalents else { return nil }
         // The first matching rule is used.
         for rule in webhook.rules {
-            if let type = equivalents.first(where: { matches(rule, $0) }) {
+            if let type = equivalents.first(where: { rule.matches(write, as: $0) }) {
                 return Match(webhook: webhook, type: type)
             }
         }

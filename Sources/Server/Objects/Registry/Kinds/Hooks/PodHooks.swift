@@ -1,15 +1,7 @@
-import APIErrors
 import Kubernetes
 import Wire
 
 struct PodHooks: KindHooks {
-    /// A binding has its own checks and skips admission.
-    func shortcut(
-        for proposal: Message, replacing old: Message, _ operation: Operation, _ registry: Registry
-    ) async throws(APIError) -> Message? {
-        operation.subresource?.name == "binding" ? proposal : nil
-    }
-
     func gracePeriod(of object: Message, asked: Int?, now: Timestamp) -> GracePeriod {
         let pod = CoreV1.Pod(unchecked: object)
         let wanted = asked.map(Self.atLeastOneSecondIfNegative)
