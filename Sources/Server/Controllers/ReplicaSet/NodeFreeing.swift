@@ -1,7 +1,5 @@
 import APIClient
-import APIErrors
 import Kubernetes
-import Synchronization
 import Wire
 
 /// Finds the nodes that a scale-down can free, while the SchedulingPolicy applies rebalancing.
@@ -15,46 +13,19 @@ final class NodeFreeing: Sendable {
         var hasOnlyReplicas: Bool
     }
 
-    private static let policyName = "default"
-
-    private let policies: Reflector
     private let pods: Informer
     private let nodes: Informer
-    private let isWanted = Atomic<Bool>(false)
 
     init(_ informers: InformerSet) {
-        policies = informers.reflector(ResourceAddress(MartletSchedulingV1.SchedulingPolicy.messageType))
         pods = informers.informer(CoreV1.Pod.messageType, .node)
         nodes = informers.informer(CoreV1.Node.messageType)
     }
 
-    /// Follows the policy until the task is cancelled. Other API servers than Martlet's may not have it.
-    func run() async {
-        await policies.runOrReportEmpty { [self] effect throws(APIError) in
-            switch effect {
-            case .page(let policies, let isFirst, _):
-                if isFirst { isWanted.store(false, ordering: .relaxed) }
-                for policy in policies { try follow(policy, exists: true) }
-            case .put(let policy): try follow(policy, exists: true)
-            case .remove(let policy): try follow(policy, exists: false)
-            case .advance: break
-            }
-        }
-    }
-
-    private func follow(_ object: StoredObject, exists: Bool) throws(APIError) {
-        guard let policy = MartletSchedulingV1.SchedulingPolicy(try object.tree()),
-            policy.metadata.name == Self.policyName
-        else { return }
-        isWanted.store(exists && policy.spec.rebalance?.mode == "Apply", ordering: .relaxed)
-    }
-
-    /// The nodes whose replicas are best deleted first; none while rebalancing is off.
+    /// The nodes whose replicas are best deleted first.
     ///
     /// - Parameter replicas: All active pods of a set.
-    func nodesToFree(_ replicas: @autoclosure () -> [CoreV1.Pod], wanted: Int) -> Set<String> {
-        guard isWanted.load(ordering: .relaxed) else { return [] }
-        let byNode = Dictionary(grouping: replicas().filter { !$0.spec.nodeName.isEmpty }, by: \.spec.nodeName)
+    func nodesToFree(_ replicas: [CoreV1.Pod], wanted: Int) -> Set<String> {
+        let byNode = Dictionary(grouping: replicas.filter { !$0.spec.nodeName.isEmpty }, by: \.spec.nodeName)
         let hosts: [Host] = byNode.map { name, replicas in
             let tenants: Int = pods.views(CoreV1.Pod.self, .node, name).count(where: \.keepsNodeInUse)
             let zone: String? = nodes.view(CoreV1.Node.self, ObjectKey(name: name))?.metadata.label(

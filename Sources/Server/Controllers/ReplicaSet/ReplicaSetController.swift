@@ -8,7 +8,7 @@ public struct ReplicaSetController: Controller {
     public static let name = "replicaset-controller"
     private let loop: ReplicaLoop<AppsV1.ReplicaSet>
 
-    public init(_ context: ControllerContext) { loop = ReplicaLoop(context, freeing: NodeFreeing(context.informers)) }
+    public init(_ context: ControllerContext) { loop = ReplicaLoop(context, rebalances: true) }
     public func run() async { await loop.run() }
 }
 
@@ -27,11 +27,13 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
     private let loop: ControllerLoop
     private let writer: Writer
     private let pods: ControlledObjects<Owner, CoreV1.Pod>
+    private let policy: RebalancePolicy?
     private let freeing: NodeFreeing?
 
-    init(_ context: ControllerContext, freeing: NodeFreeing? = nil) {
+    init(_ context: ControllerContext, rebalances: Bool = false) {
         self.context = context
-        self.freeing = freeing
+        policy = rebalances ? RebalancePolicy(context) : nil
+        freeing = rebalances ? NodeFreeing(context.informers) : nil
         loop = ControllerLoop(context)
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
@@ -40,17 +42,26 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
     }
 
     func run() async {
-        async let following: Void? = freeing?.run()
+        async let following: Void? = policy?.run { namespace, uid in
+            for set in pods.owners.views(Owner.self, .namespace, namespace) where set.tree.objectMeta.uid == uid {
+                loop.add(ObjectKey(namespace: namespace, name: set.tree.objectMeta.name))
+            }
+        }
         await loop.run { key throws(APIError) in try await reconcile(key) }
         await following
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
+        // Read before the pods: a surge ends only after they show its eviction.
+        let surges: [String: String]? = policy == nil ? [:] : policy?.surges
         guard var observed = try observe(key) else { return nil }
+        observed.surges = surges
         if observed.wanted > 0, observed.pods.count(where: \.isActive) > observed.wanted {
             observed.relatives = relatives(of: observed.owner)
-            observed.nodesToFree =
-                freeing?.nodesToFree(observed.pods.filter(\.isActive).map(\.pod), wanted: observed.wanted) ?? []
+            if policy?.isApplying == true, let freeing {
+                observed.nodesToFree =
+                    freeing.nodesToFree(observed.pods.filter(\.isActive).map(\.pod), wanted: observed.wanted)
+            }
         }
         let plan = observed.plan()
         let writes = plan.writes

@@ -15,6 +15,8 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
     var relatives: [CoreV1.Pod] = []
     /// Nodes that are free once their pods of this set are deleted.
     var nodesToFree: Set<String> = []
+    /// The UID of the pod whose replacement starts first, by the UID of its set; nil while that is not known.
+    var surges: [String: String]? = [:]
     var now: Timestamp
 
     /// Maximum number of pods created in one round.
@@ -28,26 +30,49 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         var decision = Decision(writes: claim.writes)
         guard !owner.tree.objectMeta.isBeingDeleted else { return decision }
         let active = claim.owned.filter(\.isActive)
-        let lacking = wanted - active.count
+        let leaving: String? = surges?[owner.tree.objectMeta.uid].flatMap { uid in
+            wanted > 0 && active.contains { $0.uid == uid } ? uid : nil
+        }
+        let lacking = wanted + (leaving == nil ? 0 : 1) - active.count
         if lacking > 0, let pause = backoff(claim.owned, lacking: lacking) {
             decision.requeue(after: pause)
         } else if lacking > 0 {
-            let pod = CoreV1.Pod(from: owner.template, for: owner.tree)
-            let creation = Write.create(pod.tree, .podCreation(by: owner.tree))
-            let count = min(lacking, Self.burstMax)
-            decision.writes.append(.together(Array(repeating: creation, count: count)))
+            let replaced: String? = leaving.flatMap { uid in active.contains { $0.pod.predecessor == uid } ? nil : uid }
+            decision.writes.append(.together(creations(min(lacking, Self.burstMax), replacing: replaced)))
         } else if lacking < 0 {
-            let pods = active.map(\.pod)
-            let count = PodRanking.burst(surplus: -lacking)
-            let surplus =
-                wanted == 0
-                ? pods : PodRanking(active: pods, relatives: relatives, nodesToFree: nodesToFree, now: now).first(count)
-            let deletions = surplus.prefix(count).map { pod in
-                Write.delete(pod.tree, DeleteOptions(), .podDeletion(by: owner.tree))
+            guard let surplus = surplus(PodRanking.burst(surplus: -lacking), among: active) else {
+                decision.requeue(after: .seconds(1))
+                return decision
             }
-            decision.writes.append(.together(deletions))
+            decision.writes.append(
+                .together(surplus.map { Write.delete($0.tree, DeleteOptions(), .podDeletion(by: owner.tree)) }))
         }
         return decision
+    }
+
+    /// - Parameter uid: The pod that the last of the new pods replaces in a surge.
+    private func creations(_ count: Int, replacing uid: String?) -> [Write] {
+        var pod = CoreV1.Pod(from: owner.template, for: owner.tree)
+        var writes = Array(repeating: Write.create(pod.tree, .podCreation(by: owner.tree)), count: count)
+        guard let uid else { return writes }
+        pod.metadata.annotations[Surge.annotation] = uid
+        writes[count - 1] = .create(pod.tree, .podCreation(by: owner.tree))
+        return writes
+    }
+
+    /// Returns the pods to delete; nil if one may belong to a surge that is not known yet.
+    private func surplus(_ count: Int, among active: [PodDigest]) -> [CoreV1.Pod]? {
+        if wanted == 0 { return active.prefix(count).map(\.pod) }
+        var pods: [CoreV1.Pod] = active.map(\.pod)
+        var extra: [CoreV1.Pod] = []
+        let uids = Set(active.map(\.uid))
+        if let index = pods.firstIndex(where: { $0.predecessor.map(uids.contains) ?? false }) {
+            guard surges != nil else { return nil }
+            // The ranking could prefer a replacement that is ready, but not yet available, to its predecessor.
+            if !active[index].isReady || active.allSatisfy(\.isReady) { extra = [pods.remove(at: index)] }
+        }
+        let ranking = PodRanking(active: pods, relatives: relatives, nodesToFree: nodesToFree, now: now)
+        return extra + ranking.first(count - extra.count)
     }
 
     /// How long to wait before pods are created, if their nodes keep rejecting them: after three rounds of failed pods
@@ -116,6 +141,11 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
             }
             .filter { $0 > .zero }.min()
     }
+}
+
+extension CoreV1.Pod {
+    /// The UID of the pod that it was created to replace.
+    fileprivate var predecessor: String? { metadata.annotation(Surge.annotation) }
 }
 
 extension [String: String] {

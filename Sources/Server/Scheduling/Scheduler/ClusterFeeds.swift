@@ -24,6 +24,8 @@ struct ClusterFeeds: Sendable {
     private let followsPolicy: Bool
     /// Nil if each pod is placed for itself.
     private let podGroups: PodGroupFeed?
+    /// Nil if no plans are made from these feeds.
+    let owners: OwnerFeeds?
 
     /// - Parameters:
     ///   - placesGroups: Whether the pods of a group are placed together.
@@ -31,8 +33,9 @@ struct ClusterFeeds: Sendable {
     ///   - strategy: Takes the place of the cluster's SchedulingPolicy.
     init(
         placesGroups: Bool = false, readsTemplates: Bool = false, rules: ResourceRules = ResourceRules(),
-        strategy: String? = nil
+        strategy: String? = nil, owners: OwnerFeeds? = nil
     ) {
+        self.owners = owners
         let replicas: RecentReplicas = RecentReplicas()
         pods = ResourceFeed(
             name: { PodName($0.namespace, $0.name) }, describe: { rules.described($0, known: replicas) })
@@ -61,6 +64,7 @@ struct ClusterFeeds: Sendable {
             group.addTask { await budgets.run(client, time, logger, notify: notify) }
             group.addTask { await namespaces.run(client, time, logger, notify: notify) }
             if followsPolicy { group.addTask { await policies.run(client, time, logger, notify: notify) } }
+            if let owners { group.addTask { await owners.run(client, time, logger, notify: notify) } }
             if let podGroups { group.addTask { await podGroups.run(client, time, logger, notify: notify) } }
         }
     }
@@ -69,7 +73,7 @@ struct ClusterFeeds: Sendable {
     var isComplete: Bool {
         nodes.isComplete && pods.isComplete && storage.isComplete && services.isComplete && budgets.isComplete
             && devices.isComplete && namespaces.isComplete && (policies.isComplete || !followsPolicy)
-            && podGroups?.isComplete ?? true
+            && podGroups?.isComplete ?? true && owners?.isComplete ?? true
     }
 
     static let kinds =
@@ -77,7 +81,7 @@ struct ClusterFeeds: Sendable {
             CoreV1.Node.messageType, CoreV1.Pod.messageType, CoreV1.Service.messageType,
             PolicyV1.PodDisruptionBudget.messageType, CoreV1.Namespace.messageType,
             MartletSchedulingV1.SchedulingPolicy.messageType,
-        ] + StorageFeeds.kinds + DeviceFeeds.kinds
+        ] + StorageFeeds.kinds + DeviceFeeds.kinds + OwnerFeeds.kinds
 
     /// Adds an object of one of ``kinds`` as if it had been listed.
     func add(_ object: Message) {
@@ -89,6 +93,7 @@ struct ClusterFeeds: Sendable {
         policies.add(object)
         storage.add(object)
         devices.add(object)
+        owners?.add(object)
     }
 
     /// Removes and returns the updates for the engine. Those of volumes pass through `volumes`.

@@ -98,6 +98,7 @@ extension PodDescription {
                 disks: volumes.compactMap { InlineDisk($0.volumeSource) }))
         images = traits.images
         alwaysRestarts = isReplica || ["Always", ""].contains(spec.restartPolicy) && owner?.kind != "Job"
+        replaces = meta.annotation(Surge.annotation)
         group = spec.schedulingGroup?.podGroupName
         deviceClaims = PodDeviceClaims(pod)
         containerDevices = traits.containerDevices
@@ -286,7 +287,7 @@ extension HostPort {
 }
 
 extension PodRequests {
-    fileprivate init(_ pod: CoreV1.Pod) {
+    init(_ pod: CoreV1.Pod) {
         let spec = pod.spec
         // A resize in place raises the generation. Only then, the status may have other amounts than the spec.
         let amounts = pod.metadata.generation > 1 && !spec.nodeName.isEmpty ? PodAmounts(pod) : nil

@@ -120,8 +120,13 @@ extension BootstrapPolicy {
           create,patch,read,update scheduling.martlet.dev: schedulingpolicies
           patch,update scheduling.martlet.dev: schedulingpolicies/status
           create core: pods/eviction
+          create core: pods
+          patch core: nodes
+          read apps: deployments
           read resource.k8s.io: resourceclaimtemplates
           list metrics.k8s.io: pods
+        clusterrole system:scheduling.martlet.dev:surge
+          patch scheduling.martlet.dev: schedulingpolicies/status
         clusterrole system:scheduling.martlet.dev:view
           label view
           get scheduling.martlet.dev: podplacements
@@ -160,6 +165,7 @@ extension BootstrapPolicy {
         bind system:kube-scheduler to User:system:kube-scheduler
         bind system:volume-scheduler to User:system:kube-scheduler
         bind system:scheduling.martlet.dev:scheduler to User:system:kube-scheduler
+        bind system:scheduling.martlet.dev:surge to ServiceAccount:kube-system/replicaset-controller
         bind system:node to
         bind kube-system/system::extension-apiserver-authentication-reader of \
         extension-apiserver-authentication-reader to \

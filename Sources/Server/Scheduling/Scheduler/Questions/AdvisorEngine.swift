@@ -15,6 +15,8 @@ final class AdvisorEngine {
     private let mayLoad: Bool
     private let selectors = DeviceSelectors()
     private var volumes = VolumeBindings()
+    private var owners: OwnerFeeds?
+    private var canSurge = false
     private var namespaces: [String: Labels] = [:]
     private var services: [PodName: Labels] = [:]
     /// What claims ask for that are made from templates, by namespace and name of the template.
@@ -36,6 +38,8 @@ final class AdvisorEngine {
     /// Applies the changes since the last call.
     func applyUpdates(from feeds: ClusterFeeds) {
         let input = feeds.drain(&volumes)
+        owners = feeds.owners
+        if let policy = input.policy { canSurge = policy.description?.status.surgeSupported ?? false }
         for namespace in input.namespaces { namespaces[namespace.name] = namespace.description }
         for service in input.services { services[service.name] = service.description }
         for template in input.devices.templates { claimTemplates[template.name] = template.description }
@@ -123,6 +127,7 @@ final class AdvisorEngine {
     /// For simulations, which use engines of their own.
     var snapshot: ClusterSnapshot {
         var contents = engine.contents
+        contents.owners = owners?.descriptions(canSurge: canSurge) ?? [:]
         (contents.namespaces, contents.services) = (namespaces, services)
         return ClusterSnapshot(
             contents: contents, volumes: volumes, claimTemplates: claimTemplates, strategy: strategy)

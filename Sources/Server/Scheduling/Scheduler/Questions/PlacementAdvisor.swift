@@ -144,7 +144,7 @@ public final class PlacementAdvisor: Sendable {
 
     /// Follows the cluster until no question has come for a while, or a strategy does not return.
     private func follow(_ client: any APIClient) async {
-        let (feeds, calls) = (ClusterFeeds(readsTemplates: true), StrategyCalls())
+        let (feeds, calls) = (ClusterFeeds(readsTemplates: true, owners: OwnerFeeds()), StrategyCalls())
         let mayLoad = state.withLock { $0.hungThreads < Self.hungThreadsMax }
         let thread = WatchedThread { [time, plugins] in
             AdvisorEngine(time: time, plugins: plugins, calls: calls, mayLoad: mayLoad)

@@ -7,7 +7,7 @@ public import Wire
 
 /// Answers questions about a cluster from its objects, such as those in a backup or a dump. Needs no server.
 public final class StoredCluster {
-    private let feeds = ClusterFeeds()
+    private let feeds = ClusterFeeds(owners: OwnerFeeds())
     private let engine: AdvisorEngine
     private let strategies: SimulatedStrategies
     private var metrics: [MetricsV1beta1.PodMetrics] = []
@@ -30,6 +30,8 @@ public final class StoredCluster {
     public func simulator(pricing: NodePricing = NodePricing()) -> Simulator {
         engine.applyUpdates(from: feeds)
         var snapshot: ClusterSnapshot = engine.snapshot
+        // Advice shows what Martlet's controllers could do.
+        snapshot.contents.owners = feeds.owners?.descriptions(canSurge: true) ?? [:]
         snapshot.pricing = pricing
         snapshot.contents.nowSeconds = strategies.time.now.seconds
         snapshot.add(metrics)

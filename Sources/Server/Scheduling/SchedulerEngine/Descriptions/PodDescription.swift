@@ -143,6 +143,8 @@ public struct PodDescription: Sendable {
     public var volumes: PodVolumes
     public var images = PodImages()
     public var mobility = PodMobility()
+    /// UID of the pod that it was created to replace in a surge.
+    public var replaces: String?
     /// spec.schedulingGroup: the name of its group.
     public var group: String?
     /// Its claims for devices; nil for none.

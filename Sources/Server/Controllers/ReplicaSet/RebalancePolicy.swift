@@ -1,0 +1,92 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Logging
+import Synchronization
+import Wire
+
+/// Follows what the SchedulingPolicy asks of ReplicaSets, and announces there that they can surge.
+final class RebalancePolicy: Sendable {
+    private typealias Policy = MartletSchedulingV1.SchedulingPolicy
+
+    private struct State {
+        var isApplying = false
+        var needsAnnouncement = false
+        var surges: [String: String]?
+        var moves: [MartletSchedulingV1.PodMove] = []
+    }
+
+    private static let name = "default"
+
+    private let context: ControllerContext
+    private let policies: Reflector
+    private let state = Mutex(State())
+
+    init(_ context: ControllerContext) {
+        self.context = context
+        policies = context.informers.reflector(ResourceAddress(Policy.messageType))
+    }
+
+    var isApplying: Bool { state.withLock { $0.isApplying } }
+
+    /// The UID of the pod that is being replaced, by the UID of its set; nil until the policy has been read.
+    var surges: [String: String]? { state.withLock { $0.surges } }
+
+    static func surges(in status: MartletSchedulingV1.RebalanceStatus?) -> [String: String] {
+        let moves = (status?.moves ?? []).filter { [Surge.startingPhase, Surge.retiringPhase].contains($0.phase) }
+        return Dictionary(moves.map { ($0.controllerUID, $0.uid) }) { first, _ in first }
+    }
+
+    /// Runs until the task is cancelled. Other API servers than Martlet's may not have the policy.
+    ///
+    /// - Parameter wake: Gets the namespace and UID of a set whose surge has begun or ended.
+    func run(wake: @escaping @Sendable (String, String) -> Void) async {
+        let (changes, notifier) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+        async let announcing: Void = announce(after: changes)
+        await policies.runOrReportEmpty { [self] effect throws(APIError) in
+            switch effect {
+            case .page(let objects, let isFirst, _):
+                let policy: Policy? = try Self.policy(among: objects)
+                if isFirst || policy != nil { follow(policy, wake) }
+            case .put(let object): if let policy = try Self.policy(among: [object]) { follow(policy, wake) }
+            case .remove(let object): if try Self.policy(among: [object]) != nil { follow(nil, wake) }
+            case .advance: return
+            }
+            notifier.yield()
+        }
+        await announcing
+    }
+
+    private static func policy(among objects: [StoredObject]) throws(APIError) -> Policy? {
+        for object in objects {
+            if let policy = Policy(try object.tree()), policy.metadata.name == name { return policy }
+        }
+        return nil
+    }
+
+    private func follow(_ policy: Policy?, _ wake: (String, String) -> Void) {
+        let new = State(
+            isApplying: policy?.spec.rebalance?.mode == "Apply",
+            needsAnnouncement: policy?.status.surgeSupported == false,
+            surges: Self.surges(in: policy?.status.rebalance), moves: policy?.status.rebalance?.moves ?? [])
+        let old: State = state.withLock { exchange(&$0, with: new) }
+        for move in old.moves + new.moves where old.surges?[move.controllerUID] != new.surges?[move.controllerUID] {
+            wake(move.namespace, move.controllerUID)
+        }
+    }
+
+    private func announce(after changes: AsyncStream<Void>) async {
+        let patch = Patch(.merge, json: #"{"status":{"surgeSupported":true}}"#)
+        for await _ in changes {
+            while state.withLock({ $0.needsAnnouncement }) {
+                do throws(APIError) {
+                    _ = try await context.client.patch(Policy.self, name: Self.name, subresource: "status", patch)
+                } catch {
+                    if !Task.isCancelled { context.failures.warn("SchedulingPolicy default", error, context.logger) }
+                }
+                // An older API server accepts the patch and drops the field.
+                do { try await context.time.sleep(for: .seconds(10)) } catch { return }
+            }
+        }
+    }
+}

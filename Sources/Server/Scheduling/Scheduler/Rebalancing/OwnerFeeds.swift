@@ -1,0 +1,88 @@
+import APIClient
+import Kubernetes
+import Logging
+import SchedulerEngine
+import Synchronization
+import Wire
+
+/// Watches the controllers of pods. Only plans and their execution need them.
+final class OwnerFeeds: Sendable {
+    private struct State {
+        var sets: [String: ObservedOwner] = [:]
+        var deployments: [String: ObservedRollout] = [:]
+        var described: (canSurge: Bool, owners: [String: OwnerDescription])?
+        var changes: UInt64 = 0
+    }
+
+    static let kinds = [
+        AppsV1.ReplicaSet.messageType, AppsV1.StatefulSet.messageType, CoreV1.ReplicationController.messageType,
+        AppsV1.Deployment.messageType,
+    ]
+
+    private let replicaSets = ResourceFeed<AppsV1.ReplicaSet, String, ObservedOwner>(
+        name: \.uid, describe: { ObservedOwner($0) })
+    private let statefulSets = ResourceFeed<AppsV1.StatefulSet, String, ObservedOwner>(
+        name: \.uid, describe: { ObservedOwner($0) })
+    private let controllers = ResourceFeed<CoreV1.ReplicationController, String, ObservedOwner>(
+        name: \.uid, describe: { ObservedOwner($0) })
+    /// kube-scheduler's role cannot read them.
+    private let deployments = ResourceFeed<AppsV1.Deployment, String, ObservedRollout>(
+        name: \.uid, describe: { ObservedRollout($0) }, isOptional: true)
+    private let state = Mutex(State())
+
+    /// Watches until the task is cancelled. Calls `notify` when there are updates.
+    func run(
+        _ client: any APIClient, _ time: any TimeSource, _ logger: Logger, notify: @escaping @Sendable () -> Void
+    ) async {
+        let receive: @Sendable () -> Void = { [self] in
+            applyUpdates()
+            notify()
+        }
+        await withDiscardingTaskGroup { group in
+            group.addTask { [self] in await replicaSets.run(client, time, logger, notify: receive) }
+            group.addTask { [self] in await statefulSets.run(client, time, logger, notify: receive) }
+            group.addTask { [self] in await controllers.run(client, time, logger, notify: receive) }
+            group.addTask { [self] in await deployments.run(client, time, logger, notify: receive) }
+        }
+    }
+
+    var isComplete: Bool {
+        replicaSets.isComplete && statefulSets.isComplete && controllers.isComplete && deployments.isComplete
+    }
+
+    /// Increases with each change.
+    var changes: UInt64 { state.withLock { $0.changes } }
+
+    /// Adds an object of one of ``kinds`` as if it had been listed.
+    func add(_ object: Message) {
+        replicaSets.add(object)
+        statefulSets.add(object)
+        controllers.add(object)
+        deployments.add(object)
+    }
+
+    /// Returns the controllers by UID.
+    ///
+    /// - Parameter canSurge: Whether the cluster's ReplicaSet controller can.
+    func descriptions(canSurge: Bool) -> [String: OwnerDescription] {
+        applyUpdates()
+        return state.withLock { state in
+            if let known = state.described, known.canSurge == canSurge { return known.owners }
+            let owners = ObservedOwner.describe(state.sets, state.deployments, canSurge: canSurge)
+            state.described = (canSurge, owners)
+            return owners
+        }
+    }
+
+    private func applyUpdates() {
+        state.withLock { state in
+            let sets = replicaSets.drain() + statefulSets.drain() + controllers.drain()
+            let rollouts = deployments.drain()
+            if sets.isEmpty, rollouts.isEmpty { return }
+            for update in sets { state.sets[update.name] = update.description }
+            for update in rollouts { state.deployments[update.name] = update.description }
+            state.described = nil
+            state.changes += 1
+        }
+    }
+}
