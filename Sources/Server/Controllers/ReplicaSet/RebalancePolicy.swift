@@ -13,7 +13,6 @@ final class RebalancePolicy: Sendable {
         var isApplying = false
         var needsAnnouncement = false
         var surges: [String: String]?
-        var moves: [MartletSchedulingV1.PodMove] = []
     }
 
     private static let name = "default"
@@ -39,8 +38,8 @@ final class RebalancePolicy: Sendable {
 
     /// Runs until the task is cancelled. Other API servers than Martlet's may not have the policy.
     ///
-    /// - Parameter wake: Gets the namespace and UID of a set whose surge has begun or ended.
-    func run(wake: @escaping @Sendable (String, String) -> Void) async {
+    /// - Parameter wake: Gets the UID of a set whose surge has begun or ended.
+    func run(wake: @escaping @Sendable (String) -> Void) async {
         let (changes, notifier) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         async let announcing: Void = announce(after: changes)
         await policies.runOrReportEmpty { [self] effect throws(APIError) in
@@ -64,15 +63,14 @@ final class RebalancePolicy: Sendable {
         return nil
     }
 
-    private func follow(_ policy: Policy?, _ wake: (String, String) -> Void) {
+    private func follow(_ policy: Policy?, _ wake: (String) -> Void) {
         let new = State(
             isApplying: policy?.spec.rebalance?.mode == "Apply",
             needsAnnouncement: policy?.status.surgeSupported == false,
-            surges: Self.surges(in: policy?.status.rebalance), moves: policy?.status.rebalance?.moves ?? [])
+            surges: Self.surges(in: policy?.status.rebalance))
         let old: State = state.withLock { exchange(&$0, with: new) }
-        for move in old.moves + new.moves where old.surges?[move.controllerUID] != new.surges?[move.controllerUID] {
-            wake(move.namespace, move.controllerUID)
-        }
+        let sets = Set([old, new].flatMap { ($0.surges ?? [:]).keys })
+        for uid in sets where old.surges?[uid] != new.surges?[uid] { wake(uid) }
     }
 
     private func announce(after changes: AsyncStream<Void>) async {

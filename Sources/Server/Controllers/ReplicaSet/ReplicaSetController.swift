@@ -42,10 +42,9 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
     }
 
     func run() async {
-        async let following: Void? = policy?.run { namespace, uid in
-            for set in pods.owners.views(Owner.self, .namespace, namespace) where set.tree.objectMeta.uid == uid {
-                loop.add(ObjectKey(namespace: namespace, name: set.tree.objectMeta.name))
-            }
+        async let following: Void? = policy?.run { uid in
+            let pod: PodDigest? = pods.objects.digests(PodDigest.self, .controller, uid).first
+            if let key = pod?.tree.controller(of: Owner.messageType) { loop.add(key) }
         }
         await loop.run { key throws(APIError) in try await reconcile(key) }
         await following

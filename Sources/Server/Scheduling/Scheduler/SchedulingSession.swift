@@ -26,7 +26,7 @@ final class SchedulingSession: Sendable {
     private let logger: Logger
     private let metrics: SchedulerMetrics
     private let rebalancing = EngineLink()
-    private let plannedStrategies: SimulatedStrategies
+    private let rebalancer: RebalancingSession
     /// Results of the session's own tasks, at most one for each.
     private let completions = Mutex<[Completion]>([])
 
@@ -48,7 +48,9 @@ final class SchedulingSession: Sendable {
             extenders: Extenders(configuration.rules.extenders, client: client, time: time, logger: logger),
             time: time, logger: logger)
         preparation = StrategyPreparation(plugins: plugins, record: record, time: time, hung: hung)
-        plannedStrategies = SimulatedStrategies(plugins: plugins, time: time)
+        rebalancer = RebalancingSession(
+            link: rebalancing, strategies: SimulatedStrategies(plugins: plugins, time: time),
+            rules: configuration.rules, writer: writer, metrics: metrics.rebalancing)
         let calls = StrategyCalls()
         self.calls = calls
         thread = WatchedThread {
@@ -77,11 +79,7 @@ final class SchedulingSession: Sendable {
             group.addTask { [writer] in await writer.events.run() }
             group.addTask { [writer] in await writer.extenders.run() }
             rebalancing.connect(notify)
-            group.addTask { [self] in
-                var rebalancer = Rebalancer(
-                    link: rebalancing, strategies: plannedStrategies, writer: writer, metrics: metrics.rebalancing)
-                await rebalancer.run()
-            }
+            if followsPolicy { group.addTask { [rebalancer] in await rebalancer.run() } }
             defer { group.cancelAll() }
             var progress = SchedulingProgress(profiles: profiles)
             for await _ in notifications {

@@ -17,6 +17,7 @@ final class EngineLink: Sendable {
     private struct State {
         var policy: MartletSchedulingV1.SchedulingPolicy?
         var surroundings = Surroundings()
+        var markedNodes = MarkedNodes()
         var changes: UInt64 = 0
         var isListed = false
         var hasResumed = false
@@ -45,6 +46,9 @@ final class EngineLink: Sendable {
             for update in input.namespaces { state.surroundings.namespaces[update.name] = update.description }
             for update in input.services { state.surroundings.services[update.name] = update.description }
             if let policy = input.policy { state.policy = policy.description }
+            let marked: MarkedNodes = state.markedNodes
+            for update in input.nodes { state.markedNodes.update(update.name, update.description) }
+            let isUrgent: Bool = input.policy != nil || state.markedNodes != marked
             let isChanged: Bool =
                 !input.pods.isEmpty || !input.nodes.isEmpty || !input.budgets.isEmpty || !input.devices.claims.isEmpty
                 || !input.devices.slices.isEmpty
@@ -59,7 +63,7 @@ final class EngineLink: Sendable {
                 input.placementsMax = nil
             }
             defer { state.isListed = isListed }
-            return isListed && (!state.isListed || input.policy != nil || isChanged && state.reportsChanges)
+            return isListed && (!state.isListed || isUrgent || isChanged && state.reportsChanges)
         }
         if isNews { wake() }
     }
@@ -71,7 +75,14 @@ final class EngineLink: Sendable {
     /// Increases with each change of the objects that a plan depends on.
     var changes: UInt64 { state.withLock { $0.changes } }
 
+    var markedNodes: MarkedNodes { state.withLock { $0.markedNodes } }
+
     func wake() { waker.yield() }
+
+    /// Reports a change of objects that the session does not watch.
+    func noteChange() {
+        if state.withLock({ $0.reportsChanges }) { wake() }
+    }
 
     /// Sets whether each change of the cluster is a wake-up.
     func reportChanges(_ isWanted: Bool) { state.withLock { $0.reportsChanges = isWanted } }

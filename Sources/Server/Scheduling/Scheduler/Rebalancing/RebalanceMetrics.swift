@@ -9,17 +9,21 @@ final class RebalanceMetrics: Sendable {
     /// By result.
     private let moves = Mutex<[String: Int64]>(["as_planned": 0, "other_node": 0, "failed": 0])
     private let plannedMoves = Atomic<Int>(0)
+    private let isPaused = Atomic<Bool>(false)
 
     func recordEviction() { evictions.increment() }
 
-    func setPlannedMoves(_ count: Int) { plannedMoves.store(count, ordering: .relaxed) }
+    func setProgress(moves: Int, isPaused: Bool) {
+        plannedMoves.store(moves, ordering: .relaxed)
+        self.isPaused.store(isPaused, ordering: .relaxed)
+    }
 
     func record(_ outcome: RebalanceProgress.Outcome) {
         switch outcome {
         case .freed: freedNodes.increment()
         case .failed: moves.withLock { $0["failed", default: 0] += 1 }
         case .moved(let move, _, let node):
-            moves.withLock { $0[node == move.to ? "as_planned" : "other_node", default: 0] += 1 }
+            moves.withLock { $0[node == move.to || move.isDrain ? "as_planned" : "other_node", default: 0] += 1 }
         }
     }
 
@@ -38,6 +42,9 @@ final class RebalanceMetrics: Sendable {
             MetricFamily(
                 "martlet_rebalance_planned_moves", .gauge, "Moves of the current plan that have not ended.",
                 [MetricFamily.Sample([], .integer(Int64(plannedMoves.load(ordering: .relaxed))))]),
+            MetricFamily(
+                "martlet_rebalance_paused", .gauge, "1 while rebalancing is paused after a failed move.",
+                [MetricFamily.Sample([], .integer(isPaused.load(ordering: .relaxed) ? 1 : 0))]),
         ]
     }
 }

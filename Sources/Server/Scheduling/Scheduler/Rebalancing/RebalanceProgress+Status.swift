@@ -3,8 +3,10 @@ import SchedulerEngine
 import Wire
 
 extension RebalanceProgress {
-    /// Largest number of moves in the status.
+    /// Largest number of moves, skipped workloads and risks in the status.
     private static let listedMax = 100
+
+    var report: RebalanceReport { RebalanceReport(status: status, pause: failures.pause) }
 
     var status: MartletSchedulingV1.RebalanceStatus {
         var status = MartletSchedulingV1.RebalanceStatus()
@@ -27,41 +29,34 @@ extension RebalanceProgress {
         status.freedNodes = freedNodes
         status.evictionsLastHour = ledger.count
         status.recentEvictions = ledger.counts
+        status.skipped = failures.skipped.suffix(Self.listedMax)
+        status.risks = Array((plan?.risks ?? []).prefix(Self.listedMax))
+        status.nodeLoss = plan?.nodeLoss
+        status.zoneLoss = plan?.zoneLoss
         return status
     }
 
     private var state: (phase: String, message: String) {
+        if let pause = failures.pause { return ("Paused", pause.message) }
+        let drains: Int = running.count(where: \.move.isDrain)
+        if drains > 0 { return ("Moving", "\(drains.counting("move")) from cordoned nodes") }
         if request.mode == .off { return ("Off", "") }
-        if request.awaitsStrategy { return ("Waiting", "the strategy of the policy is not active") }
-        if let obstacle, running.isEmpty { return ("Waiting", obstacle.message) }
+        if let message = hold ?? obstacle?.message, running.isEmpty { return ("Waiting", message) }
         guard let plan else { return (running.isEmpty ? "Waiting" : "Moving", "a plan is being made") }
-        if plan.moves > 0 {
-            let effect: String =
-                plan.nodesToFree > 0
-                ? "to free \(plan.nodesToFree) of \(plan.nodesInUse.counting("node"))" : "to make room for pending pods"
+        let isReviewed: Bool = request.reviewedMoves != nil
+        if !plan.isEmpty {
+            var effect: String = isReviewed ? "of the reviewed plan" : "to make room for pending pods"
+            if plan.nodesToFree > 0 { effect = "to free \(plan.nodesToFree) of \(plan.nodesInUse.counting("node"))" }
             return (request.mode == .plan ? "Planned" : "Moving", "\(plan.moves.counting("move")) \(effect)")
         }
-        guard plan.isLimited else { return ("Balanced", "no node can be freed") }
-        let left: String = plan.basis.limits.evictionsMax.counting("eviction")
-        return ("Waiting", "maxEvictionsPerHour leaves \(left), which is too few to free a node")
-    }
-}
-
-extension RebalanceProgress.Running {
-    /// Returns nil for a move that has not begun.
-    init?(_ message: MartletSchedulingV1.PodMove) {
-        guard let startedAt = message.startTime, !message.controllerUID.isEmpty else { return nil }
-        self.init(
-            move: PodMove(message), owner: message.controllerUID, startedAt: startedAt,
-            replacement: message.replacement.isEmpty ? nil : message.replacement)
-    }
-
-    fileprivate var message: MartletSchedulingV1.PodMove {
-        var message = MartletSchedulingV1.PodMove(move)
-        message.phase = replacement == nil ? "Evicting" : "Starting"
-        message.startTime = startedAt.wholeSeconds
-        message.controllerUID = owner
-        message.replacement = replacement ?? ""
-        return message
+        if plan.isLimited {
+            let left: String = plan.basis.limits.evictionsMax.counting("eviction")
+            return ("Waiting", "maxEvictionsPerHour leaves \(left), which is too few to free a node")
+        }
+        if let skipped = failures.skipped.last { return ("Waiting", skipped.message) }
+        guard isReviewed else { return ("Balanced", "no node can be freed") }
+        let left: Int = plan.moves - plan.completedMoves
+        let rest: String = left > 0 ? ", except for \(left.counting("move")) that the cluster no longer allows" : ""
+        return ("Completed", "the reviewed plan has run\(rest)")
     }
 }

@@ -1,4 +1,6 @@
+import APIErrors
 import Kubernetes
+import SchedulerEngine
 import StrategyHost
 import Wire
 
@@ -18,6 +20,16 @@ struct RebalanceRequest: Equatable, Sendable {
     var strategy: RequestedStrategies
     /// Whether the policy names a strategy that is not active. A plan with another one was not reviewed.
     var awaitsStrategy: Bool
+    var options = PlanOptions()
+    var windows: [MartletSchedulingV1.RebalanceWindow]
+    /// The only moves that may run; nil to make plans.
+    var reviewedMoves: [PodMove]?
+    var surgesOnCordon: Bool
+    /// Whether the cluster's ReplicaSet controller can start a replacement first.
+    var canSurge: Bool
+    var generation: Int
+    /// Why the spec is invalid, which a CRD cannot always check.
+    var problem: String?
 
     init(_ policy: MartletSchedulingV1.SchedulingPolicy?) {
         let spec: MartletSchedulingV1.RebalanceSpec? = policy?.spec.rebalance
@@ -28,5 +40,11 @@ struct RebalanceRequest: Equatable, Sendable {
         let named: String = RequestedStrategies(policy).strategy
         let isDefault: Bool = named == PolicyStatus.defaultStrategy && strategy.strategy == PluginHost.builtInID
         awaitsStrategy = strategy.strategy != named && !isDefault
+        windows = spec?.windows ?? []
+        reviewedMoves = spec?.plan?.moves.map(PodMove.init)
+        surgesOnCordon = spec?.surgeOnCordon ?? false
+        canSurge = policy?.status.surgeSupported ?? false
+        generation = policy?.metadata.generation ?? 0
+        do throws(APIError) { options = try PlanOptions(spec?.options) } catch { problem = error.message }
     }
 }

@@ -1,182 +1,204 @@
-import APIClient
 import APIErrors
 import Kubernetes
-import Logging
 import SchedulerEngine
 import Wire
 
-/// Executes consolidation plans while a scheduling session runs. ``RebalanceProgress`` decides.
+/// Executes consolidation plans. ``RebalanceProgress`` decides.
 ///
-/// A move is reserved in the engine, then written to the policy's status, and only then its pod is evicted. So another
-/// leader knows all reservations and all evictions of the last hour.
-struct Rebalancer {
-    private typealias Simulation = MartletSchedulingV1.SchedulingSimulationStatus
-
-    private let link: EngineLink
-    private let simulations: SimulationQueue
-    private let writer: SchedulingWriter
-    private let metrics: RebalanceMetrics
-    private var progress = RebalanceProgress()
+/// A move is tried as a dry run, reserved in the engine, and written to the policy's status before it has any effect. So
+/// another leader knows all reservations and all evictions of the last hour.
+struct Rebalancer<Cluster: RebalancedCluster> {
+    private let cluster: Cluster
+    private(set) var progress = RebalanceProgress()
     /// Whether the engine may have reservations.
     private var hasReservations = false
+    private var nextTaintAt = Timestamp.zero
+    private var nextInspectionAt = Timestamp.zero
 
-    init(link: EngineLink, strategies: SimulatedStrategies, writer: SchedulingWriter, metrics: RebalanceMetrics) {
-        self.link = link
-        self.writer = writer
-        self.metrics = metrics
-        simulations = SimulationQueue(strategies)
-    }
+    init(_ cluster: Cluster) { self.cluster = cluster }
 
-    private var now: Timestamp { writer.time.now }
-
-    /// Rebalances as the policy asks, until the task is cancelled.
-    mutating func run() async {
-        var timer: Task<Void, Never>?
-        var hasResumed = false
-        for await _ in link.wakeUps {
-            if !hasResumed { await resume() }
-            hasResumed = true
-            await step()
-            timer?.cancel()
-            timer = pause.map { [link, time = writer.time] pause in
-                Task {
-                    do { try await time.sleep(for: pause) } catch { return }  // Another step has come first.
-                    link.wake()
-                }
-            }
-        }
-        timer?.cancel()
-        metrics.setPlannedMoves(0)
-    }
+    private var now: Timestamp { cluster.now }
 
     /// The time until the next step, if nothing happens.
-    private var pause: Duration? {
-        if progress.request.mode != .off || hasReservations { return .seconds(1) }
-        return progress.ledger.count > 0 ? .seconds(60) : nil
+    var interval: Duration? {
+        if progress.isActive || hasReservations || !cluster.markedNodes.tainted.isEmpty { return .seconds(1) }
+        return progress.ledger.count > 0 || !progress.failures.skipped.isEmpty ? .seconds(60) : nil
     }
 
-    private mutating func resume() async {
-        defer { link.finishResuming() }
-        guard let status = link.policy?.status.rebalance else { return }
-        let running: [RebalanceProgress.Running]? = await link.ask { [uptime = writer.time.uptime] engine, _ in
-            engine.resume(status, now: uptime)
+    /// Continues where another leader has stopped. Call before the engine's first decision.
+    mutating func resume() async {
+        guard let status = cluster.policy?.status, let moves = status.rebalance?.moves else { return }
+        let recorded: [RunningMove] = moves.compactMap { RunningMove($0, now: now) }
+        let running: [RunningMove]? = await cluster.ask { [uptime = cluster.uptime] engine in
+            recorded.filter {
+                engine.resume(
+                    $0.move, owner: $0.owner, replacement: $0.replacement, startSeconds: $0.startedAt.seconds,
+                    now: uptime)
+            }
         }
-        progress = RebalanceProgress(status, running: running ?? [])
+        progress = RebalanceProgress(status, running: running ?? recorded)
         hasReservations = !progress.running.isEmpty
-        link.reportChanges(hasReservations)
     }
 
-    private mutating func step() async {
-        progress.follow(RebalanceRequest(link.policy), now: now)
-        if hasReservations { await observe() }
-        if let basis = progress.duePlan(changes: link.changes, now: now) { await plan(basis) }
-        if let candidates = progress.candidates(now: now) { await begin(candidates) }
-        link.reportChanges(!progress.running.isEmpty)
-        metrics.setPlannedMoves(progress.planned.count + progress.running.count)
-        guard !Task.isCancelled, let policy = link.policy, isOutdated(policy.status.rebalance) else { return }
-        do throws(APIError) { _ = try await writer.publish(progress.status, onlyIf: nil) } catch {
-            writer.logger.warning("the status of rebalancing could not be written: \(error.message)")
+    mutating func step() async {
+        let request = RebalanceRequest(cluster.policy)
+        let owners: [String: OwnerDescription]? = cluster.owners(canSurge: request.canSurge)
+        progress.follow(request, owners: owners, now: now)
+        if owners != nil {
+            if hasReservations { await observe() }
+            if request.surgesOnCordon { await drain() }
+            if let basis = progress.duePlan(changes: cluster.changes, now: now) { await plan(basis) }
+            if let candidates = progress.candidates(now: now) { await begin(candidates) }
+        }
+        guard !Task.isCancelled else { return }
+        await updateTaints()
+        guard let policy = cluster.policy, progress.report.differs(from: policy) else { return }
+        do throws(APIError) { _ = try await cluster.publish(progress.report, onlyIf: nil) } catch {
+            cluster.warn("the status of rebalancing could not be written: \(error.message)")
         }
     }
 
-    /// Whether the status has changed. A new plan with the same content is no change.
-    private func isOutdated(_ written: MartletSchedulingV1.RebalanceStatus?) -> Bool {
-        guard let written else { return progress.request.mode != .off }
-        var status: MartletSchedulingV1.RebalanceStatus = progress.status
-        status.planTime = written.planTime
-        return status != written
-    }
-
-    /// Like ``EngineLink/ask(_:)``, but first ends the reservations that are no longer needed.
+    /// Like ``RebalancedCluster/ask(_:)``, but first ends the reservations that are no longer needed.
     private func ask<Answer: Sendable>(
-        _ body: @escaping @Sendable (inout SchedulerEngine, EngineLink.Surroundings) -> Answer
+        _ body: @escaping @Sendable (inout SchedulerEngine, MoveConditions) -> Answer
     ) async -> Answer? {
-        await link.ask { [needed = progress.reservations] engine, surroundings in
+        guard let owners = cluster.owners(canSurge: progress.request.canSurge) else { return nil }
+        let conditions = MoveConditions(options: progress.request.options, owners: owners)
+        return await cluster.ask { [needed = progress.reservations] engine in
             engine.keepReservations(of: needed.uids, roomFor: needed.rooms)
-            return body(&engine, surroundings)
+            return body(&engine, conditions)
         }
     }
+
+    private func report(_ outcomes: [RebalanceProgress.Outcome]) { outcomes.forEach(cluster.report) }
+
+    // MARK: Moves in progress
 
     private mutating func observe() async {
-        guard let states = await ask({ [uptime = writer.time.uptime] engine, _ in engine.moveStates(now: uptime) })
-        else {
-            return
-        }
+        await inspectSlowReplacements()
+        guard let states = await ask({ [uptime = cluster.uptime] in $0.moveStates($1, now: uptime) }) else { return }
         hasReservations = !progress.running.isEmpty || !progress.reservations.rooms.isEmpty
-        report(progress.observe(states, now: now))
+        let (outcomes, retired) = progress.observe(states, now: now)
+        report(outcomes)
+        await record(retired, thenEvict: retired)
     }
+
+    private mutating func inspectSlowReplacements() async {
+        guard now >= nextInspectionAt else { return }
+        nextInspectionAt = now + .seconds(5)
+        for entry in progress.running where now - entry.startedAt >= RunningMove.responseDurationMax {
+            guard let name = entry.replacement else { continue }
+            do throws(APIError) {
+                let failure: String? = try await cluster.startFailure(of: PodName(entry.move.pod.namespace, name))
+                progress.note(startFailure: failure, of: entry.move)
+            } catch {
+                if error.code != 404 { cluster.warn("the replacement \(name) could not be read: \(error.message)") }
+            }
+        }
+    }
+
+    private mutating func updateTaints() async {
+        guard now >= nextTaintAt else { return }
+        let wanted: Set<String> = progress.nodesToTaint
+        for node in wanted.symmetricDifference(cluster.markedNodes.tainted).sorted() {
+            do throws(APIError) { try await cluster.setTaint(wanted.contains(node), on: node) } catch {
+                if error.code == 404 || error.code == 409 { continue }
+                cluster.warn("the taint of node \(node) could not be changed: \(error.message)")
+                nextTaintAt = now + .seconds(10)
+            }
+        }
+    }
+
+    // MARK: New moves
 
     private mutating func plan(_ basis: RebalanceProgress.Basis) async {
         let began: Timestamp = now
-        let snapshot: ClusterSnapshot? = await ask { [strategy = progress.request.strategy] engine, surroundings in
-            var contents: ClusterContents = engine.contents
-            contents.namespaces = surroundings.namespaces
-            contents.services = surroundings.services
-            return ClusterSnapshot(contents: contents, volumes: surroundings.volumes, strategy: strategy)
+        if let reviewed = progress.request.reviewedMoves {
+            guard let rest = await ask({ ReviewedMoves(reviewed, basis.limits, in: &$0, $1) }) else { return }
+            return progress.adopt(rest, basis, now: now)
         }
-        guard let snapshot else { return }
-        let result: Result<Simulation, APIError>
         do throws(APIError) {
-            let status: Message = try await simulations.run(SimulationRequest(basis.limits)) { snapshot }
-            result = .success(Simulation(unchecked: status))
-        } catch { result = .failure(error) }
-        progress.adopt(result, basis, began: began, now: now)
+            let status = try await cluster.plan(basis.limits, for: progress.request)
+            progress.adopt(.success(status), basis, began: began, now: now)
+        } catch { progress.adopt(.failure(error), basis, began: began, now: now) }
     }
 
-    private mutating func begin(_ candidates: RebalanceProgress.Candidates) async {
+    private mutating func drain() async {
+        let nodes: Set<String> = cluster.markedNodes.cordoned
+        guard !nodes.isEmpty, let moves = await ask({ engine, _ in engine.drains(of: nodes) }),
+            let candidates = progress.candidates(draining: moves, now: now)
+        else { return }
+        await begin(candidates)
+    }
+
+    private mutating func begin(_ candidates: MoveCandidates) async {
+        guard let verdicts = await ask({ candidates.check(in: &$0, $1) }) else { return }
+        var chosen: MoveCandidates = candidates
+        chosen.moves = progress.choose(verdicts, now: now)
+        guard !chosen.moves.isEmpty, let replacements = await dryRun(progress.movesToTry(before: chosen.moves)) else {
+            return
+        }
         hasReservations = true
-        link.reportChanges(true)
-        guard let responses = await ask({ engine, _ in engine.reserve(candidates) }) else { return }
-        var moves: ArraySlice<PodMove> = progress.begin(responses, now: now)[...]
+        // The cluster may have changed during the dry runs.
+        guard let reserved = await ask({ [chosen] in chosen.reserve(for: replacements, in: &$0, $1) }) else { return }
+        let (outcomes, begun) = progress.begin(reserved, now: now)
+        report(outcomes)
+        await updateTaints()
+        await record(begun, thenEvict: begun.filter { !$0.surges })
+    }
+
+    /// Returns the replacements by the UID of the old pod; nil if one of the moves is rejected.
+    private mutating func dryRun(_ moves: [PodMove]) async -> [String: PodDescription]? {
+        var replacements: [String: PodDescription] = [:]
+        for move in moves {
+            var action = "replaced"
+            do throws(APIError) {
+                replacements[move.uid] = try await cluster.tryReplacement(for: move)
+                action = "evicted"
+                try await cluster.evict(move, isDryRun: true)
+            } catch {
+                // A budget counts when it is the pod's turn.
+                if error.isOfDisruptionBudget { continue }
+                guard let owner = await ask({ engine, _ in engine.owner(of: move) }) else { return nil }
+                let message = "pod \(move.pod) cannot be \(action): \(error.message)"
+                report(progress.reject(move, owner: owner, message, now: now))
+                return nil
+            }
+        }
+        return replacements
+    }
+
+    /// Writes the status with the new phase of `moves`. Evicts only if that succeeds and the policy is unchanged.
+    private mutating func record(_ moves: [PodMove], thenEvict evictions: [PodMove]) async {
         guard !moves.isEmpty else { return }
+        var undone: [PodMove] = moves
         var obstacle = "the policy has changed"
         do throws(APIError) {
-            let isWritten: Bool = try await writer.publish(progress.status, onlyIf: progress.request)
-            while isWritten, RebalanceRequest(link.policy) == progress.request, let move = moves.popFirst() {
-                await evict(move)
+            if try await cluster.publish(progress.report, onlyIf: progress.request) {
+                undone = evictions
+                while !undone.isEmpty, RebalanceRequest(cluster.policy) == progress.request {
+                    await evict(undone.removeFirst())
+                }
             }
         } catch { obstacle = "the status cannot be written: \(error.message)" }
-        for move in moves.reversed() { progress.cancel(move, because: obstacle, now: now) }
-        link.wake()
+        for move in undone.reversed() { progress.postpone(move, because: obstacle, now: now) }
     }
 
     private mutating func evict(_ move: PodMove) async {
         do throws(APIError) {
-            try await writer.evict(move)
+            try await cluster.evict(move, isDryRun: false)
             progress.confirmEviction()
-            metrics.recordEviction()
         } catch {
-            writer.logger.info("pod \(move.pod) was not evicted for rebalancing: \(error.message)")
-            report(progress.fail(move, with: error, now: now))
-        }
-    }
-
-    private func report(_ outcomes: [RebalanceProgress.Outcome]) {
-        for outcome in outcomes {
-            metrics.record(outcome)
-            writer.report(outcome)
+            if error.isRejection { return report(progress.fail(move, with: error, now: now)) }
+            cluster.warn("it is not known whether pod \(move.pod) was evicted: \(error.message)")
         }
     }
 }
 
-extension SchedulerEngine {
-    /// Reserves the places of another leader's moves again, and returns the moves whose pods were evicted.
-    mutating func resume(_ status: MartletSchedulingV1.RebalanceStatus, now: Duration) -> [RebalanceProgress.Running] {
-        status.moves.compactMap(RebalanceProgress.Running.init).filter {
-            resume($0.move, owner: $0.owner, replacement: $0.replacement, startSeconds: $0.startedAt.seconds, now: now)
-        }
-    }
+extension APIError {
+    /// Whether a budget forbids an eviction for now. A webhook may respond with 429 too.
+    var isOfDisruptionBudget: Bool { code == 429 && details?.causes.contains { $0.reason == "DisruptionBudget" } == true }
 
-    /// Reserves places for the first candidates that can begin.
-    mutating func reserve(_ candidates: RebalanceProgress.Candidates) -> [(move: PodMove, result: ReservationResult)] {
-        var responses: [(move: PodMove, result: ReservationResult)] = []
-        var left: Int = candidates.countMax
-        for move in candidates.moves where left > 0 {
-            let result: ReservationResult = reserve(move, leaving: candidates.leaving)
-            responses.append((move, result))
-            if case .reserved = result { left -= 1 }
-            if result == .outdated { break }
-        }
-        return responses
-    }
+    /// Whether the request certainly had no effect.
+    fileprivate var isRejection: Bool { (400..<500).contains(code) }
 }

@@ -6,20 +6,67 @@ import Wire
 
 extension SchedulingWriter {
     /// Evicts the pod of a move, if its disruption budget allows it.
-    func evict(_ move: PodMove) async throws(APIError) {
+    func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError) {
         let eviction = PolicyV1.Eviction {
             $0.metadata.name = move.pod.name
             $0.metadata.namespace = move.pod.namespace
-            $0.deleteOptions = MetaV1.DeleteOptions { $0.preconditions = MetaV1.Preconditions { $0.uid = move.uid } }
+            $0.deleteOptions = MetaV1.DeleteOptions {
+                $0.preconditions = MetaV1.Preconditions { $0.uid = move.uid }
+                $0.dryRun = isDryRun ? ["All"] : []
+            }
         }
         let address = ResourceAddress(
             CoreV1.Pod.messageType, namespace: move.pod.namespace, name: move.pod.name, subresource: "eviction")
-        _ = try await client.create(eviction.tree, at: address, WriteOptions())
+        _ = try await client.create(eviction.tree, at: address, WriteOptions(isDryRun: isDryRun))
+        if isDryRun { return }
         let purpose: String = move.makesRoomFor.map { "make room for \($0)" } ?? "free \(move.from)"
+        let place: String =
+            move.surges ? "its replacement is available" : "a place on \(move.to) is reserved for its replacement"
         events.record(
-            EventNote(
-                .normal, about: reference(move.pod, move.uid), "Rebalanced",
-                "Evicted to \(purpose); a place on \(move.to) is reserved for its replacement"))
+            EventNote(.normal, about: reference(move.pod, move.uid), "Rebalanced", "Evicted to \(purpose); \(place)"))
+    }
+
+    /// Creates a pod's replacement as a dry run.
+    func tryReplacement(of name: PodName) async throws(APIError) -> CoreV1.Pod {
+        let namespace: String = name.namespace
+        let old: CoreV1.Pod = try await client.get(CoreV1.Pod.self, namespace: namespace, name: name.name)
+        let owner = old.metadata.ownerReferences.first { $0.controller == true } ?? MetaV1.OwnerReference()
+        let new: CoreV1.Pod
+        switch (owner.apiVersion, owner.kind) {
+        case ("apps/v1", "ReplicaSet"):
+            let set = try await client.get(AppsV1.ReplicaSet.self, namespace: namespace, name: owner.name)
+            new = old.replacement(from: set.spec.template)
+        case ("apps/v1", "StatefulSet"):
+            let set = try await client.get(AppsV1.StatefulSet.self, namespace: namespace, name: owner.name)
+            let claims = Set(set.spec.volumeClaimTemplates.map(\.metadata.name))
+            new = old.replacement(from: set.spec.template, claimTemplates: claims)
+        case ("v1", "ReplicationController"):
+            let set = try await client.get(CoreV1.ReplicationController.self, namespace: namespace, name: owner.name)
+            new = old.replacement(from: set.spec.template)
+        default: new = old.replacement(from: nil)
+        }
+        let address = ResourceAddress(CoreV1.Pod.messageType, namespace: namespace)
+        return CoreV1.Pod(unchecked: try await client.create(new.tree, at: address, WriteOptions(isDryRun: true)))
+    }
+
+    /// Adds or removes the taint of a node that is being emptied.
+    ///
+    /// - Throws: 409 if the node changes meanwhile.
+    func setTaint(_ isTainted: Bool, on name: String) async throws(APIError) {
+        let node: CoreV1.Node = try await client.get(CoreV1.Node.self, name: name)
+        let taint: Taint = MarkedNodes.taint
+        var taints: [CoreV1.Taint] = node.spec.taints.filter { $0.key != taint.key }
+        guard isTainted == (taints.count == node.spec.taints.count) else { return }
+        if isTainted {
+            taints.append(
+                CoreV1.Taint {
+                    $0.key = taint.key
+                    $0.effect = taint.effect.rawValue
+                })
+        }
+        let list = String(decoding: Value.list(taints.map { .message($0.tree) }).json, as: UTF8.self)
+        let patch = #"{"metadata":{"resourceVersion":"\#(node.metadata.resourceVersion)"},"spec":{"taints":\#(list)}}"#
+        _ = try await client.patch(CoreV1.Node.self, name: name, Patch(.merge, json: patch))
     }
 
     /// Writes the progress of rebalancing to the policy's status.
@@ -27,13 +74,14 @@ extension SchedulingWriter {
     /// - Parameter request: What the policy must still ask for; nil to write in any case.
     /// - Returns: false if it asks for something else.
     func publish(
-        _ status: MartletSchedulingV1.RebalanceStatus, onlyIf request: RebalanceRequest?
+        _ report: RebalanceReport, onlyIf request: RebalanceRequest?
     ) async throws(APIError) -> Bool {
         var isRequested = false
         try await changeStatus(of: PolicyStatus.objectName) { (policy: inout MartletSchedulingV1.SchedulingPolicy) in
             isRequested = request == nil || request == RebalanceRequest(policy)
-            defer { policy.status.rebalance = status }
-            return isRequested && policy.status.rebalance != status
+            let before: MartletSchedulingV1.SchedulingPolicyStatus = policy.status
+            report.write(into: &policy)
+            return isRequested && policy.status != before
         }
         return isRequested
     }
@@ -41,7 +89,7 @@ extension SchedulingWriter {
     /// Records an event, unless a move has ended as planned.
     func report(_ outcome: RebalanceProgress.Outcome) {
         switch outcome {
-        case .moved(let move, _, let node) where node == move.to: break
+        case .moved(let move, _, let node) where node == move.to || move.isDrain: break
         case .moved(let move, let replacement, let node):
             report(.failed(move, "the replacement \(replacement) runs on \(node), not on \(move.to) as planned"))
         case .failed(let move, let message):

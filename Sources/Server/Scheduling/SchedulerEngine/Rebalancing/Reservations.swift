@@ -15,6 +15,16 @@ struct Reservations {
         var inherited: (startSeconds: Int64, adoptsAt: Duration)?
         var placeholder: PodEntry?
         var replacement: PodEntry?
+        /// Since when the replacement has been seen ready.
+        var readySince: Duration?
+        /// Whether the controller has been among the known ones, so that its absence means its deletion.
+        var hadOwner = false
+        /// For a surge: the replacement did not fit on the target.
+        var hasLostTarget = false
+        /// For a surge: the controller's status has counted the extra pod.
+        var isSurgeCounted = false
+        /// For a surge: when the old pod was first seen terminating.
+        var evictedAt: Duration?
 
         init(_ move: PodMove, owner: String, awaitsReadiness: Bool, lastPodNumber: UInt64) {
             self.move = move
@@ -25,8 +35,13 @@ struct Reservations {
 
         /// Whether a pod of the same controller is new, and has the evicted pod's name if it needs that.
         func mayBeReplaced(by pod: PodEntry) -> Bool {
-            pod.number > lastPodNumber && pod.description.uid != move.uid
+            if move.surges { return pod.description.replaces == move.uid && !pod.description.isTerminating }
+            return pod.number > lastPodNumber && pod.description.uid != move.uid
                 && (pod.description.mobility.ownerKind != "StatefulSet" || pod.description.name == move.pod)
+        }
+
+        func isAvailable(for owner: OwnerDescription?, now: Duration) -> Bool {
+            readySince.map { now - $0 >= .seconds(owner?.minReadySeconds ?? 0) } ?? false
         }
     }
 
@@ -36,27 +51,9 @@ struct Reservations {
     var rooms: [PodName: PodEntry] = [:]
 
     var isEmpty: Bool { places.isEmpty && rooms.isEmpty }
-}
 
-/// The response to a request for a reservation.
-public enum ReservationResult: Equatable, Sendable {
-    /// - Parameter owner: UID of the pod's controller.
-    case reserved(owner: String)
-    /// Another pod of the workload is being moved.
-    case workloadBusy
-    /// The move may be possible later.
-    case blocked(String)
-    /// The cluster is not as the plan expects.
-    case outdated
-}
-
-/// How far a move has come whose pod was evicted.
-public enum MoveState: Equatable, Sendable {
-    /// No replacement is bound yet.
-    case awaitsReplacement
-    /// The replacement is not ready yet, or a waiting pod needs the room that the evicted one still has.
-    case starting(replacement: String)
-    case complete(replacement: String, node: String, isSourceFree: Bool)
-    /// The replacement was deleted.
-    case abandoned
+    /// Whether a placeholder already counts for this pod, so that its own nomination must not.
+    func hasPlaceholder(for pod: PodEntry) -> Bool {
+        pod.description.owner.flatMap { places[$0] }.map { $0.replacement === pod && $0.placeholder != nil } ?? false
+    }
 }

@@ -1,0 +1,127 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Logging
+import SchedulerEngine
+import Wire
+
+/// Runs a ``Rebalancer`` on the real cluster while a scheduling session runs.
+struct RebalancingSession: RebalancedCluster, Sendable {
+    private let link: EngineLink
+    private let simulations: SimulationQueue
+    private let rules: ResourceRules
+    private let writer: SchedulingWriter
+    private let metrics: RebalanceMetrics
+    private let ownerFeeds = OwnerFeeds()
+
+    init(
+        link: EngineLink, strategies: SimulatedStrategies, rules: ResourceRules, writer: SchedulingWriter,
+        metrics: RebalanceMetrics
+    ) {
+        self.link = link
+        self.rules = rules
+        self.writer = writer
+        self.metrics = metrics
+        simulations = SimulationQueue(strategies)
+    }
+
+    /// Rebalances as the policy asks, until the task is cancelled.
+    func run() async {
+        var rebalancer = Rebalancer(self)
+        var timer: Task<Void, Never>?
+        var watching: Task<Void, Never>?
+        var hasResumed = false
+        for await _ in link.wakeUps {
+            if !hasResumed {
+                await rebalancer.resume()
+                link.finishResuming()
+                hasResumed = true
+            }
+            await rebalancer.step()
+            let progress: RebalanceProgress = rebalancer.progress
+            link.reportChanges(!progress.running.isEmpty)
+            metrics.setProgress(
+                moves: progress.planned.count + progress.running.count, isPaused: progress.failures.pause != nil)
+            // A cluster that never rebalances does not pay for these watches.
+            if watching == nil, progress.isActive { watching = Task { await watchOwners() } }
+            timer?.cancel()
+            timer = rebalancer.interval.map { interval in
+                Task {
+                    do { try await writer.time.sleep(for: interval) } catch { return }  // Another step has come first.
+                    link.wake()
+                }
+            }
+        }
+        timer?.cancel()
+        watching?.cancel()
+        await watching?.value
+        metrics.setProgress(moves: 0, isPaused: false)
+    }
+
+    private func watchOwners() async {
+        await ownerFeeds.run(writer.client, writer.time, writer.logger) { link.noteChange() }
+    }
+
+    var now: Timestamp { writer.time.now }
+    var uptime: Duration { writer.time.uptime }
+    var policy: MartletSchedulingV1.SchedulingPolicy? { link.policy }
+    var changes: UInt64 { link.changes + ownerFeeds.changes }
+    var markedNodes: MarkedNodes { link.markedNodes }
+
+    func owners(canSurge: Bool) -> [String: OwnerDescription]? {
+        ownerFeeds.isComplete ? ownerFeeds.descriptions(canSurge: canSurge) : nil
+    }
+
+    func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) async -> Answer? {
+        await link.ask { engine, _ in body(&engine) }
+    }
+
+    func plan(
+        _ limits: ConsolidationLimits, for request: RebalanceRequest
+    ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
+        let taken: ClusterSnapshot? = await link.ask { engine, surroundings in
+            var contents: ClusterContents = engine.contents
+            contents.namespaces = surroundings.namespaces
+            contents.services = surroundings.services
+            return ClusterSnapshot(contents: contents, volumes: surroundings.volumes, strategy: request.strategy)
+        }
+        guard var snapshot = taken else { throw .timeout() }
+        snapshot.contents.owners = ownerFeeds.descriptions(canSurge: request.canSurge)
+        for index in snapshot.contents.nodes.indices {
+            snapshot.contents.nodes[index].taints.removeAll { $0 == MarkedNodes.taint }
+        }
+        await snapshot.readUsage(from: writer.client, now: now)
+        let status: Message = try await simulations.run(SimulationRequest(limits)) { snapshot }
+        return MartletSchedulingV1.SchedulingSimulationStatus(unchecked: status)
+    }
+
+    func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription {
+        rules.described(try await writer.tryReplacement(of: move.pod), known: RecentReplicas()).pod
+    }
+
+    func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError) {
+        try await writer.evict(move, isDryRun: isDryRun)
+        if !isDryRun { metrics.recordEviction() }
+    }
+
+    func startFailure(of pod: PodName) async throws(APIError) -> String? {
+        try await writer.client.get(CoreV1.Pod.self, namespace: pod.namespace, name: pod.name).startFailure
+    }
+
+    func setTaint(_ isTainted: Bool, on node: String) async throws(APIError) {
+        try await writer.setTaint(isTainted, on: node)
+    }
+
+    func publish(_ report: RebalanceReport, onlyIf request: RebalanceRequest?) async throws(APIError) -> Bool {
+        try await writer.publish(report, onlyIf: request)
+    }
+
+    func report(_ outcome: RebalanceProgress.Outcome) {
+        metrics.record(outcome)
+        writer.report(outcome)
+    }
+
+    func warn(_ message: String) {
+        if !Task.isCancelled { writer.logger.warning("\(message)") }
+    }
+}

@@ -1,0 +1,143 @@
+/// What the execution of moves depends on, besides the engine's nodes and pods.
+public struct MoveConditions: Sendable {
+    public var options: PlanOptions
+    /// The controllers of pods, by UID.
+    public var owners: [String: OwnerDescription]
+
+    public init(options: PlanOptions = PlanOptions(), owners: [String: OwnerDescription] = [:]) {
+        self.options = options
+        self.owners = owners
+    }
+}
+
+/// Whether a move can begin now.
+public enum MoveVerdict: Equatable, Sendable {
+    /// - Parameters:
+    ///   - owner: UID of the pod's controller.
+    ///   - surges: Whether the replacement starts first. It always does if it can.
+    case possible(owner: String, surges: Bool)
+    /// Another pod of the workload is being moved.
+    case workloadBusy
+    /// The move may be possible later.
+    case blocked(String)
+    /// The replacement differs from the pod, and does not fit on the target.
+    case rejected(owner: String, String)
+    /// The cluster is not as the plan expects.
+    case outdated
+}
+
+extension PodMove {
+    /// Whether the pod leaves a cordoned node. Such a move has no target: its replacement is scheduled as any other pod.
+    public var isDrain: Bool { to.isEmpty }
+}
+
+extension SchedulerEngine {
+    /// Checks a move against the current cluster.
+    ///
+    /// - Parameters:
+    ///   - leaving: UIDs of all pods that the plan moves from the same node; nil if the move need not free its node.
+    ///   - replacement: The pod that a dry run has returned.
+    public mutating func check(
+        _ move: PodMove, leaving: Set<String>?, replacement: PodDescription? = nil, _ conditions: MoveConditions
+    ) -> MoveVerdict {
+        guard let entry = activePod(of: move), let uid = entry.description.owner,
+            isAllowed(move, entry.description, conditions.options), isUseful(move, leaving: leaving)
+        else { return .outdated }
+        let pod: PodDescription = entry.description
+        let owner: OwnerDescription? = conditions.owners[uid]
+        let surges: Bool = owner?.canSurge == true && pod.canRunTwice && pod.mobility.isReady
+        guard reservations.places[uid] == nil else { return .workloadBusy }
+        guard surges || !move.surges else { return .outdated }
+        if let verdict = verdict(onOwnerOf: pod, uid, surges: surges, conditions) { return verdict }
+        if !surges, let message = budgetObstacle(to: pod) { return .blocked(message) }
+        guard let target = table.indexByName[move.to] else { return .possible(owner: uid, surges: surges) }
+        guard fits(successor(of: entry, like: nil), on: target, without: entry) else {
+            return .blocked("pod \(move.pod) does not fit on \(move.to) now")
+        }
+        addRelevantLabels(replacement?.interPodRules.labelKeys ?? [])
+        if replacement != nil, !fits(successor(of: entry, like: replacement), on: target, without: entry) {
+            return .rejected(owner: uid, "the replacement of pod \(move.pod) would not fit on \(move.to)")
+        }
+        return .possible(owner: uid, surges: surges)
+    }
+
+    /// The moves that would take all workloads off these cordoned nodes. They are not checked yet.
+    public func drains(of nodes: Set<String>) -> [PodMove] {
+        nodes.sorted().flatMap { node in
+            pods(on: node).filter(\.keepsNodeInUse).map { pod in
+                var move = PodMove(pod: pod.name, uid: pod.uid, from: node, to: "")
+                move.surges = true
+                return move
+            }
+        }
+    }
+
+    /// The UID of the controller of a move's pod; nil if the pod is gone or terminating.
+    public func owner(of move: PodMove) -> String? { activePod(of: move)?.description.owner }
+
+    /// Whether the pod may leave its node, and the target accepts it.
+    func isAllowed(_ move: PodMove, _ pod: PodDescription, _ options: PlanOptions) -> Bool {
+        guard pod.nodeName == move.from, anchor(of: pod, options: options) == nil, let source = node(named: move.from)
+        else { return false }
+        if move.isDrain {
+            return source.isUnschedulable && !pod.demand.tolerations.contains { $0.tolerates(.unschedulable) }
+        }
+        return source.anchor == nil && move.to != move.from && node(named: move.to)?.acceptsMoves == true
+    }
+
+    private func isUseful(_ move: PodMove, leaving: Set<String>?) -> Bool {
+        if let waiting = move.makesRoomFor { return pods[waiting]?.isWaiting ?? false }
+        guard let leaving, let target = table.indexByName[move.to] else { return true }
+        return (move.opensNode || isInUse(target) || nominations.nodes.contains(move.to))
+            && pods(on: move.from).allSatisfy { !$0.keepsNodeInUse || leaving.contains($0.uid) }
+    }
+
+    /// Returns nil if the workload can spare the pod.
+    private func verdict(
+        onOwnerOf pod: PodDescription, _ uid: String, surges: Bool, _ conditions: MoveConditions
+    ) -> MoveVerdict? {
+        let owner: OwnerDescription? = conditions.owners[uid]
+        guard owner?.isSettled != false else { return .blocked("the workload of pod \(pod.name) is changing") }
+        guard pod.mobility.isReady else { return nil }
+        let replicas: Int =
+            owner?.replicas ?? pods.values.count { $0.description.owner == uid && !$0.description.isTerminating }
+        guard servingPods(of: uid) == replicas else {
+            return .blocked("the workload of pod \(pod.name) is not fully ready")
+        }
+        if surges || replicas > 1 || pod.mobility.ownerKind == "Job" { return nil }
+        guard conditions.options.allowed.contains(.singleReplicas) else { return .outdated }
+        // Several single replicas may be one application, as a canary and its stable version are.
+        let isAlone: Bool = reservations.places.values.allSatisfy {
+            $0.move.surges || $0.move.pod.namespace != pod.name.namespace
+        }
+        return isAlone ? nil : .workloadBusy
+    }
+
+    /// Why a disruption budget forbids an eviction now.
+    ///
+    /// The Eviction API reads a budget's status, which lags behind the pods, and they lag behind a failed node.
+    func budgetObstacle(to pod: PodDescription) -> String? {
+        let local: [PodName: DisruptionBudget] = budgets.filter { $0.value.selects(pod) }
+        var statuses = EvictionBudgets(local)
+        if let obstacle = statuses.obstacle(to: pod) { return obstacle.message }
+        guard pod.mobility.isReady, let (name, budget) = local.first else { return nil }
+        let evicted = Set(reservations.places.values.filter { !$0.move.surges }.map(\.move.uid))
+        let healthy: Int = pods.values.count {
+            budget.selects($0.description) && isServing($0) && !evicted.contains($0.description.uid)
+        }
+        if healthy > budget.desiredHealthy { return nil }
+        return "pod \(pod.name) has the PodDisruptionBudget \(name.name), which has too few ready pods"
+    }
+
+    /// Whether a pod is ready on a healthy node.
+    func isServing(_ pod: PodEntry) -> Bool {
+        guard pod.description.mobility.isReady, !pod.description.isTerminating, !pod.isVictim,
+            case .placed(let node) = pod.state
+        else { return false }
+        return table.nodes[node]?.description.isHealthy == true
+    }
+
+    func servingPods(of owner: String) -> Int { table.podsByOwner[owner]?.count { isServing($0) } ?? 0 }
+
+    func node(named name: String) -> NodeDescription? { table.indexByName[name].flatMap { table.nodes[$0]?.description } }
+}
