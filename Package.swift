@@ -520,8 +520,8 @@ targets += group(
         tests(
             "Scheduler",
             uses: """
-                APIClient APIErrors FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine SeededRandomness
-                StrategyHost Waiting Wire
+                APIClient APIErrors Controllers FakeAPI Kubernetes Logging Monitoring Scheduler SchedulerEngine
+                SeededRandomness StrategyHost Waiting Wire
                 """),
         tests(
             "SimulatedNodes",

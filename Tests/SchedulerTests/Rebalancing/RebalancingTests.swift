@@ -1,5 +1,5 @@
-import APIClient
 import APIErrors
+import Foundation
 import Kubernetes
 @testable import Scheduler
 import SchedulerEngine
@@ -8,100 +8,225 @@ import Wire
 
 @Suite("Rebalancing")
 struct RebalancingTests {
-    private let start = Timestamp(seconds: 1_767_225_600)
+    private static let seeds: UInt64 = ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? 12
+
+    /// Deployments that are spread evenly over the nodes. Nine pods fit on a node.
+    private func world(
+        nodes: Int, workloads: Int, replicas: Int = 1, controllerSurges: Bool = true
+    ) async throws -> RebalancingWorld {
+        let all = try (0..<workloads).map {
+            try ModelWorkload("w\($0)", replicas: replicas, cpu: "850m", allowsSurge: true)
+        }
+        return try await RebalancingWorld(seed: 1, nodes: nodes, all, controllerSurges: controllerSurges)
+    }
+
+    private func expect(
+        _ phase: String, of world: RebalancingWorld, _ note: String = "", at location: SourceLocation = #_sourceLocation
+    ) async throws {
+        let isReached: Bool = try await world.run(seconds: 900) { $0.status.phase == phase && $0.isClean }
+        #expect(isReached, "\(note) \(world.status.phase): \(world.status.message)", sourceLocation: location)
+        #expect(world.violations == [], "\(note)", sourceLocation: location)
+    }
+
+    @Test("keeps workloads available through faults, and terminates")
+    func withFaults() async throws {
+        var evictionsDuringFaults = 0
+        for seed in 1...Self.seeds {
+            let workloads = try (0..<8).map {
+                try ModelWorkload(
+                    "w\($0)", replicas: 1 + $0 % 3, cpu: "1", allowsSurge: $0 < 5, minReadySeconds: $0 % 2 * 4)
+            }
+            let world = try await RebalancingWorld(seed: seed, nodes: 9, workloads, controllerSurges: seed % 4 != 0)
+            world.rebalance { $0.maxEvictionsPerHour = 1000 }
+            world.faultsPermille = 20
+            try await world.run(seconds: 150)
+            evictionsDuringFaults += world.evictions.count
+            world.faultsPermille = 0
+            let rests: Bool = try await world.run(seconds: 900) {
+                $0.status.phase != "Moving" && $0.status.moves.isEmpty && $0.markedNodes.tainted.isEmpty
+            }
+            #expect(rests, "seed \(seed), with lasting faults")
+            for workload in workloads {
+                workload.hasFailingImage = false
+                workload.hasFullQuota = false
+            }
+            try await world.run(seconds: 900) { $0.isFullyAvailable && $0.isClean }
+            world.skip(seconds: 25 * 3600)
+            try await expect("Balanced", of: world, "seed \(seed)")
+        }
+        #expect(evictionsDuringFaults >= 3 * Self.seeds)
+    }
+
+    @Test("packs 36 single replicas from twelve nodes onto at most five, and none is ever unavailable")
+    func singleReplicas() async throws {
+        let world = try await world(nodes: 12, workloads: 36)
+        #expect(world.nodesInUse == 12)
+        world.rebalance()
+        try await world.run(seconds: 900) { !$0.isFullyAvailable || $0.status.phase == "Balanced" }
+        #expect(world.isFullyAvailable)
+        #expect(world.nodesInUse <= 5)
+        try await expect("Balanced", of: world)
+    }
+
+    @Test("finishes after a crash before or after any write", arguments: [true, false])
+    func crashes(surges: Bool) async throws {
+        for point in 1... {
+            let world = try await world(nodes: 4, workloads: 2, replicas: 2, controllerSurges: surges)
+            world.crashPoint = point
+            world.rebalance()
+            try await expect("Balanced", of: world, "point \(point)")
+            #expect(world.nodesInUse == 2 && world.evictions.count == 2, "point \(point)")
+            if world.points < point { break }
+        }
+    }
+
+    @Test("pauses after one move if no new pod can start, whoever leads", arguments: [true, false])
+    func failingImages(surges: Bool) async throws {
+        let world = try await world(nodes: 6, workloads: 3, replicas: 2, controllerSurges: surges)
+        for workload in world.workloads { workload.hasFailingImage = true }
+        world.rebalance()
+        try await expect("Paused", of: world)
+        world.crash()
+        // A workload that still lacks a pod keeps rebalancing paused for more than an hour.
+        world.skip(seconds: surges ? 3000 : 100_000)
+        try await world.run(seconds: 30)
+        #expect(world.stored.status.conditions.map(\.reason) == ["ReplacementNotAvailable"])
+        #expect(world.evictions.count == (surges ? 0 : 1))
+        for workload in world.workloads { workload.hasFailingImage = false }
+        world.rebalance()
+        try await expect("Balanced", of: world)
+        #expect(world.stored.status.conditions.isEmpty)
+    }
+
+    @Test("evicts no single replica when a controller without surges takes over", arguments: [0, 1, 2])
+    func takeover(seconds: Int) async throws {
+        let world = try await world(nodes: 3, workloads: 3)
+        world.rebalance()
+        try await world.run(seconds: seconds)
+        world.controllerSurges = false
+        try await world.run(seconds: 700) { $0.status.phase == "Paused" }
+        #expect(!world.stored.status.surgeSupported)
+        world.rebalance()
+        try await expect("Balanced", of: world)
+        #expect(world.evictions.isEmpty)
+    }
+
+    @Test("evicts nothing from a node if a webhook denies one of its evictions, and does not insist")
+    func deniedEviction() async throws {
+        let world = try await world(nodes: 2, workloads: 6)
+        let byNode = Dictionary(grouping: world.workloads) { $0.pods[0].spec.nodeName }
+        world.denied = Set(byNode.values.compactMap { $0.last?.name })
+        world.rebalance()
+        try await world.run(seconds: 120)
+        #expect(world.evictions.isEmpty && world.denials == 2)
+        #expect(world.status.phase == "Waiting" && world.status.message.contains("cannot be evicted"))
+    }
+
+    @Test("undoes a surge and its taint when it is switched off while no leader runs")
+    func switchedOff() async throws {
+        let world = try await world(nodes: 2, workloads: 2)
+        world.rebalance()
+        try await world.run(seconds: 60) { $0.status.moves.first?.replacement.isEmpty == false }
+        #expect(world.markedNodes.tainted.count == 1)
+        world.crash()
+        world.rebalance("Off")
+        try await expect("Off", of: world)
+        #expect(world.workloads.flatMap(\.pods).map(\.metadata.name) == ["w0-1", "w1-1"])
+    }
+
+    @Test("runs only the reviewed moves")
+    func reviewedPlan() async throws {
+        let world = try await world(nodes: 4, workloads: 8)
+        world.rebalance("Plan")
+        try await world.run(seconds: 60) { $0.status.phase == "Planned" }
+        let moves = Array(world.status.moves.prefix(3))
+        world.rebalance { $0.plan = MartletSchedulingV1.ReviewedPlan { $0.moves = moves } }
+        try await expect("Completed", of: world)
+        world.crash()
+        try await world.run(seconds: 30)
+        #expect(world.evictions.count == 3 && world.status.completedMoves == 3)
+        let targets = world.workloads.flatMap(\.pods).compactMap { pod in
+            pod.metadata.annotation(Surge.annotation).map { [$0, pod.spec.nodeName] }
+        }
+        #expect(Set(targets) == Set(moves.map { [$0.uid, $0.to] }))
+    }
+
+    @Test(
+        "begins moves only in a window",
+        arguments: [("0 1 * * *", 1), ("0 22 * * *", 1), ("0 21 * * *", 0), ("0 2 * * *", 0), ("nightly", 0)])
+    func windows(schedule: String, evictions: Int) async throws {
+        // It is shortly after 01:00.
+        let world = try await world(nodes: 2, workloads: 2)
+        var window = MartletSchedulingV1.RebalanceWindow()
+        window.schedule = schedule
+        window.duration = "4h"
+        world.rebalance { $0.windows = [window] }
+        try await world.run(seconds: 60)
+        #expect(world.evictions.count == evictions)
+        #expect(world.status.message.contains("window") == (evictions == 0))
+    }
+
+    @Test("moves pods off a cordoned node only if the policy says so", arguments: [true, false])
+    func cordon(isWanted: Bool) async throws {
+        let world = try await world(nodes: 2, workloads: 4)
+        world.rebalance("Off") { $0.surgeOnCordon = isWanted }
+        world.change(node: "n0") { $0.isUnschedulable = true }
+        try await world.run(seconds: 60) { !$0.isFullyAvailable }
+        #expect(world.isFullyAvailable && world.isClean)
+        #expect(world.nodesInUse == (isWanted ? 1 : 2))
+    }
+
+    @Test("begins no more moves in an hour than the limit allows, whoever leads")
+    func hourlyLimit() async throws {
+        let world = try await world(nodes: 6, workloads: 6)
+        world.rebalance { $0.maxEvictionsPerHour = 2 }
+        for expected in [2, 2, 2, 4] {
+            try await world.run(seconds: 60)
+            #expect(world.evictions.count == expected)
+            world.crash()
+            world.skip(seconds: 1200)
+        }
+    }
+
+    @Test("makes no plan until the strategy that the policy names is active", arguments: ["spread", "bin-packing"])
+    func waitsForTheStrategy(active: String) {
+        var policy = MartletSchedulingV1.SchedulingPolicy()
+        policy.spec.rebalance = MartletSchedulingV1.RebalanceSpec { $0.mode = "Apply" }
+        policy.spec.strategy = "bin-packing"
+        policy.status.active = MartletSchedulingV1.ActiveStrategy { $0.id = active }
+        var progress = RebalanceProgress()
+        progress.follow(RebalanceRequest(policy), owners: [:], now: .zero)
+        let isDue: Bool = progress.duePlan(changes: 0, now: .zero) != nil
+        #expect(isDue == (active == "bin-packing"))
+    }
+
     private let move = PodMove(pod: PodName("default", "web-1"), uid: "web-1", from: "a", to: "b")
 
-    @Test("violates no budget and misses no node while nodes fail and leaders change")
-    func withFaults() {
-        var evictions = 0
-        for seed in 1...20 as ClosedRange<UInt64> {
-            var world = RebalancingWorld(seed: seed, evictionsPerHour: 1000)
-            for _ in 0..<200 { world.step(faultsPermille: 40) }
-            for _ in 0..<60 { world.step(faultsPermille: 0) }
-            // A workload whose move has failed stays for an hour, or until the leader changes.
-            world.changeLeader()
-            for _ in 0..<90 { world.step(faultsPermille: 0) }
-            let violations: [String] = world.violations
-            let strays: [String] = world.strays
-            let phase: String = world.progress.status.phase
-            let nodesInUse: Int = world.nodesInUse
-            #expect(violations == [], "seed \(seed)")
-            #expect(strays == [], "seed \(seed)")
-            #expect(phase == "Balanced", "seed \(seed)")
-            #expect(nodesInUse == 3, "seed \(seed): 24 cores fit on three nodes")
-            evictions += world.evictions.count
-        }
-        #expect(evictions > 300)
-    }
-
-    @Test("evicts no more in any hour than the limit allows, whoever leads")
-    func hourlyLimit() {
-        var world = RebalancingWorld(seed: 1, evictionsPerHour: 5)
-        for _ in 0..<4000 { world.step(faultsPermille: 2) }
-        let evictions: [Int] = world.evictions
-        #expect(evictions.count > 5)
-        for (earlier, later) in zip(evictions, evictions.dropFirst(5)) { #expect(later - earlier >= 3600) }
-    }
-
-    @Test("makes no plan until the strategy that the policy names is active")
-    func waitsForTheStrategy() {
-        var policy: MartletSchedulingV1.SchedulingPolicy = policy("Apply")
-        policy.spec.strategy = "bin-packing"
-        policy.status.active = MartletSchedulingV1.ActiveStrategy { $0.id = "spread" }
+    private var begun: RebalanceProgress {
         var progress = RebalanceProgress()
-        progress.follow(RebalanceRequest(policy), now: start)
-        #expect(progress.duePlan(changes: 0, now: start) == nil)
-        policy.status.active = MartletSchedulingV1.ActiveStrategy { $0.id = "bin-packing" }
-        progress.follow(RebalanceRequest(policy), now: start)
-        #expect(progress.duePlan(changes: 0, now: start) != nil)
-    }
-
-    @Test("keeps the place of an evicted pod when it is switched off, and begins nothing")
-    func switchedOff() throws {
-        var progress: RebalanceProgress = try begun()
-        progress.follow(RebalanceRequest(policy("Off")), now: start)
-        #expect(progress.candidates(now: start) == nil)
-        #expect(progress.reservations.uids == [move.uid])
-        #expect(progress.status.phase == "Off")
+        _ = progress.begin([(move, .possible(owner: "web", surges: false))], now: .zero)
+        return progress
     }
 
     @Test("does not count an eviction that a budget rejects, and tries again")
-    func rejected() throws {
-        var progress: RebalanceProgress = try begun()
-        #expect(progress.fail(move, with: .tooManyRequests(), now: start) == [])
-        #expect(progress.status.evictionsLastHour == 0)
-        #expect(progress.status.phase == "Waiting")
-        #expect(progress.candidates(now: start + .seconds(2))?.moves.first == move)
+    func rejectedByBudget() {
+        var progress: RebalanceProgress = begun
+        let cause = APIError.Cause(reason: "DisruptionBudget", message: "")
+        let outcomes = progress.fail(move, with: .tooManyRequests("", retryAfterSeconds: 0, causes: [cause]), now: .zero)
+        #expect(outcomes.isEmpty && progress.status.evictionsLastHour == 0)
+        #expect(progress.planned == [move])
     }
 
-    @Test("leaves a workload alone for an hour if its replacement does not become ready")
-    func unreadyReplacement() throws {
-        var progress: RebalanceProgress = try begun()
-        let states: [String: MoveState] = [move.uid: .starting(replacement: "web-2")]
-        #expect(progress.observe(states, now: start + .seconds(300)) == [])
-        let outcomes: [RebalanceProgress.Outcome] = progress.observe(states, now: start + .seconds(301))
-        #expect(outcomes == [.failed(move, "pod default/web-1 has no ready replacement after 5 minutes")])
-        #expect(progress.duePlan(changes: 1, now: start + .seconds(301))?.limits.sparedOwners == ["web"])
-        progress.follow(progress.request, now: start + .seconds(3902))
-        #expect(progress.duePlan(changes: 1, now: start + .seconds(3902))?.limits.sparedOwners == [])
-    }
-
-    private func policy(_ mode: String) -> MartletSchedulingV1.SchedulingPolicy {
-        MartletSchedulingV1.SchedulingPolicy {
-            $0.spec.rebalance = MartletSchedulingV1.RebalanceSpec { $0.mode = mode }
-        }
-    }
-
-    /// A plan of two moves, the first of which has begun.
-    private func begun() throws -> RebalanceProgress {
-        var progress = RebalanceProgress()
-        progress.follow(RebalanceRequest(policy("Apply")), now: start)
-        let due: RebalanceProgress.Basis? = progress.duePlan(changes: 0, now: start)
-        let next = PodMove(pod: PodName("default", "api-1"), uid: "api-1", from: "a", to: "b")
-        var plan = MartletSchedulingV1.SchedulingSimulationStatus()
-        plan.moves = [move, next].map(MartletSchedulingV1.PodMove.init)
-        progress.adopt(.success(plan), try #require(due), began: start, now: start)
-        _ = progress.begin([(move, .reserved(owner: "web"))], now: start)
-        return progress
+    @Test(
+        "pauses if a replacement is late or on another node",
+        arguments: [
+            (MoveState.awaitsReplacement, 300, ""), (.awaitsReplacement, 301, "ReplacementNotAvailable"),
+            (.complete(replacement: "web-2", node: "c", isSourceFree: true), 1, "WrongNode"),
+        ])
+    func failure(state: MoveState, seconds: Int, reason: String) {
+        var progress: RebalanceProgress = begun
+        _ = progress.observe([move.uid: state], now: .zero + .seconds(seconds))
+        #expect((progress.failures.pause?.reason ?? "") == reason)
+        #expect(progress.freedNodes == 0)
     }
 }

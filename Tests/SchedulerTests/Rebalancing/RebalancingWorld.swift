@@ -7,203 +7,273 @@ import SeededRandomness
 import StrategyHost
 import Wire
 
-/// A cluster that the real engine, planner and ``RebalanceProgress`` rebalance, second by second. Controllers, kubelets
-/// and the Eviction API are models. The status of a budget is several seconds old, as it may be in a real cluster.
-struct RebalancingWorld: ~Copyable {
-    private static let replicas = 4
-    private static let minAvailable = 3
-    private static let workloads: [String] = (0..<6).map { "w\($0)" }
-    private static let statusDelay = 4
+/// A cluster that the real engine, planner, rebalancer and controllers run, second by second. The API server and the
+/// kubelets are models.
+final class RebalancingWorld {
+    let workloads: [ModelWorkload]
+    /// False for Kubernetes' controller manager, and for an older member.
+    var controllerSurges: Bool
+    /// The chance of each kind of fault in a second. A crash at a write is three times as likely.
+    var faultsPermille = 0
+    /// The leader crashes at this point. Each write has one point before and one after it.
+    var crashPoint: Int?
+    /// Workloads whose evictions a webhook denies.
+    var denied: Set<String> = []
 
     /// The second of each eviction.
     private(set) var evictions: [Int] = []
-    /// Evictions that left a workload with too few available pods.
-    private(set) var violations: [String] = []
-    /// Replacements that missed their node, although it had not failed.
-    private(set) var strays: [String] = []
-    private(set) var progress = RebalanceProgress()
+    private(set) var denials = 0
+    private(set) var points = 0
+    private(set) var second = 0
+    private(set) var changes: UInt64 = 0
+    private(set) var markedNodes = MarkedNodes()
+    private(set) var stored = MartletSchedulingV1.SchedulingPolicy()
 
+    private var unsafeEvictions: [String] = []
     private var random: SeededRandom
     private var engine = SchedulerEngine()
-    private var policy = MartletSchedulingV1.SchedulingPolicy()
-    private var second = 0
-    private var changes: UInt64 = 0
-    private var nodes: [NodeDescription] = []
-    /// By node: when it last failed.
+    private var rebalancer: Rebalancer<RebalancingWorld>?
+    private var hasCrashed = false
+    private var nodes: [NodeDescription]
+    /// By node: when it failed.
     private var failures: [String: Int] = [:]
-    private var pods: [PodDescription] = []
-    private var podsEver = 0
-    /// By workload: the ready pods in each past second, and the seconds of its evictions.
-    private var readyCounts: [String: [Int]] = [:]
-    private var evictionTimes: [String: [Int]] = [:]
-    /// By workload: the move whose replacement has no node yet.
-    private var awaited: [String: (move: PodMove, since: Int)] = [:]
+    private var sets: [String: [(String, ObservedOwner)]] = [:]
+    private var rollouts: [String: ObservedRollout] = [:]
+    /// By name, as the scheduler knows them.
+    private var pods: [String: PodDescription] = [:]
 
-    init(seed: UInt64, evictionsPerHour: Int) {
+    /// Returns when all pods are available. The nodes have eight cores.
+    init(seed: UInt64, nodes count: Int, _ workloads: [ModelWorkload], controllerSurges: Bool = true) async throws {
+        self.workloads = workloads
+        self.controllerSurges = controllerSurges
         random = SeededRandom(seed: seed)
-        for number in 0..<10 {
-            let room = ResourceAmounts(milliCPU: 8000, memoryBytes: 1 << 35, pods: 110)
-            nodes.append(NodeDescription(name: "n\(number)", allocatable: room))
-            engine.upsert(nodes[number])
+        let room = ResourceAmounts(milliCPU: 8000, memoryBytes: 1 << 35, pods: 110)
+        nodes = (0..<count).map {
+            NodeDescription(name: "n\($0)", labels: [NodeDescription.hostnameLabel: "n\($0)"], allocatable: room)
         }
-        for _ in 0..<30 { step(faultsPermille: 0) }
-        policy.spec.rebalance = MartletSchedulingV1.RebalanceSpec {
-            $0.mode = "Apply"
-            $0.maxEvictionsPerHour = evictionsPerHour
-        }
+        try await run(seconds: 300) { $0.isFullyAvailable }
+        skip(seconds: 3600)
     }
 
+    var status: MartletSchedulingV1.RebalanceStatus { stored.status.rebalance ?? MartletSchedulingV1.RebalanceStatus() }
     var nodesInUse: Int { engine.use.nodesInUse.count }
-
-    private var uptime: Duration { .seconds(second) }
-    private var now: Timestamp { Timestamp(seconds: 1_767_225_600) + uptime }
-
-    /// - Parameter faultsPermille: The chance of a node failure, and of a leader change.
-    mutating func step(faultsPermille: Int) {
-        second += 1
-        if random.chance(permille: faultsPermille) { failures[random.pick(nodes).name] = second }
-        updateNodes()
-        updatePods()
-        for workload in Self.workloads { control(workload) }
-        if random.chance(permille: faultsPermille) { changeLeader() }
-        schedule()
-        rebalance()
+    var violations: [String] { unsafeEvictions + workloads.flatMap(\.lostPods).map { "\($0) was deleted" } }
+    var isFullyAvailable: Bool { workloads.allSatisfy { $0.availablePods(now: now).count >= $0.replicas } }
+    /// Whether no move, taint or extra pod is left.
+    var isClean: Bool {
+        markedNodes.tainted.isEmpty && status.moves.isEmpty && workloads.allSatisfy { $0.pods.count == $0.replicas }
     }
 
-    // MARK: The models
-
-    /// For how many seconds a node has been down; nil if it is up.
-    private func downtime(of node: String?) -> Int? {
-        node.flatMap { failures[$0] }.flatMap { second - $0 < 40 ? second - $0 : nil }
+    func rebalance(_ mode: String = "Apply", _ change: (inout MartletSchedulingV1.RebalanceSpec) -> Void = { _ in }) {
+        var spec = stored.spec.rebalance ?? MartletSchedulingV1.RebalanceSpec()
+        spec.mode = mode
+        change(&spec)
+        stored.spec.rebalance = spec
+        stored.metadata.generation += 1
     }
 
-    private mutating func updateNodes() {
-        for index in nodes.indices where nodes[index].taints.isEmpty != (downtime(of: nodes[index].name) == nil) {
-            nodes[index].taints =
-                nodes[index].taints.isEmpty ? [Taint("node.kubernetes.io/unreachable", "", .noSchedule)] : []
-            engine.upsert(nodes[index])
-            changes += 1
+    func skip(seconds: Int) { second += seconds }
+
+    func crash() { hasCrashed = true }
+
+    /// Returns whether the condition became true.
+    @discardableResult
+    func run(seconds: Int, until condition: (RebalancingWorld) -> Bool = { _ in false }) async throws -> Bool {
+        for _ in 0..<seconds {
+            second += 1
+            if faultsPermille > 0 { injectFaults() }
+            runKubelets()
+            try runControllers()
+            if hasCrashed || rebalancer == nil { await changeLeader() }
+            schedule()
+            var current: Rebalancer<RebalancingWorld>? = rebalancer
+            await current?.step()
+            rebalancer = current
+            if condition(self) { return true }
         }
+        return false
     }
 
-    /// Pods start and end after a while. Those of a failed node become unready, and are deleted later.
-    private mutating func updatePods() {
-        for var pod in pods where pod.nodeName != nil {
-            let down: Int? = downtime(of: pod.nodeName)
-            if down ?? 0 > 20 || pod.isTerminating && random.chance(permille: 300) {
-                pods.removeAll { $0.uid == pod.uid }
-                engine.remove(pod: pod.name)
-                changes += 1
-            } else if pod.mobility.isReady ? down ?? 0 > 3 : down == nil && random.chance(permille: 300) {
-                pod.mobility.isReady.toggle()
-                store(pod)
+    // MARK: Faults
+
+    private func injectFaults() {
+        func happens() -> Bool { random.chance(permille: faultsPermille) }
+        let workload: ModelWorkload = random.pick(workloads)
+        if happens() { crash() }
+        if happens() { workload.hasFailingImage.toggle() }
+        if happens() { workload.hasFullQuota.toggle() }
+        if happens() { workload.changeSpec { $0.template.metadata.annotations["restarted"] = "\(second)" } }
+        if happens() { workload.changeSpec { $0.replicas = 1 + random.below(3) } }
+        if happens(), !workload.pods.isEmpty {
+            workload.change(pod: random.pick(workload.pods).metadata.name) { pod in
+                if !pod.spec.nodeName.isEmpty { pod.spec.containers[0].resources.requests["cpu"] = nil }
             }
         }
+        if happens() {
+            let name: String = random.pick(nodes).name
+            failures[name] = second
+            set(Self.unreachable, true, on: name)
+        }
+        // The operator resumes without having repaired anything.
+        if status.phase == "Paused", happens() { rebalance() }
     }
 
-    private mutating func store(_ pod: PodDescription) {
-        pods.removeAll { $0.uid == pod.uid }
-        pods.append(pod)
-        engine.upsert(pod, now: uptime)
+    private static let unreachable = Taint("node.kubernetes.io/unreachable", "", .noSchedule)
+
+    func change(node name: String, _ change: (inout NodeDescription) -> Void) {
+        guard let index = nodes.firstIndex(where: { $0.name == name }) else { return }
+        change(&nodes[index])
+        engine.upsert(nodes[index])
+        markedNodes.update(name, nodes[index])
         changes += 1
     }
 
-    private mutating func control(_ workload: String) {
-        let active: [PodDescription] = pods.filter { $0.owner == workload && !$0.isTerminating }
-        for _ in active.count..<Self.replicas {
-            podsEver += 1
-            let name = "\(workload)-\(podsEver)"
-            store(
-                PodDescription(
-                    name: PodName("default", name), uid: name, labels: ["app": workload], createdAtSeconds: now.seconds,
-                    requests: PodRequests(containers: [ContainerRequests(ResourceAmounts(milliCPU: 1000))]),
-                    owner: workload, isReplica: true))
+    private func set(_ taint: Taint, _ isSet: Bool, on name: String) {
+        change(node: name) { $0.taints = $0.taints.filter { $0 != taint } + (isSet ? [taint] : []) }
+    }
+
+    /// The leader may crash, or the request or its response may get lost.
+    private func write(_ effect: () -> Void) throws(APIError) {
+        for isDone in [false, true] {
+            if isDone { effect() }
+            points += 1
+            if points == crashPoint || random.chance(permille: 3 * faultsPermille) { crash() }
+            if hasCrashed || random.chance(permille: faultsPermille) { throw .timeout() }
         }
-        readyCounts[workload, default: []].append(active.count(where: \.mobility.isReady))
-        engine.update(budget(of: workload), named: PodName("default", workload))
     }
 
-    private func budget(of workload: String) -> DisruptionBudget {
-        let ready: Int = readyCounts[workload]?.dropLast(Self.statusDelay).last ?? 0
-        let uncounted: Int = evictionTimes[workload]?.count { $0 >= second - Self.statusDelay } ?? 0
-        var budget = DisruptionBudget(
-            namespace: "default", selector: .init(matching: ["app": workload]),
-            disruptionsAllowed: Int32(max(0, ready - uncounted - Self.minAvailable)))
-        budget.desiredHealthy = Self.minAvailable
-        return budget
-    }
+    // MARK: Components
 
-    private mutating func evict(_ move: PodMove) throws(APIError) {
-        guard var pod = pods.first(where: { $0.uid == move.uid }), let workload = pod.owner,
-            budget(of: workload).disruptionsAllowed > 0
-        else { throw .tooManyRequests() }
-        pod.isTerminating = true
-        store(pod)
-        evictions.append(second)
-        evictionTimes[workload, default: []].append(second)
-        awaited[workload] = (move, second)
-        let available: Int = pods.count {
-            $0.owner == workload && $0.mobility.isReady && !$0.isTerminating && downtime(of: $0.nodeName) == nil
+    private func workload(of pod: PodName) -> ModelWorkload {
+        guard let workload = workloads.first(where: { pod.name.hasPrefix("\($0.name)-") }) else {
+            preconditionFailure("every pod has a workload")
         }
-        if pod.mobility.isReady, available < Self.minAvailable { violations.append("\(move.pod) at \(second)") }
+        return workload
     }
 
-    // MARK: The scheduler
-
-    mutating func changeLeader() {
-        engine = SchedulerEngine()
-        for node in nodes { engine.upsert(node) }
-        for pod in pods { engine.upsert(pod, now: uptime) }
-        for workload in Self.workloads { engine.update(budget(of: workload), named: PodName("default", workload)) }
-        let status: MartletSchedulingV1.RebalanceStatus = progress.status
-        let resumed: [RebalanceProgress.Running] = engine.resume(status, now: uptime)
-        progress = RebalanceProgress(status, running: resumed)
-    }
-
-    private mutating func schedule() {
-        while true {
-            switch engine.next(now: uptime) {
-            case .idle: return
-            case .reject, .group: break
-            case .bind(let placement):
-                guard var pod = pods.first(where: { $0.uid == placement.uid }) else { continue }
-                pod.nodeName = placement.node
-                store(pod)
-                guard let (move, since) = awaited.removeValue(forKey: pod.owner ?? "") else { continue }
-                if move.to != placement.node, failures[move.to] ?? 0 < since {
-                    strays.append("\(pod.name) at \(second)")
+    /// Pods start and end after a while. Those of a failed node become unready, and are deleted later.
+    private func runKubelets() {
+        for (name, since) in failures.sorted(by: <) where second - since >= 40 {
+            failures[name] = nil
+            set(Self.unreachable, false, on: name)
+        }
+        let changing = pods.values.filter { !$0.mobility.isReady || $0.isTerminating || !failures.isEmpty }
+        for pod in changing.sorted(by: { $0.uid < $1.uid }) {
+            let workload: ModelWorkload = workload(of: pod.name)
+            let down: Int? = pod.nodeName.flatMap { failures[$0] }.map { second - $0 }
+            let canStart: Bool = pod.nodeName != nil && down == nil && !workload.hasFailingImage
+            if down ?? 0 > 20 || pod.isTerminating && random.chance(permille: 400) {
+                workload.remove(pod: pod.name.name)
+            } else if pod.mobility.isReady ? down ?? 0 > 3 : canStart && random.chance(permille: 400) {
+                workload.change(pod: pod.name.name) {
+                    $0.status.phase = "Running"
+                    $0.status.conditions.set("Ready", pod.mobility.isReady ? "False" : "True", reason: "", "", now: now)
                 }
             }
         }
     }
 
-    /// The steps of ``Rebalancer``, without its tasks and its client.
-    private mutating func rebalance() {
-        progress.follow(RebalanceRequest(policy), now: now)
-        let states: [String: MoveState] = engine.moveStates(now: uptime)
-        _ = progress.observe(states, now: now)
-        let needed = progress.reservations
-        engine.keepReservations(of: needed.uids, roomFor: needed.rooms)
-        if let basis = progress.duePlan(changes: changes, now: now) {
-            progress.adopt(plan(basis.limits), basis, began: now, now: now)
+    private func runControllers() throws {
+        if controllerSurges { stored.status.surgeSupported = true }
+        var begun = MartletSchedulingV1.RebalanceStatus()
+        begun.moves = status.moves.filter { $0.startTime != nil }
+        for workload in workloads where try workload.reconcile(controllerSurges ? begun : nil, now: now) {
+            sets[workload.name] = workload.sets.map { ($0.metadata.uid, ObservedOwner($0)) }
+            rollouts[workload.name] = ObservedRollout(workload.deployment)
+            changes += 1
         }
-        guard let candidates = progress.candidates(now: now) else { return }
-        let responses = engine.reserve(candidates)
-        for move in progress.begin(responses, now: now) {
-            do throws(APIError) {
-                try evict(move)
-                progress.confirmEviction()
-            } catch { _ = progress.fail(move, with: error, now: now) }
+        deliverPods()
+    }
+
+    private func deliverPods() {
+        for (name, pod) in workloads.flatMap({ exchange(&$0.podChanges, with: []) }) {
+            pods[name] = pod.map { PodDescription($0) }
+            if let pod = pods[name] { engine.upsert(pod, now: uptime) } else { engine.remove(pod: .init("default", name)) }
         }
     }
 
-    private func plan(_ limits: ConsolidationLimits) -> Result<MartletSchedulingV1.SchedulingSimulationStatus, APIError>
-    {
-        let snapshot = ClusterSnapshot(
-            contents: engine.contents, volumes: VolumeBindings(), strategy: RequestedStrategies(nil))
-        let host = PluginHost(calls: StrategyCalls(), clock: { .zero }, wallSeconds: { 0 })
-        do throws(APIError) { return .success(try snapshot.simulate(SimulationRequest(limits), with: host)) } catch {
-            return .failure(error)
+    private func changeLeader() async {
+        hasCrashed = false
+        engine = SchedulerEngine()
+        for node in nodes { engine.upsert(node) }
+        for pod in pods.values.sorted(by: { $0.uid < $1.uid }) { engine.upsert(pod, now: uptime) }
+        var new = Rebalancer(self)
+        await new.resume()
+        rebalancer = new
+    }
+
+    private func schedule() {
+        while true {
+            switch engine.next(now: uptime) {
+            case .idle: return deliverPods()
+            case .reject, .group: break
+            case .bind(let placement):
+                workload(of: placement.pod).change(pod: placement.pod.name) { $0.spec.nodeName = placement.node }
+            }
         }
     }
+}
+
+extension RebalancingWorld: RebalancedCluster {
+    var uptime: Duration { .seconds(second) }
+    /// Begins at midnight UTC.
+    var now: Timestamp { Timestamp(seconds: 1_767_225_600) + uptime }
+    var policy: MartletSchedulingV1.SchedulingPolicy? { stored }
+
+    func owners(canSurge: Bool) -> [String: OwnerDescription]? {
+        ObservedOwner.describe(Dictionary(uniqueKeysWithValues: sets.values.joined()), rollouts, canSurge: canSurge)
+    }
+
+    func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer? { body(&engine) }
+
+    func plan(
+        _ limits: ConsolidationLimits, for request: RebalanceRequest
+    ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
+        var snapshot = ClusterSnapshot(contents: engine.contents, volumes: VolumeBindings(), strategy: request.strategy)
+        snapshot.prepareForRebalancing(owners: owners(canSurge: request.canSurge) ?? [:])
+        let host = PluginHost(calls: StrategyCalls(), clock: { .zero }, wallSeconds: { 0 })
+        return try snapshot.simulate(SimulationRequest(limits), with: host)
+    }
+
+    func tryReplacement(for move: PodMove) throws(APIError) -> PodDescription {
+        let workload: ModelWorkload = workload(of: move.pod)
+        guard !workload.hasFullQuota, let pod = workload.pods.first(where: { $0.metadata.uid == move.uid }) else {
+            throw .badRequest("exceeded quota")
+        }
+        return PodDescription(pod.replacement(from: workload.deployment.spec.template))
+    }
+
+    func evict(_ move: PodMove, isDryRun: Bool) throws(APIError) {
+        let workload: ModelWorkload = workload(of: move.pod)
+        if denied.contains(workload.name) {
+            denials += 1
+            throw .tooManyRequests()
+        }
+        if isDryRun { return }
+        func available() -> Int { workload.availablePods(now: now).count { failures[$0.spec.nodeName] == nil } }
+        try write {
+            let before: Int = available()
+            workload.evict(pod: move.pod.name, now: now, seenAfter: .seconds(random.below(5)))
+            evictions.append(second)
+            let needed: Int = max(1, workload.replicas - (workload.allowsSurge && controllerSurges ? 0 : 1))
+            if available() < min(before, needed) { unsafeEvictions.append("\(move.pod) was evicted at \(second)") }
+        }
+    }
+
+    func startFailure(of pod: PodName) -> String? {
+        workload(of: pod).hasFailingImage && pods[pod.name]?.mobility.isReady == false ? "ImagePullBackOff" : nil
+    }
+
+    func setTaint(_ isTainted: Bool, on node: String) throws(APIError) {
+        try write { set(MarkedNodes.taint, isTainted, on: node) }
+    }
+
+    func publish(_ report: RebalanceReport, onlyIf request: RebalanceRequest?) throws(APIError) -> Bool {
+        guard request == nil || request == RebalanceRequest(stored) else { return false }
+        try write { report.write(into: &stored) }
+        return true
+    }
+
+    func report(_ outcome: RebalanceProgress.Outcome) {}
+    func warn(_ message: String) {}
 }

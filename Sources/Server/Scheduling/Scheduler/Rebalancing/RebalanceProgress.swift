@@ -36,8 +36,8 @@ struct RebalanceProgress {
         /// Whether none of its moves could run when it was made.
         var isEmpty: Bool
         var risks: [MartletSchedulingV1.PlanRisk] = []
-        var nodeLoss: MartletSchedulingV1.LOSS?
-        var zoneLoss: MartletSchedulingV1.LOSS?
+        var nodeLoss: MartletSchedulingV1.LossCheck?
+        var zoneLoss: MartletSchedulingV1.LossCheck?
     }
 
     /// What a plan depends on besides the request.
@@ -336,6 +336,7 @@ extension RebalanceProgress {
             let step: RunningMove.Step = entry.step(
                 states[entry.move.uid] ?? .abandoned, isWanted: isWanted(entry.move),
                 minReadySeconds: owners[entry.owner]?.minReadySeconds ?? 0, now: now)
+            if running[index].evictedAt != nil, entry.evictedAt == nil { evictions -= 1 }
             running[index] = entry
             if step == .evict, now >= nextMoveAt {
                 running[index].evictedAt = now

@@ -58,3 +58,11 @@ struct MarkedNodes: Equatable, Sendable {
         if node?.isUnschedulable == true { cordoned.insert(name) } else { cordoned.remove(name) }
     }
 }
+
+extension ClusterSnapshot {
+    /// Adds the controllers, and removes the taints of the previous plan.
+    mutating func prepareForRebalancing(owners: [String: OwnerDescription]) {
+        contents.owners = owners
+        for index in contents.nodes.indices { contents.nodes[index].taints.removeAll { $0 == MarkedNodes.taint } }
+    }
+}

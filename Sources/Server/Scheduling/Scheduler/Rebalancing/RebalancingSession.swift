@@ -86,10 +86,7 @@ struct RebalancingSession: RebalancedCluster, Sendable {
             return ClusterSnapshot(contents: contents, volumes: surroundings.volumes, strategy: request.strategy)
         }
         guard var snapshot = taken else { throw .timeout() }
-        snapshot.contents.owners = ownerFeeds.descriptions(canSurge: request.canSurge)
-        for index in snapshot.contents.nodes.indices {
-            snapshot.contents.nodes[index].taints.removeAll { $0 == MarkedNodes.taint }
-        }
+        snapshot.prepareForRebalancing(owners: ownerFeeds.descriptions(canSurge: request.canSurge))
         await snapshot.readUsage(from: writer.client, now: now)
         let status: Message = try await simulations.run(SimulationRequest(limits)) { snapshot }
         return MartletSchedulingV1.SchedulingSimulationStatus(unchecked: status)

@@ -45,7 +45,8 @@ struct RunningMove: Equatable, Sendable {
         if let evictedAt {
             // Ending the surge deletes the replacement, so wait for an eviction that may be under way.
             if state == .abandoned { return .forget }
-            return now - evictedAt > Self.responseDurationMax ? notEvicted : .wait
+            guard now - evictedAt > Self.responseDurationMax else { return .wait }
+            self.evictedAt = nil
         }
         if move.surges, !isWanted { return .forget }
         switch state {
