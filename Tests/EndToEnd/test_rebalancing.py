@@ -24,6 +24,7 @@ APPS = "/apis/apps/v1/namespaces/default"
 BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets"
 START_DELAY = "simulated.martlet.dev/start-delay"
 TERMINATION_DELAY = "simulated.martlet.dev/termination-delay"
+TAINT = {"key": "scheduling.martlet.dev/emptying", "effect": "PreferNoSchedule"}
 
 
 def request(plane: ControlPlane, method: str, path: str, body: Object | None = None) -> Object:
@@ -49,9 +50,15 @@ class Cluster:
         )
 
     def create(
-        self, name: str, cpu: str, replicas: int = 1, kind: str = "replicasets", annotations: Object | None = None
+        self,
+        name: str,
+        cpu: str,
+        replicas: int = 1,
+        kind: str = "replicasets",
+        annotations: Object | None = None,
+        **fields: Any,
     ) -> None:
-        container = {"name": "main", "image": "main", "resources": {"requests": {"cpu": cpu}}}
+        container = {"name": "main", "image": "main", "resources": {"requests": {"cpu": cpu}}, **fields}
         labels = {"app": name}
         template = {"metadata": {"labels": labels, "annotations": annotations}, "spec": {"containers": [container]}}
         spec = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
@@ -86,6 +93,27 @@ class Cluster:
     def await_phase(self, phase: str) -> Object:
         return eventually(lambda: (status := self.status())["phase"] == phase and status, 180)
 
+    def tainted(self) -> set[str]:
+        nodes = self.must("GET", "/api/v1/nodes")["items"]
+        return {node["metadata"]["name"] for node in nodes if TAINT in node["spec"].get("taints", [])}
+
+    def revision(self) -> str:
+        return self.must("GET", PODS)["metadata"]["resourceVersion"]
+
+    def assert_always_ready(self, pods: list[Object], since: str) -> None:
+        """Replays every change of the pods: each application has a ready pod after each of them."""
+        ready = {pod["metadata"]["uid"]: app(pod) for pod in pods}
+        apps, final = set(ready.values()), {pod["metadata"]["uid"] for pod in self.pods()}
+        while ready.keys() != final:
+            for line in self.plane.curl(f"{PODS}?watch=1&timeoutSeconds=1&resourceVersion={since}")[1].splitlines():
+                event = json.loads(line)
+                pod, metadata = event["object"], event["object"]["metadata"]
+                since = metadata["resourceVersion"]
+                ready.pop(metadata["uid"], None)
+                if event["type"] != "DELETED" and is_ready(pod) and "deletionTimestamp" not in metadata:
+                    ready[metadata["uid"]] = app(pod)
+                assert set(ready.values()) == apps
+
     def events(self, reason: str) -> list[Object]:
         return self.must("GET", f"/api/v1/events?fieldSelector=reason%3D{reason}")["items"]
 
@@ -109,7 +137,7 @@ def cluster(tmp_path: pathlib.Path) -> Iterator[Cluster]:
 
 def test_pods_land_where_the_reviewed_plan_said(cluster: Cluster) -> None:
     cluster.run("web", "500m", 4, kind="deployments", annotations={TERMINATION_DELAY: "1s"})
-    cluster.run("db", "700m", 3, kind="statefulsets")
+    cluster.run("db", "700m", 2, kind="statefulsets")
     cluster.run("api", "300m", 4)
     budget = {"maxUnavailable": 1, "selector": {"matchLabels": {"app": "web"}}}
     cluster.must("POST", BUDGETS, {"metadata": {"name": "web"}, "spec": budget})
@@ -133,10 +161,68 @@ def test_pods_land_where_the_reviewed_plan_said(cluster: Cluster) -> None:
     assert "martlet_rebalance_freed_nodes_total 2\n" in metrics
 
 
+def test_single_replicas_are_packed_without_downtime(tmp_path: pathlib.Path) -> None:
+    plane = ControlPlane(tmp_path, "--simulated-nodes", "12", "--plugin-dir", install_strategies(tmp_path / "plugins"))
+    cluster = Cluster(plane.start())
+    cluster.await_nodes(12)
+    for number in range(36):
+        cluster.create(f"app{number}", "420m", kind="deployments", annotations={START_DELAY: "1s"})
+    eventually(lambda: sum(map(is_ready, cluster.pods())) == 36)
+    assert len({node for _, node in cluster.places()}) == 12
+    pods, since = cluster.pods(), cluster.revision()
+
+    cluster.must("PATCH", POLICY, {"spec": {"strategy": "bin-packing", "rebalance": {"mode": "Apply"}}})
+    cluster.await_phase("Balanced")
+    assert len({node for _, node in cluster.places()}) <= 5
+    cluster.assert_always_ready(pods, since)
+    for kind in ("deployments", "replicasets"):
+        assert [one["metadata"]["generation"] for one in cluster.must("GET", f"{APPS}/{kind}")["items"]] == [1] * 36
+    assert plane.stop() == 0
+
+
+def test_a_drain_waits_for_the_replacement_of_a_single_replica(cluster: Cluster) -> None:
+    cluster.run("web", "500m", kind="deployments", annotations={START_DELAY: "2s"})
+    [pod], since = cluster.pods(), cluster.revision()
+    kubectl = Kubectl(KUBECTLS["new"], cluster.plane)
+    kubectl("create", "poddisruptionbudget", "web", "--selector=app=web", "--min-available=1")
+    cluster.rebalance(surgeOnCordon=True)
+    kubectl("drain", pod["spec"]["nodeName"], "--ignore-daemonsets")
+    [new] = cluster.pods()
+    assert new["spec"]["nodeName"] != pod["spec"]["nodeName"]
+    cluster.assert_always_ready([pod], since)
+
+
+def test_a_replacement_that_cannot_start_pauses_rebalancing_across_a_crash(cluster: Cluster) -> None:
+    maps = "/api/v1/namespaces/default/configmaps"
+    cluster.must("POST", maps, {"metadata": {"name": "settings"}})
+    strict, source = {"simulated.martlet.dev/strict": "true"}, {"configMapRef": {"name": "settings"}}
+    for name in "ab":
+        cluster.run(name, "500m", kind="deployments", annotations=strict, envFrom=[source])
+    uids = {pod["metadata"]["uid"] for pod in cluster.pods()}
+    cluster.must("DELETE", f"{maps}/settings")
+    cluster.rebalance(mode="Apply")
+    eventually(lambda: cluster.tainted() and len(cluster.pods()) == 3)
+    cluster.plane.kill()
+    cluster.plane.start()
+
+    assert "CreateContainerConfigError" in cluster.await_phase("Paused")["message"]
+    Kubectl(KUBECTLS["new"], cluster.plane)("wait", "--for=condition=RebalancePaused", "schedulingpolicy/default")
+    eventually(lambda: {pod["metadata"]["uid"] for pod in cluster.pods()} == uids and not cluster.tainted())
+
+
+def test_no_pod_is_evicted_whose_replacement_would_be_rejected(cluster: Cluster) -> None:
+    cluster.run("web", "500m", 4)
+    labels = {"pod-security.kubernetes.io/enforce": "restricted"}
+    cluster.must("PATCH", "/api/v1/namespaces/default", {"metadata": {"labels": labels}})
+    cluster.rebalance(mode="Apply")
+    status = eventually(lambda: "violates PodSecurity" in (status := cluster.status())["message"] and status)
+    assert (status["phase"], status["evictions"]) == ("Waiting", 0)
+
+
 def test_the_hourly_limit_holds_across_a_restart(cluster: Cluster) -> None:
     for name in "abcd":
         cluster.run(name, "500m")
-    cluster.rebalance(mode="Apply", maxEvictionsPerHour=2)
+    cluster.rebalance(mode="Apply", maxEvictionsPerHour=2, options={"allow": ["SingleReplicas"]})
     eventually(lambda: "maxEvictionsPerHour leaves 0 evictions" in cluster.status()["message"])
     assert len({node for _, node in cluster.places()}) == 2
 
@@ -196,7 +282,7 @@ def test_a_budget_without_disruptions_keeps_nodes_until_it_is_relaxed(cluster: C
 
 def test_it_makes_room_for_a_large_pod(cluster: Cluster) -> None:
     for name in "abcd":
-        cluster.run(name, "1500m", annotations={TERMINATION_DELAY: "1s"})
+        cluster.run(name, "1500m", kind="deployments", annotations={TERMINATION_DELAY: "1s"})
     cluster.create("large", "4")
     [move, *_] = eventually(lambda: (moves := cluster.plan()["moves"])[0]["makesRoomFor"] and moves)
     assert move["makesRoomFor"].startswith("default/large-")
@@ -223,11 +309,12 @@ def test_a_new_leader_gives_the_replacement_its_reserved_place(tmp_path: pathlib
         leader = members.leader()
         cluster = Cluster(members.planes[leader - 1])
         cluster.await_nodes(3)
-        cluster.run("db", "500m", 3, kind="statefulsets")
+        for name in ("db", "queue"):
+            cluster.run(name, "500m", kind="statefulsets")
         # A StatefulSet replaces a pod only when it is gone.
         for pod in cluster.pods():
             cluster.must("PATCH", f"{PODS}/{pod['metadata']['name']}", {"metadata": {"finalizers": ["example.com/a"]}})
-        cluster.rebalance(mode="Apply")
+        cluster.rebalance(mode="Apply", options={"allow": ["SingleReplicas"]})
         [move] = eventually(lambda: (moves := cluster.status()["moves"])[0]["phase"] == "Evicting" and moves)
         path = f"{PODS}/{move['name']}"
         eventually(lambda: cluster.must("GET", path)["metadata"]["deletionGracePeriodSeconds"] == 0)
@@ -247,6 +334,10 @@ def test_a_new_leader_gives_the_replacement_its_reserved_place(tmp_path: pathlib
     [
         ("PATCH", POLICY, {"rebalance": {"mode": "On"}}, "spec.rebalance.mode"),
         ("PATCH", POLICY, {"rebalance": {"maxEvictionsPerHour": -1}}, "spec.rebalance.maxEvictionsPerHour"),
+        ("PATCH", POLICY, {"rebalance": {"windows": [{"schedule": "nightly", "duration": "1h"}]}}, r"0\].schedule"),
+        ("PATCH", POLICY, {"rebalance": {"windows": [{"schedule": "0 1 * * *"}]}}, r"0\].duration"),
+        ("PATCH", POLICY, {"rebalance": {"windows": [{"timeZone": "Mars"}]}}, r"0\].timeZone"),
+        ("PATCH", POLICY, {"rebalance": {"plan": {"moves": [{"name": "web"}]}}}, r"moves\[0\].uid"),
         ("POST", f"{SCHEDULING}/schedulingsimulations", {"consolidate": {"maxEvictions": -1}}, "maxEvictions"),
         ("POST", f"{SCHEDULING}/schedulingsimulations", {"consolidate": {}, "drain": ["node-1"]}, "spec.drain"),
     ],
@@ -274,8 +365,15 @@ def test_it_rebalances_with_the_api_server_and_the_controllers_of_kubernetes(tmp
         cluster.await_nodes(2)
         for name in "ab":
             cluster.run(name, "500m", kind="deployments")
-        cluster.rebalance(mode="Apply")
-        mixed.until(lambda: cluster.status()["freedNodes"] == 1)
+        cluster.rebalance(mode="Apply", windows=[{"schedule": "* * * * *", "duration": "1h"}])
+        assert cluster.await_phase("Balanced")["evictions"] == 0, "these controllers cannot surge"
+        cluster.rebalance(mode="Plan", options={"allow": ["SingleReplicas"]})
+        [move] = cluster.await_phase("Planned")["moves"]
+        cluster.rebalance(mode="Apply", plan={"moves": [move]})
+        mixed.until(lambda: cluster.tainted() == {move["from"]})
+        assert cluster.await_phase("Completed")["freedNodes"] == 1
+        cluster.rebalance(mode="Off")
+        cluster.await_nodes(2)
         assert len({node for _, node in cluster.places()}) == 1
     finally:
         mixed.close()

@@ -224,11 +224,3 @@ def test_a_twin_does_not_connect_to_a_node_that_is_added_later():
         _, text = run("martlet dev --from dump -- sh -c 'martlet-wire submit -f later && kubectl logs web'")
         assert "a twin does not connect to 127.0.0.1" in text
         assert not select.select([kubelet], [], [], 0)[0]
-
-
-@pytest.mark.parametrize("mode", ["Plan", "Apply"])
-def test_rebalancing_warns_before_it_evicts(plane, mode):
-    configure(plane.url, {"token": "admin-token"})
-    patch = json.dumps({"spec": {"rebalance": {"mode": mode}}})
-    text = output(f"kubectl patch schedulingpolicy default --dry-run=server --type merge -p '{patch}'")
-    assert ("Warning: spec.rebalance.mode" in text) == (mode == "Apply")

@@ -37,6 +37,34 @@ spec:
                 type: object
                 description: Whether running pods are moved to free nodes.
                 properties:
+                  surgeOnCordon: {type: boolean}
+                  windows:
+                    type: array
+                    items:
+                      type: object
+                      required: [schedule, duration]
+                      properties:
+                        schedule: {type: string}
+                        duration: {type: string, pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'}
+                        timeZone: {type: string}
+                  plan:
+                    type: object
+                    properties:
+                      moves:
+                        type: array
+                        items:
+                          type: object
+                          required: [namespace, name, uid, from, to]
+                          properties:
+                            namespace: {type: string}
+                            name: {type: string}
+                            uid: {type: string}
+                            from: {type: string}
+                            to: {type: string, minLength: 1}
+                            makesRoomFor: {type: string}
+                            phase: {type: string}
+                            surge: {type: boolean}
+                            opensNode: {type: boolean}
                   mode: {type: string, enum: ["Off", Plan, Apply]}
                   maxEvictionsPerHour: {type: integer, format: int32, minimum: 0}
                   maxEvictionsPerNode: {type: integer, format: int32, minimum: 0}
@@ -74,6 +102,11 @@ metadata:
 rules:
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [update, patch]}
+- {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch]}
+# To taint a node while it is emptied.
+- {apiGroups: [""], resources: [nodes], verbs: [patch]}
+# To try a replacement as a dry run. RBAC cannot limit a verb to dry runs.
+- {apiGroups: [""], resources: [pods], verbs: [create]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [list]}
 ---
@@ -85,3 +118,19 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: martlet-
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: User, name: "system:kube-scheduler"}
 - {kind: ServiceAccount, namespace: kube-system, name: martlet-scheduler}
+---
+# Lets Martlet's controller manager announce that it can start replacements first. Kubernetes' own does not use it.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: martlet-surge
+rules:
+- {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [patch]}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: martlet-surge
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: martlet-surge}
+subjects:
+- {kind: ServiceAccount, namespace: kube-system, name: replicaset-controller}

@@ -16,14 +16,16 @@ import StrategyHost
 extension Script {
     mutating func playMove(_ line: [String]) throws {
         let words = Words(line)
+        var conditions = MoveConditions(options: PlanOptions(), owners: [:], nowSeconds: 0)
+        conditions.options.permissions = [.singleReplicas]
         switch line[0] {
         case "consolidate": try consolidate(words)
         case "reserve":
             let leaving = Set(([words.name] + words.list("with")).map { "uid-\($0)" })
-            switch engine.reserve(try words.move(), leaving: leaving) {
-            case .reserved: answers.append("reserved")
+            switch engine.reserve(try words.move(), leaving: leaving, conditions) {
+            case .possible: answers.append("reserved")
             case .workloadBusy: answers.append("workload busy")
-            case .blocked(let message): answers.append("blocked: \(message)")
+            case .blocked(let message), .rejected(_, let message): answers.append("blocked: \(message)")
             case .outdated: answers.append("outdated")
             }
         case "resume":
@@ -33,7 +35,7 @@ extension Script {
             answers.append(isResumed ? "resumed" : "not resumed")
         case "release": engine.keepReservations(of: [], roomFor: [])
         default:
-            for (uid, state) in engine.moveStates(now: now).sorted(by: { $0.key < $1.key }) {
+            for (uid, state) in engine.moveStates(conditions, now: now).sorted(by: { $0.key < $1.key }) {
                 answers.append("\(uid.dropFirst("uid-".count)): \(state.text)")
             }
         }
@@ -93,7 +95,7 @@ extension MoveState {
         case .starting(let replacement): "\(replacement) is starting"
         case .complete(let replacement, let node, let isSourceFree):
             "\(replacement) runs on \(node)\(isSourceFree ? ", and the source is free" : "")"
-        case .abandoned: "abandoned"
+        default: "\(self)"
         }
     }
 }

@@ -37,8 +37,7 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         if lacking > 0, let pause = backoff(claim.owned, lacking: lacking) {
             decision.requeue(after: pause)
         } else if lacking > 0 {
-            let replaced: String? = leaving.flatMap { uid in active.contains { $0.pod.predecessor == uid } ? nil : uid }
-            decision.writes.append(.together(creations(min(lacking, Self.burstMax), replacing: replaced)))
+            decision.writes.append(.together(creations(min(lacking, Self.burstMax), replacing: leaving)))
         } else if lacking < 0 {
             guard let surplus = surplus(PodRanking.burst(surplus: -lacking), among: active) else {
                 decision.requeue(after: .seconds(1))
@@ -66,7 +65,8 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         var pods: [CoreV1.Pod] = active.map(\.pod)
         var extra: [CoreV1.Pod] = []
         let uids = Set(active.map(\.uid))
-        if let index = pods.firstIndex(where: { $0.predecessor.map(uids.contains) ?? false }) {
+        let replacements: [Int] = pods.indices.filter { pods[$0].predecessor.map(uids.contains) ?? false }
+        if let index = replacements.max(by: { active[$0].created < active[$1].created }) {
             guard surges != nil else { return nil }
             // The ranking could prefer a replacement that is ready, but not yet available, to its predecessor.
             if !active[index].isReady || active.allSatisfy(\.isReady) { extra = [pods.remove(at: index)] }

@@ -6,15 +6,8 @@ enum SchedulingPolicyRules {
     static let kinds = [
         KindRules(MartletSchedulingV1.SchedulingPolicy.self) { policy in
             policy.checks = [checks(MartletSchedulingV1.SchedulingPolicy.self, .rule(check))]
-            policy.warnings = { new, _ in new.spec.rebalance?.mode == "Apply" ? [applyWarning] : [] }
         }
     ]
-
-    private static let applyWarning: Diagnostic =
-        Diagnostic(
-            .suspicious, at: "spec.rebalance.mode",
-            "Apply evicts pods before their replacements are ready, which can take workloads down; "
-                + "review the moves in mode Plan, and protect workloads with PodDisruptionBudgets")
 
     @Sendable private static func check(
         _ policy: MartletSchedulingV1.SchedulingPolicy, _ errors: inout ErrorCollector
@@ -47,5 +40,31 @@ enum SchedulingPolicyRules {
         if !rebalance.mode.isEmpty { errors.oneOf(["Apply", "Off", "Plan"], "spec.rebalance.mode", rebalance.mode) }
         errors.atLeast(0, "spec.rebalance.maxEvictionsPerHour", rebalance.maxEvictionsPerHour)
         errors.atLeast(0, "spec.rebalance.maxEvictionsPerNode", rebalance.maxEvictionsPerNode)
+        for (index, window) in rebalance.windows.enumerated() {
+            errors.at("spec.rebalance.windows[\(index)]") { checkWindow(window, &$0) }
+        }
+        for (index, move) in (rebalance.plan?.moves ?? []).enumerated() {
+            let fields: KeyValuePairs<String, String> = [
+                "namespace": move.namespace, "name": move.name, "uid": move.uid, "from": move.from, "to": move.to,
+            ]
+            for (field, value) in fields where value.isEmpty {
+                errors.required("spec.rebalance.plan.moves[\(index)].\(field)", "copy the whole move from a plan")
+            }
+        }
+    }
+
+    private static func checkWindow(_ window: MartletSchedulingV1.RebalanceWindow, _ errors: inout ErrorCollector) {
+        if window.schedule.contains("TZ") || window.schedule.hasPrefix("@every") {
+            errors.invalid("schedule", window.schedule, "must name times without a zone, such as 0 22 * * *")
+        } else if let problem = CronSchedule.problem(in: window.schedule) {
+            errors.invalid("schedule", window.schedule, problem)
+        }
+        let duration: String = window.duration ?? ""
+        if ((try? GoDuration(parsing: duration))?.nanoseconds ?? 0) <= 0 {
+            errors.invalid("duration", duration, "must be a positive duration, such as 4h")
+        }
+        if !window.timeZone.isEmpty, !errors.context.isTimeZone(window.timeZone) {
+            errors.invalid("timeZone", window.timeZone, "must be a known time zone, such as Europe/Berlin")
+        }
     }
 }

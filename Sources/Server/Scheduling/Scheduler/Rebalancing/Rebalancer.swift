@@ -63,7 +63,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         _ body: @escaping @Sendable (inout SchedulerEngine, MoveConditions) -> Answer
     ) async -> Answer? {
         guard let owners = cluster.owners(canSurge: progress.request.canSurge) else { return nil }
-        let conditions = MoveConditions(options: progress.request.options, owners: owners)
+        let conditions = MoveConditions(options: progress.request.options, owners: owners, nowSeconds: now.seconds)
         return await cluster.ask { [needed = progress.reservations] engine in
             engine.keepReservations(of: needed.uids, roomFor: needed.rooms)
             return body(&engine, conditions)

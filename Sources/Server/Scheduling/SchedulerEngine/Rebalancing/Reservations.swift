@@ -35,7 +35,7 @@ struct Reservations {
 
         /// Whether a pod of the same controller is new, and has the evicted pod's name if it needs that.
         func mayBeReplaced(by pod: PodEntry) -> Bool {
-            if move.surges { return pod.description.replaces == move.uid && !pod.description.isTerminating }
+            if move.surges { return pod.number > lastPodNumber && pod.description.replaces == move.uid }
             return pod.number > lastPodNumber && pod.description.uid != move.uid
                 && (pod.description.mobility.ownerKind != "StatefulSet" || pod.description.name == move.pod)
         }

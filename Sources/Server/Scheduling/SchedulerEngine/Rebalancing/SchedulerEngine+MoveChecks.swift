@@ -3,10 +3,13 @@ public struct MoveConditions: Sendable {
     public var options: PlanOptions
     /// The controllers of pods, by UID.
     public var owners: [String: OwnerDescription]
+    /// Seconds since 1970.
+    public var nowSeconds: Int64
 
-    public init(options: PlanOptions = PlanOptions(), owners: [String: OwnerDescription] = [:]) {
+    public init(options: PlanOptions, owners: [String: OwnerDescription], nowSeconds: Int64) {
         self.options = options
         self.owners = owners
+        self.nowSeconds = nowSeconds
     }
 }
 
@@ -41,7 +44,7 @@ extension SchedulerEngine {
         _ move: PodMove, leaving: Set<String>?, replacement: PodDescription? = nil, _ conditions: MoveConditions
     ) -> MoveVerdict {
         guard let entry = activePod(of: move), let uid = entry.description.owner,
-            isAllowed(move, entry.description, conditions.options), isUseful(move, leaving: leaving)
+            isAllowed(move, entry.description, conditions), isUseful(move, leaving: leaving, nowSeconds: conditions.nowSeconds)
         else { return .outdated }
         let pod: PodDescription = entry.description
         let owner: OwnerDescription? = conditions.owners[uid]
@@ -76,8 +79,8 @@ extension SchedulerEngine {
     public func owner(of move: PodMove) -> String? { activePod(of: move)?.description.owner }
 
     /// Whether the pod may leave its node, and the target accepts it.
-    func isAllowed(_ move: PodMove, _ pod: PodDescription, _ options: PlanOptions) -> Bool {
-        guard pod.nodeName == move.from, anchor(of: pod, options: options) == nil, let source = node(named: move.from)
+    func isAllowed(_ move: PodMove, _ pod: PodDescription, _ conditions: MoveConditions) -> Bool {
+        guard pod.nodeName == move.from, anchor(of: pod, options: conditions.options, nowSeconds: conditions.nowSeconds) == nil, let source = node(named: move.from)
         else { return false }
         if move.isDrain {
             return source.isUnschedulable && !pod.demand.tolerations.contains { $0.tolerates(.unschedulable) }
@@ -85,11 +88,13 @@ extension SchedulerEngine {
         return source.anchor == nil && move.to != move.from && node(named: move.to)?.acceptsMoves == true
     }
 
-    private func isUseful(_ move: PodMove, leaving: Set<String>?) -> Bool {
+    private func isUseful(_ move: PodMove, leaving: Set<String>?, nowSeconds: Int64) -> Bool {
         if let waiting = move.makesRoomFor { return pods[waiting]?.isWaiting ?? false }
         guard let leaving, let target = table.indexByName[move.to] else { return true }
         return (move.opensNode || isInUse(target) || nominations.nodes.contains(move.to))
-            && pods(on: move.from).allSatisfy { !$0.keepsNodeInUse || leaving.contains($0.uid) }
+            && pods(on: move.from).allSatisfy {
+                ($0.isTerminating || $0.mobility.protectedUntilSeconds <= nowSeconds) && (!$0.keepsNodeInUse || leaving.contains($0.uid))
+            }
     }
 
     /// Returns nil if the workload can spare the pod.
@@ -97,15 +102,16 @@ extension SchedulerEngine {
         onOwnerOf pod: PodDescription, _ uid: String, surges: Bool, _ conditions: MoveConditions
     ) -> MoveVerdict? {
         let owner: OwnerDescription? = conditions.owners[uid]
+        var statuses = EvictionBudgets(budgets.filter { $0.value.selects(pod) })
+        guard pod.isLongRunning, !statuses.releases(unready: pod) else { return nil }
         guard owner?.isSettled != false else { return .blocked("the workload of pod \(pod.name) is changing") }
-        guard pod.mobility.isReady else { return nil }
         let replicas: Int =
             owner?.replicas ?? pods.values.count { $0.description.owner == uid && !$0.description.isTerminating }
         guard servingPods(of: uid) == replicas else {
             return .blocked("the workload of pod \(pod.name) is not fully ready")
         }
-        if surges || replicas > 1 || pod.mobility.ownerKind == "Job" { return nil }
-        guard conditions.options.allowed.contains(.singleReplicas) else { return .outdated }
+        if surges || replicas > 1 { return nil }
+        guard conditions.options.allows(.singleReplicas) else { return .outdated }
         // Several single replicas may be one application, as a canary and its stable version are.
         let isAlone: Bool = reservations.places.values.allSatisfy {
             $0.move.surges || $0.move.pod.namespace != pod.name.namespace

@@ -55,7 +55,7 @@ extension SchedulerEngine {
         guard let owner = conditions.owners[place.owner], !owner.isSuperseded,
             servingPods(of: place.owner) == owner.replicas + extra
         else { return .cancelled("its workload has changed, or is not fully ready") }
-        guard isAllowed(place.move, old.description, conditions.options) else {
+        guard isAllowed(place.move, old.description, conditions) else {
             return .cancelled("the pod or one of the nodes has changed")
         }
         guard let entry = place.replacement else { return .requested }

@@ -25,11 +25,17 @@ extension SchedulerEngine {
     ) -> Bool {
         let evicted: PodEntry? = evictedPod(of: move)
         guard move.surges || activePod(of: move) == nil, reservations.places[owner] == nil else { return false }
-        let place = Reservations.Place(move, owner: owner, awaitsReadiness: true, lastPodNumber: 0)
+        let place = Reservations.Place(move, owner: owner, awaitsReadiness: true, lastPodNumber: move.surges ? podsEver : 0)
         let waiting: PodEntry? = pods.values.first { $0.description.owner == owner && $0.nominatedNode == move.to }
         if let waiting { nominate(waiting, to: nil) }
         if move.surges {
-            place.replacement = pods.values.first { $0.description.owner == owner && place.mayBeReplaced(by: $0) }
+            // An earlier surge of the same pod may have left its replacement behind.
+            place.replacement = pods.values.filter {
+                let pod: PodDescription = $0.description
+                guard pod.owner == owner, pod.replaces == move.uid else { return false }
+                return replacement.map { $0 == pod.name.name } ?? (pod.createdAtSeconds >= startSeconds)
+            }.min { $0.number < $1.number }
+            guard replacement == nil || place.replacement != nil else { return false }
             keep(place, like: place.replacement?.nodeName == nil ? place.replacement ?? evicted : nil)
         } else if let replacement {
             guard let pod = pods[PodName(move.pod.namespace, replacement)] else { return false }
