@@ -8,7 +8,8 @@ import Wire
 
 @Suite("Rebalancing")
 struct RebalancingTests {
-    private static let seeds: UInt64 = ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? 12
+    private static let seeds: UInt64 =
+        ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? 12
 
     /// Deployments that are spread evenly over the nodes. Nine pods fit on a node.
     private func world(
@@ -212,7 +213,8 @@ struct RebalancingTests {
     func rejectedByBudget() {
         var progress: RebalanceProgress = begun
         let cause = APIError.Cause(reason: "DisruptionBudget", message: "")
-        let outcomes = progress.fail(move, with: .tooManyRequests("", retryAfterSeconds: 0, causes: [cause]), now: .zero)
+        let outcomes = progress.fail(
+            move, with: .tooManyRequests("", retryAfterSeconds: 0, causes: [cause]), now: .zero)
         #expect(outcomes.isEmpty && progress.status.evictionsLastHour == 0)
         #expect(progress.planned == [move])
     }

@@ -188,7 +188,11 @@ final class RebalancingWorld {
     private func deliverPods() {
         for (name, pod) in workloads.flatMap({ exchange(&$0.podChanges, with: []) }) {
             pods[name] = pod.map { PodDescription($0) }
-            if let pod = pods[name] { engine.upsert(pod, now: uptime) } else { engine.remove(pod: .init("default", name)) }
+            if let pod = pods[name] {
+                engine.upsert(pod, now: uptime)
+            } else {
+                engine.remove(pod: .init("default", name))
+            }
         }
     }
 
@@ -224,7 +228,9 @@ extension RebalancingWorld: RebalancedCluster {
         ObservedOwner.describe(Dictionary(uniqueKeysWithValues: sets.values.joined()), rollouts, canSurge: canSurge)
     }
 
-    func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer? { body(&engine) }
+    func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer? {
+        body(&engine)
+    }
 
     func plan(
         _ limits: ConsolidationLimits, for request: RebalanceRequest

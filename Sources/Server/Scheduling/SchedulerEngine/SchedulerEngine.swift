@@ -228,7 +228,9 @@ extension SchedulerEngine {
         // A pod never leaves its node, so an update without a node is older than one with it.
         pod.nodeName = pod.nodeName ?? entry.description.nodeName
         // The latest nomination may not be written yet, so only a change in the API counts.
-        if pod.nominatedNode != entry.description.nominatedNode, entry.nodeName == nil, !reservations.hasPlaceholder(for: entry) {
+        if pod.nominatedNode != entry.description.nominatedNode, entry.nodeName == nil,
+            !reservations.hasPlaceholder(for: entry)
+        {
             nominate(entry, to: pod.nominatedNode)
         }
         let isSameNode = (pod.nodeName ?? entry.assumedNode) == entry.nodeName

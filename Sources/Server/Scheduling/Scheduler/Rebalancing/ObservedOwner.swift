@@ -33,7 +33,8 @@ struct ObservedOwner: Sendable {
         guard status.observedGeneration > 0 else { return }
         count(status.replicas, ready: status.readyReplicas, available: status.availableReplicas)
         // With the strategy OnDelete, the current revision may stay behind after all pods are updated.
-        let isUpdated: Bool = status.currentRevision == status.updateRevision || status.updatedReplicas >= status.replicas
+        let isUpdated: Bool =
+            status.currentRevision == status.updateRevision || status.updatedReplicas >= status.replicas
         if status.observedGeneration < set.metadata.generation || !isUpdated { description.isSettled = false }
     }
 

@@ -45,6 +45,8 @@ struct RebalanceRequest: Equatable, Sendable {
         surgesOnCordon = spec?.surgeOnCordon ?? false
         canSurge = policy?.status.surgeSupported ?? false
         generation = policy?.metadata.generation ?? 0
-        do throws(APIError) { options = try PlanOptions(spec?.options, at: "spec.rebalance.options") } catch { problem = error.message }
+        do throws(APIError) { options = try PlanOptions(spec?.options, at: "spec.rebalance.options") } catch {
+            problem = error.message
+        }
     }
 }

@@ -197,7 +197,9 @@ struct Rebalancer<Cluster: RebalancedCluster> {
 
 extension APIError {
     /// Whether a budget forbids an eviction for now. A webhook may respond with 429 too.
-    var isOfDisruptionBudget: Bool { code == 429 && details?.causes.contains { $0.reason == "DisruptionBudget" } == true }
+    var isOfDisruptionBudget: Bool {
+        code == 429 && details?.causes.contains { $0.reason == "DisruptionBudget" } == true
+    }
 
     /// Whether the request certainly had no effect.
     fileprivate var isRejection: Bool { (400..<500).contains(code) }

@@ -62,7 +62,8 @@ struct RunningMove: Equatable, Sendable {
             replacement = name
             if isOverdue { return obstacle.map { .giveUp($0, RebalanceProgress.skipDuration) } ?? notEvicted }
             return obstacle == nil ? .evict : .wait
-        case .cancelled(let reason): return .giveUp("pod \(move.pod) stays, because \(reason)", .seconds(move.isDrain ? 10 : 60))
+        case .cancelled(let reason):
+            return .giveUp("pod \(move.pod) stays, because \(reason)", .seconds(move.isDrain ? 10 : 60))
         case .abandoned:
             return .giveUp("the move of pod \(move.pod) ended without a replacement", RebalanceProgress.skipDuration)
         default: break

@@ -44,7 +44,8 @@ extension SchedulerEngine {
         _ move: PodMove, leaving: Set<String>?, replacement: PodDescription? = nil, _ conditions: MoveConditions
     ) -> MoveVerdict {
         guard let entry = activePod(of: move), let uid = entry.description.owner,
-            isAllowed(move, entry.description, conditions), isUseful(move, leaving: leaving, nowSeconds: conditions.nowSeconds)
+            isAllowed(move, entry.description, conditions),
+            isUseful(move, leaving: leaving, nowSeconds: conditions.nowSeconds)
         else { return .outdated }
         let pod: PodDescription = entry.description
         let owner: OwnerDescription? = conditions.owners[uid]
@@ -80,7 +81,9 @@ extension SchedulerEngine {
 
     /// Whether the pod may leave its node, and the target accepts it.
     func isAllowed(_ move: PodMove, _ pod: PodDescription, _ conditions: MoveConditions) -> Bool {
-        guard pod.nodeName == move.from, anchor(of: pod, options: conditions.options, nowSeconds: conditions.nowSeconds) == nil, let source = node(named: move.from)
+        guard pod.nodeName == move.from,
+            anchor(of: pod, options: conditions.options, nowSeconds: conditions.nowSeconds) == nil,
+            let source = node(named: move.from)
         else { return false }
         if move.isDrain {
             return source.isUnschedulable && !pod.demand.tolerations.contains { $0.tolerates(.unschedulable) }
@@ -93,7 +96,8 @@ extension SchedulerEngine {
         guard let leaving, let target = table.indexByName[move.to] else { return true }
         return (move.opensNode || isInUse(target) || nominations.nodes.contains(move.to))
             && pods(on: move.from).allSatisfy {
-                ($0.isTerminating || $0.mobility.protectedUntilSeconds <= nowSeconds) && (!$0.keepsNodeInUse || leaving.contains($0.uid))
+                ($0.isTerminating || $0.mobility.protectedUntilSeconds <= nowSeconds)
+                    && (!$0.keepsNodeInUse || leaving.contains($0.uid))
             }
     }
 
@@ -145,5 +149,7 @@ extension SchedulerEngine {
 
     func servingPods(of owner: String) -> Int { table.podsByOwner[owner]?.count { isServing($0) } ?? 0 }
 
-    func node(named name: String) -> NodeDescription? { table.indexByName[name].flatMap { table.nodes[$0]?.description } }
+    func node(named name: String) -> NodeDescription? {
+        table.indexByName[name].flatMap { table.nodes[$0]?.description }
+    }
 }

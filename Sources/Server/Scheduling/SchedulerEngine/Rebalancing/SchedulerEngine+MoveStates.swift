@@ -85,7 +85,8 @@ extension SchedulerEngine {
         }
     }
 
-    private func state(afterEviction place: Reservations.Place, _ owner: OwnerDescription?, now: Duration) -> MoveState {
+    private func state(afterEviction place: Reservations.Place, _ owner: OwnerDescription?, now: Duration) -> MoveState
+    {
         guard let entry = place.replacement else {
             let isNeedless: Bool = owner.map { servingPods(of: place.owner) >= $0.replicas } ?? place.hadOwner
             return isNeedless && now >= place.inherited?.adoptsAt ?? now ? .abandoned : .awaitsReplacement
@@ -101,5 +102,7 @@ extension SchedulerEngine {
         return .complete(replacement: pod.name.name, node: node, isSourceFree: isSourceFree)
     }
 
-    private func isActive(_ pod: PodEntry) -> Bool { pods[pod.description.name] === pod && !pod.description.isTerminating }
+    private func isActive(_ pod: PodEntry) -> Bool {
+        pods[pod.description.name] === pod && !pod.description.isTerminating
+    }
 }

@@ -25,7 +25,8 @@ extension SchedulerEngine {
     ) -> Bool {
         let evicted: PodEntry? = evictedPod(of: move)
         guard move.surges || activePod(of: move) == nil, reservations.places[owner] == nil else { return false }
-        let place = Reservations.Place(move, owner: owner, awaitsReadiness: true, lastPodNumber: move.surges ? podsEver : 0)
+        let place = Reservations.Place(
+            move, owner: owner, awaitsReadiness: true, lastPodNumber: move.surges ? podsEver : 0)
         let waiting: PodEntry? = pods.values.first { $0.description.owner == owner && $0.nominatedNode == move.to }
         if let waiting { nominate(waiting, to: nil) }
         if move.surges {
@@ -163,7 +164,8 @@ extension SchedulerEngine {
     }
 
     /// The nomination tells autoscalers that the pod needs no new node.
-    private mutating func postpone(_ pod: PodEntry, _ message: String, _ move: PodMove, now: Duration) -> SchedulingStep {
+    private mutating func postpone(_ pod: PodEntry, _ message: String, _ move: PodMove, now: Duration) -> SchedulingStep
+    {
         pod.queuedAt = now
         pod.hasFailed = true
         attach(pod, now: now, because: .attemptFailure)
