@@ -4,7 +4,7 @@
 /// The result equals that of ``FieldChanges`` for no old object. For built-in kinds it has Kubernetes' order.
 struct NewFields: ~Copyable {
     /// Offsets in a member that is being written.
-    struct Marks {
+    private struct Marks {
         let start: Int
         /// After its brace.
         let content: Int
@@ -20,7 +20,7 @@ struct NewFields: ~Copyable {
         let value: Value?
     }
 
-    var writer = ByteWriter(capacity: 1024)
+    private var writer = ByteWriter(capacity: 1024)
     /// The members of the messages that are being written, outermost first.
     private var members: [Member] = []
 
@@ -84,19 +84,9 @@ struct NewFields: ~Copyable {
         }
     }
 
-    /// One value.
+    /// The value of the member that begins at `start`, and whose name has been written.
     ///
     /// - Parameter isNew: Whether JSON did not have the value before.
-    mutating func write(
-        _ value: Value, _ schema: MergeSchema, _ step: PathElement, isNew: Bool, _ excluded: FieldSet = FieldSet()
-    ) {
-        let start: Int = separate()
-        writer.appendJSON(step.text)
-        writer.append(UInt8(ascii: ":"))
-        write(value, schema, from: start, isNew: isNew, excluded)
-    }
-
-    /// The value of the member that begins at `start`, and whose name has been written.
     private mutating func write(
         _ value: Value, _ schema: MergeSchema, from start: Int, isNew: Bool, _ excluded: FieldSet
     ) {
@@ -116,22 +106,21 @@ struct NewFields: ~Copyable {
     }
 
     /// Begins a member, and returns its offset.
-    @discardableResult
-    mutating func separate() -> Int {
+    private mutating func separate() -> Int {
         let start: Int = writer.count
         if writer.last != UInt8(ascii: "{") { writer.append(UInt8(ascii: ",")) }
         return start
     }
 
     /// Begins the members below the one whose name has been written.
-    mutating func open(_ start: Int, isNew: Bool) -> Marks {
+    private mutating func open(_ start: Int, isNew: Bool) -> Marks {
         writer.append(UInt8(ascii: "{"))
         let content: Int = writer.count
         if isNew { writer.append("\".\":{}" as StaticString) }
         return Marks(start: start, content: content, children: writer.count)
     }
 
-    mutating func end(_ marks: Marks, isNew: Bool) {
+    private mutating func end(_ marks: Marks, isNew: Bool) {
         if writer.count == marks.children {
             // The value is empty: it is a member itself, or omitted.
             writer.truncate(to: isNew ? marks.content : marks.start)
@@ -162,7 +151,10 @@ struct NewFields: ~Copyable {
         for (place, index) in order.enumerated() where place == 0 || steps[order[place - 1]] != steps[index] {
             // Items without a unique identity are one member.
             let isRepeated = place + 1 < order.count && steps[order[place + 1]] == steps[index]
-            write(list[index], isRepeated ? .whole : element.schema, steps[index], isNew: true)
+            let start = separate()
+            writer.appendJSON(steps[index].text)
+            writer.append(UInt8(ascii: ":"))
+            write(list[index], isRepeated ? .whole : element.schema, from: start, isNew: true, FieldSet())
         }
     }
 }

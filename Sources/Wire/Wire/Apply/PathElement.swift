@@ -121,13 +121,3 @@ extension String {
     /// Whether it is ASCII and needs no escapes in JSON.
     var standsInJSON: Bool { withBytes { $0.cursor.endOfClean(from: 0, to: $0.endIndex) == $0.endIndex } }
 }
-
-/// Whether a byte is ASCII and needs no escape in JSON strings.
-func standsInJSON(_ byte: UInt8) -> Bool {
-    switch byte {
-    case 0..<0x20, 0x7f..., UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "<"), UInt8(ascii: ">"),
-        UInt8(ascii: "&"):
-        false
-    default: true
-    }
-}

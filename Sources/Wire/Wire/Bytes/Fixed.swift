@@ -32,8 +32,6 @@
 
     func dropFirst() -> FixedBytes { FixedBytes(self, 1..<count) }
 
-    func dropLast(_ dropped: Int) -> FixedBytes { FixedBytes(self, 0..<count - dropped) }
-
     func precedes(_ other: FixedBytes) -> Bool {
         for index in 0..<min(count, other.count) where self[index] != other[index] { return self[index] < other[index] }
         return count < other.count

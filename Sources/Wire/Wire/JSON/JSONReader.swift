@@ -79,13 +79,6 @@ struct JSONReader {
         }
     }
 
-    /// Reads the next value, which is no message, for a caller that does not report errors.
-    static func scalar(of field: Field, _ syntax: inout JSONSyntax) throws(JSONError) -> Value {
-        var reader: JSONReader = JSONReader(syntax: syntax, around: CustomLayout.shared.metadata)
-        defer { syntax = reader.syntax }
-        return try reader.scalar(field, try reader.syntax.kind())
-    }
-
     private init(syntax: JSONSyntax, around: MessageType) {
         self.syntax = syntax
         self.around = around

@@ -1,18 +1,8 @@
-/// The schema in flat tables, for the transcoder and for drafts.
+/// The schema in flat tables, for the transcoder and for encoded messages.
 ///
 /// A walk over classes and arrays would retain and release at each field, which measured several
 /// times the work itself.
 struct TranscodePlan: Sendable {
-    /// The common forms of a ``MergeSchema``.
-    enum Merge: UInt8, BitwiseCopyable {
-        case whole, message
-        /// A map whose values are replaced as a whole.
-        case map
-        /// A list of messages with one or two keys.
-        case list
-        case other
-    }
-
     struct Field: BitwiseCopyable {
         /// `"name":`
         let key: FixedBytes
@@ -28,10 +18,6 @@ struct TranscodePlan: Sendable {
         let isMap: Bool
         let isInline: Bool
         let saysKind: Bool
-        private(set) var merge: Merge = .other
-        /// The numbers of the fields that identify an element, by name; 0 for none.
-        private(set) var listKeys: (UInt8, UInt8) = (0, 0)
-        private(set) var hasAtomicElements: Bool = false
     }
 
     struct Message: BitwiseCopyable {
@@ -124,17 +110,5 @@ extension TranscodePlan.Field {
         isMap = field.isMap
         isInline = field.isInline
         saysKind = field.saysKind
-        switch field.mergeSchema {
-        case .whole: merge = .whole
-        case .message: merge = .message
-        case .map(.all(.whole)): merge = .map
-        case .list(let names, .message(let type)), .list(let names, .atomic(let type)):
-            let keys: [Int] = names.sorted().compactMap { type.field($0)?.number }
-            guard keys.count == names.count, (1...2).contains(keys.count) else { break }
-            merge = .list
-            listKeys = (UInt8(keys[0]), UInt8(keys.count == 2 ? keys[1] : 0))
-            hasAtomicElements = type.isAtomic && !field.isGranular
-        default: break
-        }
     }
 }
