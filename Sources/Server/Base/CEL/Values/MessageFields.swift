@@ -31,6 +31,9 @@ private final class MessageFields: LazyFields {
         var values: [String: CELValue] = [:]
     }
 
+    /// The memory of a message in a list, before its fields are read.
+    private static let itemBytes: Int = 256
+
     /// Only the outermost object has kind and apiVersion.
     private let isRoot: Bool
     private let state: Mutex<State>
@@ -69,6 +72,7 @@ private final class MessageFields: LazyFields {
     private static func value(of member: Value) throws(EvaluationError) -> CELValue {
         if case .message(let message) = member { return .map(CELMap(MessageFields(.message(message), isRoot: false))) }
         guard case .list(let items) = member, case .message? = items.first else { return try CELValue(member) }
+        try EvaluationError.charge(steps: items.count, bytes: itemBytes * items.count)
         return .list(CELList(try items.map(value(of:))))
     }
 }
