@@ -291,7 +291,7 @@ extension APIServer {
         _ operation: Operation, by handler: OperationHandler, _ record: AuditRecord?
     ) async throws(APIError) -> Outcome {
         RequestActivity.trapIfInjected()
-        record?.record(patchOf: operation)
+        defer { record?.record(patchOf: operation) }
         var outcome: Outcome
         do throws(APIError) {
             switch handler {

@@ -87,6 +87,7 @@ struct AppliedBody: Sendable {
             case .ignore: break
             }
         }
+        operation.audit?.record(convertedPatch: document.json)
         return (document.json, map)
     }
 

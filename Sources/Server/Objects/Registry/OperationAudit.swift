@@ -10,6 +10,9 @@ package protocol OperationAudit: AnyObject, Sendable {
 
     /// Records an object of the request. The first is the client's; others are made of it.
     func record(request object: Message)
+
+    /// Records the JSON of a patch in YAML, so that the log need not convert it again.
+    func record(convertedPatch json: [UInt8])
 }
 
 extension Value {

@@ -16,6 +16,7 @@ final class AuditRecord: OperationAudit {
         /// Nil until the user is known, and if the policy leaves the request out.
         var event: AuditEvent?
         var decision = AuditPolicy.Decision()
+        var convertedPatch: [UInt8]?
         /// Nil once it is written.
         var lastStage: AuditPolicy.Stage? = .responseComplete
     }
@@ -183,11 +184,15 @@ final class AuditRecord: OperationAudit {
         state.withLock { $0.event?.requestObject = json }
     }
 
+    func record(convertedPatch json: [UInt8]) { state.withLock { $0.convertedPatch = json } }
+
+    /// Records the patch of an operation that has been executed.
     func record(patchOf operation: Operation) {
         guard case .patch = operation.verb, hasRequestObject, case .encoded(let bytes, _) = operation.body else {
             return
         }
-        let patch: JSONText = JSONText(patch: bytes, mayBeYAML: operation.write.patch == .apply)
+        let converted: [UInt8]? = state.withLock { $0.convertedPatch.take() }
+        let patch: JSONText = JSONText(patch: converted ?? bytes, mayBeYAML: operation.write.patch == .apply)
         state.withLock { $0.event?.requestObject = patch }
     }
 

@@ -134,6 +134,9 @@ final class Rehearsal: Sendable {
 }
 
 extension Rehearsal: OperationAudit {
+    /// The log converts the patches of a recipe itself.
+    func record(convertedPatch json: [UInt8]) {}
+
     var hasRequestObject: Bool { false }
 
     func annotate(_ key: String, _ value: String) {
