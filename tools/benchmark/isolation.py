@@ -13,6 +13,7 @@ import schedule
 from server import Server
 
 POLICY = "/apis/scheduling.martlet.dev/v1/schedulingpolicies/default"
+LOAD_SECONDS_MAX = 120
 #: A copy's name replaces the original's in the binary, so it has the same length.
 COPIES = {"bin-packing": "packingcopy", "affinity": "affcopy1"}
 
@@ -28,13 +29,11 @@ def install(built: Path, plugins: Path) -> None:
 
 
 def require_active(server: Server, strategy: str) -> None:
-    while True:
-        policy = server.expect("GET", POLICY)
-        if policy["status"].get("observedGeneration") == policy["metadata"]["generation"]:
-            break
+    deadline = time.monotonic() + LOAD_SECONDS_MAX
+    while (status := server.expect("GET", POLICY)["status"]).get("active", {}).get("id") != strategy:
+        if time.monotonic() > deadline:
+            raise SystemExit(f"{strategy} is not active: {status.get('conditions')}")
         time.sleep(0.05)
-    if policy["status"]["active"]["id"] != strategy:
-        raise SystemExit(policy["status"]["conditions"][0]["message"])
 
 
 def pods_per_second(options: argparse.Namespace, strategy: str) -> float:
