@@ -66,8 +66,10 @@ struct NodeSelectionTests {
         for server in [world.server, restarted] {
             var operation = Operation(caller: .system, verb: .list, of: CoreV1.Pod.messageType)
             operation.list.fieldSelector = "spec.nodeName=n7"
-            let source = server.registry.source(of: operation, try .init(operation), at: world.store.revision)
-            #expect(source.keys?.count == 2)
+            let prefix = server.registry.hub.range(of: operation.type, namespace: nil).start
+            let source = server.registry.source(
+                of: operation, try .init(operation), below: prefix, at: world.store.revision)
+            #expect(source.names?.count == 2)
         }
     }
 
