@@ -69,7 +69,7 @@ extension Script {
         }
         guard words.says("losses") else { return }
         for case (let name, let loss?) in [("node", plan.nodeLoss), ("zone", plan.zoneLoss)] {
-            let after: String = loss.worst.map { "\(loss.pendingPods) pending without \($0)" } ?? "survives"
+            let after: String = loss.worst.map { "\(loss.pendingPods.count) pending without \($0)" } ?? "survives"
             answers.append("\(name) loss: \(loss.survivesBefore ? "survives" : "fails") before, \(after) after")
         }
     }

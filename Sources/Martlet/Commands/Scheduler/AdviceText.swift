@@ -152,20 +152,27 @@ struct AdviceText {
         let all: [MartletSchedulingV1.PlanObstacle] = plan.obstacles
         guard !all.isEmpty else { return [] }
         var lines: [String] = ["Obstacles, by what removing them would save"]
-        for obstacle in all.prefix(listsAll ? .max : Self.shownMax) {
-            let saving: String = Double(obstacle.cost).map { " and saves \(price($0))" } ?? ""
-            let effect: String = obstacle.soleNodes > 0 ? "; the remedy frees \(obstacle.soleNodes)\(saving)" : ""
-            lines += [
-                "  \(obstacle.workload), on \(obstacle.nodes.counting("node"))\(effect)",
-                "    Cause:  \(obstacle.message)",
-                "    Remedy: \(obstacle.remedy)\(obstacle.allow.isEmpty ? "" : ", or use --allow \(obstacle.allow)")",
-            ]
+        let byWorkload = Dictionary(grouping: all, by: \.workload)
+        var seen: Set<String> = []
+        for workload in all.map(\.workload).filter({ seen.insert($0).inserted }).prefix(listsAll ? .max : Self.shownMax)
+        {
+            lines += ["  \(workload)"] + byWorkload[workload, default: []].flatMap(description)
         }
-        lines += rest(of: all.count)
+        lines += rest(of: byWorkload.count)
         let flags: [String] = all.map(\.allow).filter { !$0.isEmpty }
         guard flags.count > 1 else { return lines }
         return lines + [
             "  --allow \(Set(flags).sorted().joined(separator: ",")) removes \(flags.count) of the \(all.count) obstacles."
+        ]
+    }
+
+    private func description(of obstacle: MartletSchedulingV1.PlanObstacle) -> [String] {
+        let saving: String = Double(obstacle.cost).map { " and saves \(price($0))" } ?? ""
+        let effect: String =
+            obstacle.soleNodes > 0 ? " The remedy frees \(obstacle.soleNodes.counting("node"))\(saving)." : ""
+        return [
+            "    On \(obstacle.nodes.counting("node")), \(obstacle.message).\(effect)",
+            "      Remedy: \(obstacle.remedy)\(obstacle.allow.isEmpty ? "" : ", or use --allow \(obstacle.allow)")",
         ]
     }
 

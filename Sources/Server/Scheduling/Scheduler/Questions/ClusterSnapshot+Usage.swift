@@ -25,16 +25,24 @@ extension ClusterSnapshot {
 extension MetricsV1beta1.PodMetrics {
     /// Returns none if the cluster has no metrics API.
     static func all(from client: any APIClient) async throws(APIError) -> [Self] {
-        let result: Result<[Message], APIError>? = await within(.seconds(15)) {
-            do throws(APIError) {
-                var objects: [Message] = []
-                for item in try await Pager(ResourceAddress(messageType), of: client).all() {
-                    objects.append(try item.tree())
-                }
-                return .success(objects)
-            } catch { return error.isNotFound ? .success([]) : .failure(error) }
+        // In-process clients can `list` only stored objects.
+        let result: Result<Value, APIError>? = await within(.seconds(15)) {
+            do throws(APIError) { return .success(try await client.read("/apis/metrics.k8s.io/v1beta1/pods")) } catch {
+                return .failure(error)
+            }
         }
         guard let result else { throw .timeout("the metrics API does not respond") }
-        return try result.get().compactMap { Self($0) }
+        if case .failure(let error) = result, error.isNotFound { return [] }
+        let json: [UInt8] = try result.get().json
+        let object: Message
+        do {
+            object = try ObjectCodec.decode(json, .json, default: MetricsV1beta1.PodMetricsList.messageType).object
+        } catch {
+            throw .internalError("the response of the metrics API cannot be read: \(error)")
+        }
+        guard let list = MetricsV1beta1.PodMetricsList(object) else {
+            throw .internalError("the response of the metrics API is not a PodMetricsList")
+        }
+        return list.items
     }
 }

@@ -123,9 +123,10 @@ extension MartletSchedulingV1.LossCheck {
         survives = check.survives
         survivesBefore = check.survivesBefore
         worst = check.worst ?? ""
-        pendingPods = check.pendingPods
+        pendingPods = check.pendingPods.count
+        let loss = "the loss of \(domain) \(worst) would leave \(pendingPods.counting("pod")) pending"
         message =
-            check.worst.map { "the loss of \(domain) \($0) would leave \(check.pendingPods.counting("pod")) pending" }
+            check.pendingPods.first.map { "\(loss), such as \($0)" }
             ?? "the pods of any one \(domain) would fit on the other nodes in use"
     }
 }

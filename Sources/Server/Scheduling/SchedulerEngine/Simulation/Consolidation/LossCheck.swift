@@ -2,11 +2,11 @@
 public struct LossCheck: Equatable, Sendable {
     /// The node or zone whose loss leaves the most pods pending; nil if none leaves any.
     public var worst: String?
-    public var pendingPods = 0
+    public var pendingPods: [PodName] = []
     /// The result without the plan.
     public var survivesBefore = false
 
-    public var survives: Bool { pendingPods == 0 }
+    public var survives: Bool { pendingPods.isEmpty }
 }
 
 extension ConsolidationPlanner {
@@ -23,14 +23,14 @@ extension ConsolidationPlanner {
             .map { (engine.table.freeShare(of: $0), $0) }.sorted { $0 > $1 }.map(\.1)
         var result = LossCheck()
         for (name, lost) in domains.sorted(by: { $0.key < $1.key }) {
-            let pending: Int = pendingPods(afterLosing: lost, others: healthy.filter { !lost.contains($0) })
-            if pending > result.pendingPods { result = LossCheck(worst: name, pendingPods: pending) }
+            let pending: [PodName] = pendingPods(afterLosing: lost, others: healthy.filter { !lost.contains($0) })
+            if pending.count > result.pendingPods.count { result = LossCheck(worst: name, pendingPods: pending) }
         }
         return result
     }
 
     /// Places the replacements of the lost pods by first fit. Only the scheduler's filters apply.
-    private mutating func pendingPods(afterLosing lost: [Int], others: [Int]) -> Int {
+    private mutating func pendingPods(afterLosing lost: [Int], others: [Int]) -> [PodName] {
         defer { trial.undo(in: &engine) }
         let pods: [PodEntry] = largestFirst(
             lost.flatMap { tenants(of: $0) }.filter { $0.description.owner != nil }, on: lost[0])
@@ -38,16 +38,16 @@ extension ConsolidationPlanner {
         var constrained: [PodEntry] = []
         for pod in pods { if needsOnlyResources(pod) { simple.append(pod) } else { constrained.append(pod) } }
         for pod in constrained { trial.lift(pod, in: &engine) }
-        var pending = 0
+        var pending: [PodEntry] = []
         for pod in constrained {
             let cache: ClassCache = engine.evaluate(pod.podClass)
             if cache.devices?.failure == nil, let node = others.first(where: { cache.feasible[$0] != 0 }) {
                 trial.place(pod, on: node, in: &engine)
             } else {
-                pending += 1
+                pending.append(pod)
             }
         }
-        return pending + countWithoutRoom(simple, on: others)
+        return (pending + withoutRoom(simple, on: others)).map(\.description.name)
     }
 
     private func needsOnlyResources(_ pod: PodEntry) -> Bool {
@@ -57,10 +57,10 @@ extension ConsolidationPlanner {
     }
 
     /// Adds up requests, which is much faster than moving the pods in the engine.
-    private func countWithoutRoom(_ pods: [PodEntry], on nodes: [Int]) -> Int {
+    private func withoutRoom(_ pods: [PodEntry], on nodes: [Int]) -> [PodEntry] {
         let stride: Int = engine.table.stride
         var taken: [Int64] = Array(repeating: 0, count: engine.table.rowCount * stride)
-        return pods.count { pod in
+        return pods.filter { pod in
             let requests: [(row: Int, amount: Int64)] = engine.table.rows(of: pod).filter { $0.amount > 0 }
             let target: Int? = nodes.first { node in
                 guard

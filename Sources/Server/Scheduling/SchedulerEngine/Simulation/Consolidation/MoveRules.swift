@@ -2,8 +2,7 @@
 
 extension SchedulerEngine {
     /// Why a running pod must not be evicted; nil if it may be. Considers neither its workload nor disruption budgets.
-    func anchor(of pod: PodDescription, options: PlanOptions = PlanOptions(), nowSeconds: Int64 = 0) -> KeptNode.Cause?
-    {
+    func anchor(of pod: PodDescription, options: PlanOptions, nowSeconds: Int64) -> KeptNode.Cause? {
         anchors(of: pod, options: options, nowSeconds: nowSeconds).first
     }
 
@@ -38,7 +37,7 @@ extension SchedulerEngine {
             let names: String = volumes.joined(separator: ",")
             add(
                 .localData, "has local data in \(isEmptyDir ? "emptyDir" : "volume") \(names)",
-                "annotate the pods with cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes=\(names)",
+                "if it is disposable, annotate cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes=\(names)",
                 or: isEmptyDir ? .emptyDir : nil)
         }
         if let claim = sharedClaim(of: pod) {
@@ -54,7 +53,7 @@ extension SchedulerEngine {
     }
 
     private static var safeToEvict: String {
-        "annotate the pods with cluster-autoscaler.kubernetes.io/safe-to-evict=true"
+        "if it may restart, annotate cluster-autoscaler.kubernetes.io/safe-to-evict=true"
     }
 
     /// A claim that cannot follow the pod, because another pod keeps it attached.
