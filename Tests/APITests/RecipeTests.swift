@@ -212,15 +212,21 @@ struct RecipeTests {
         #expect(followed(world) == 3)
     }
 
-    @Test("are not looked for while writes are scattered over many namespaces")
+    @Test("are looked for in a sample of scattered writes, and wherever they are used")
     func scattered() {
         let book = RecipeBook()
-        func scanned(namespaces: Int) -> Int {
-            (0..<100).count { book.isWorthScanning(.binding, in: "n\($0 % namespaces)") }
+        /// Returns how many of the last 100 writes are scanned.
+        func scanned(namespaces: Int, hits: Bool) -> Int {
+            (0..<5000).count { index in
+                let namespace = "n\(index % namespaces)"
+                guard book.isWorthScanning(.binding, in: namespace) else { return false }
+                if hits { book.countFollowed(.binding, in: namespace) }
+                return index >= 4900
+            }
         }
-        #expect(scanned(namespaces: 8) == 100)
-        #expect(scanned(namespaces: 20) < 20)
-        #expect(scanned(namespaces: 1) > 70)
+        #expect(scanned(namespaces: 20, hits: true) == 100)
+        #expect(scanned(namespaces: 20, hits: false) < 10)
+        #expect(scanned(namespaces: 8, hits: false) == 100)
     }
 
     @Test("count in the metrics of admission like others")

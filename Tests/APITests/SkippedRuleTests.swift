@@ -6,6 +6,8 @@ import Kubernetes
 @testable import Registry
 import struct Registry.Operation
 import SeededRandomness
+import Store
+import StoreCore
 import Testing
 import Wire
 
@@ -71,6 +73,28 @@ struct SkippedRuleTests {
             }
         }
         #expect((40..<200).contains(accepted))
+    }
+
+    @Test("let an object be updated that was stored without defaults, and with invalid parts")
+    func earlierVersion() async throws {
+        let world = try await world()
+        let json = """
+            {"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"d","namespace":"a","uid":"1","labels":{"a":"!"}},
+             "spec":{"selector":{"matchLabels":{"a":"b"}},"template":{"metadata":{"labels":{"a":"b"}},
+              "spec":{"hostname":"!","containers":[{"name":"c","image":"i","readinessProbe":{"httpGet":{"port":80}}}]}}}}
+            """
+        let bytes = ObjectCodec.bytes(try ObjectCodec.decode(Array(json.utf8), .json).object)
+        let key = world.key("deployments", "d", in: "a", group: "apps")
+        _ = try await world.store.propose(Transaction(then: [.put(key: key, value: bytes)]))
+        let path = "/apis/apps/v1/namespaces/a/deployments/d"
+        let policy = "spec.template.spec.containers.0.imagePullPolicy"
+        try await world.must(.merge("\(path)/status", #"{"status":{"replicas":1}}"#))
+        #expect(try await world.must(.merge(path, #"{"spec":{"replicas":2}}"#))[policy] == nil)
+        let image = Call.merge(path, #"{"spec":{"template":{"spec":{"containers":[{"name":"c","image":"j"}]}}}}"#)
+        #expect(
+            try await world.must(image.with("content-type", "application/strategic-merge-patch+json"))[policy]
+                == "Always")
+        #expect(try await world.ask(.merge(path, #"{"spec":{"template":{"spec":{"hostname":"?"}}}}"#)).status == 422)
     }
 
     @Test("do not include the quota of a pod whose status has other amounts, or that ends")
