@@ -64,10 +64,15 @@ extension ConsolidationPlanner {
         if pod.requests.exact.memoryBytes == 0, facts.usage[pod.name] == nil {
             add(.unknownUsage, "it requests no memory and has no metrics, so its target may run out of memory")
         }
+        guard let node = entry.replicaNode else { return risks }
         for workload in trial.workloads(of: entry) {
-            let most: Int = entry.replicaNode.flatMap { workload.onNode[$0] } ?? 0
-            guard most > workload.mostOnNodeBefore, 2 * most >= workload.count else { continue }
-            add(.concentration, "one node gets \(most) of \(workload.count) pods, up from \(workload.mostOnNodeBefore)")
+            let places: [(name: String, pods: Int, before: Int)] = [
+                ("node", workload.onNode[node] ?? 0, workload.mostOnNodeBefore),
+                ("zone", workload.inZone[engine.table.zoneOfNode[node]] ?? 0, workload.mostInZoneBefore),
+            ]
+            for (name, pods, before) in places where pods > before && 2 * pods > workload.count {
+                add(.concentration, "one \(name) gets \(pods) of \(workload.count) pods, up from \(before)")
+            }
         }
         return risks
     }

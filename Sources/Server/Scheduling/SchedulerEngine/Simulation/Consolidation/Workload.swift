@@ -12,16 +12,18 @@ final class Workload {
     /// No move raises the number of its pods on a node or in a zone above these.
     private(set) var nodeMax = 0
     private(set) var zoneMax = 0
-    /// The largest number of its pods on one node before the plan.
+    /// The largest number of its pods on one node, and in one zone, before the plan.
     private(set) var mostOnNodeBefore = 0
+    private(set) var mostInZoneBefore = 0
 
     /// - Parameter hasQuorum: Whether it needs a majority of its pods.
     private init(nodes: [Int], hasQuorum: Bool, _ table: borrowing NodeTable) {
         count = nodes.count
         for node in nodes { add(1, on: node, table) }
         mostOnNodeBefore = onNode.values.max() ?? 0
+        mostInZoneBefore = inZone.values.max() ?? 0
         nodeMax = hasQuorum ? count / 2 : max(Self.podsOnNodeMax(of: count), mostOnNodeBefore)
-        zoneMax = max(hasQuorum ? count / 2 : count - 1, inZone.values.max() ?? 0)
+        zoneMax = max(hasQuorum ? count / 2 : count - 1, mostInZoneBefore)
     }
 
     func add(_ pods: Int, on node: Int, _ table: borrowing NodeTable) {
