@@ -70,6 +70,32 @@ def test_objects_are_in_etcd_as_kubernetes_has_them(tmp_path, etcd, version):
     assert serve(tmp_path / "b", etcd).get("/apis/example.com/v1/trees")["items"][0]["spec"] == {"height": 12}
 
 
+def test_lists_by_label_follow_other_writers(tmp_path, etcd):
+    etcd = etcd()
+    plane = serve(tmp_path / "a", etcd)
+    trees = "/apis/example.com/v1/namespaces/default/trees"
+    post(plane, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", TREES)
+    eventually(lambda: plane.curl(trees)[0] == 200)
+
+    def put(name, row):
+        etcd.ctl("put", f"/registry/example.com/trees/default/{name}", json.dumps({
+            "apiVersion": "example.com/v1", "kind": "Tree",
+            "metadata": {"name": name, "namespace": "default", "uid": name, "labels": {"row": str(row)}}}))
+
+    def names(query=""):
+        return [tree["metadata"]["name"] for tree in plane.get(f"{trees}?labelSelector=row%3D1{query}")["items"]]
+
+    # Enough for an index.
+    for number in range(10, 46):
+        put(f"t{number}", number % 10)
+    token = plane.get(f"{trees}?labelSelector=row%3D1&limit=1")["metadata"]["continue"]
+    put("t21", 2)
+    put("t22", 1)
+    etcd.ctl("del", "/registry/example.com/trees/default/t31")
+    assert names() == ["t11", "t22", "t41"]
+    assert names(f"&continue={token}") == ["t21", "t31", "t41"]
+
+
 def holder(plane, lease):
     return plane.get(f"/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/{lease}")["spec"]["holderIdentity"]
 
