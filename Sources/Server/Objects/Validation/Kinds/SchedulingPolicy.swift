@@ -5,6 +5,7 @@ internal import Wire
 enum SchedulingPolicyRules {
     static let kinds = [
         KindRules(MartletSchedulingV1.SchedulingPolicy.self) { policy in
+            policy.generation = .changes()
             policy.checks = [checks(MartletSchedulingV1.SchedulingPolicy.self, .rule(check))]
         }
     ]
