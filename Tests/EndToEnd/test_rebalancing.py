@@ -209,6 +209,11 @@ def test_a_replacement_that_cannot_start_pauses_rebalancing_across_a_crash(clust
     Kubectl(KUBECTLS["new"], cluster.plane)("wait", "--for=condition=RebalancePaused", "schedulingpolicy/default")
     eventually(lambda: {pod["metadata"]["uid"] for pod in cluster.pods()} == uids and not cluster.tainted())
 
+    cluster.must("POST", maps, {"metadata": {"name": "settings"}})
+    cluster.rebalance(mode="Plan")
+    cluster.rebalance(mode="Apply")
+    eventually(lambda: cluster.status()["freedNodes"] == 1)
+
 
 def test_no_pod_is_evicted_whose_replacement_would_be_rejected(cluster: Cluster) -> None:
     cluster.run("web", "500m", 4)
@@ -367,7 +372,10 @@ def test_it_rebalances_with_the_api_server_and_the_controllers_of_kubernetes(tmp
             cluster.run(name, "500m", kind="deployments")
         cluster.rebalance(mode="Apply", windows=[{"schedule": "* * * * *", "duration": "1h"}])
         assert cluster.await_phase("Balanced")["evictions"] == 0, "these controllers cannot surge"
-        cluster.rebalance(mode="Plan", options={"allow": ["SingleReplicas"]})
+        cluster.rebalance(options={"allow": ["SingleReplicas"]})
+        mixed.until(lambda: "apply the manifest rebalancing.yaml" in cluster.status()["message"])
+        cluster.rebalance(mode="Plan")
+        mixed.apply((ROOT / "packaging/kubernetes/rebalancing.yaml").read_text())
         [move] = cluster.await_phase("Planned")["moves"]
         cluster.rebalance(mode="Apply", plan={"moves": [move]})
         mixed.until(lambda: cluster.tainted() == {move["from"]})

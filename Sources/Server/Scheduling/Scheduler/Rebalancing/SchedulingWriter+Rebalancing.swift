@@ -46,7 +46,23 @@ extension SchedulingWriter {
         default: new = old.replacement(from: nil)
         }
         let address = ResourceAddress(CoreV1.Pod.messageType, namespace: namespace)
-        return CoreV1.Pod(unchecked: try await client.create(new.tree, at: address, WriteOptions(isDryRun: true)))
+        do throws(APIError) {
+            return CoreV1.Pod(unchecked: try await client.create(new.tree, at: address, WriteOptions(isDryRun: true)))
+        } catch {
+            // Quotas and Pod Security respond with 403 too.
+            guard error.code == 403, try await !mayCreatePods(in: namespace) else { throw error }
+            throw .failure("the scheduler may not create pods as a dry run; apply the manifest rebalancing.yaml")
+        }
+    }
+
+    private func mayCreatePods(in namespace: String) async throws(APIError) -> Bool {
+        var review = AuthorizationV1.SelfSubjectAccessReview()
+        review.spec.resourceAttributes = AuthorizationV1.ResourceAttributes {
+            $0.namespace = namespace
+            $0.verb = "create"
+            $0.resource = "pods"
+        }
+        return try await client.create(review).status.allowed
     }
 
     /// Adds or removes the taint of a node that is being emptied.
