@@ -2,8 +2,8 @@
 # Fetches the real clients that Tests/EndToEnd uses. Sourced after tools/dependencies.sh; `here` is the checkout.
 
 clients=${here:?is the checkout}/.build/clients
-# The version of Kubernetes' components and of the newer kubectl. The Debian releases fix the versions of etcd, promtool
-# and kubectl 1.20, and the requirements file those of the Python packages.
+# The version of Kubernetes' components and of the newer kubectl. Debian releases fix the versions of etcd, promtool,
+# Go and kubectl 1.20, and the requirements file those of the Python packages.
 kubernetes_version=1.34.3
 helm_version=4.2.0
 kustomize_version=5.8.1
@@ -61,6 +61,17 @@ fetch_new_kubectl() {
     fi
 }
 
+# Unpacks Go, and client-go with its dependencies, from Debian 13. Debian 12 has no client-go.
+fetch_go() {
+    local prefix=$clients/go packages=(golang-go golang-k8s-client-go-dev) apt archive
+    ! grep -qsxF "${packages[*]}" "$prefix/version" || return 0
+    rm -rf "$prefix" && open_suite trixie "$prefix" \
+        && "${apt[@]}" install --download-only --no-install-recommends -o Debug::NoLocking=1 "${packages[@]}" \
+        || return 1
+    for archive in "$prefix"/apt/cache/archives/golang-*.deb; do dpkg-deb -x "$archive" "$prefix" || return 1; done
+    rm -rf "$prefix/apt" && echo "${packages[*]}" >"$prefix/version"
+}
+
 fetch_clients() {
     local suite program
     fetch_kubectl bookworm kubernetes-client "$clients/kubectl-1.20" || missing_client "kubectl 1.20"
@@ -68,6 +79,7 @@ fetch_clients() {
     fetch_kubernetes || missing_client "Kubernetes (put micromamba on the PATH, or set MARTLET_KUBERNETES)"
     fetch_new_kubectl || missing_client "a newer kubectl"
     fetch_renderers || missing_client "Helm or kustomize (put micromamba on the PATH)"
+    fetch_go || missing_client Go
     fetch_program bookworm prometheus "$clients/promtool" promtool || missing_client promtool
     for suite in bookworm:3.4 trixie:3.5; do
         for program in server:etcd client:etcdctl; do

@@ -37,11 +37,10 @@ need_build_packages() {
 # Prints the comment at the beginning of a script.
 usage_of() { sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$1"; }
 
-# Extracts the program of a package of a Debian suite into a folder, without installing it, from the
-# mirror that this machine uses. Prints nothing; fails if it is not available.
-fetch_program() { # suite package folder program
-    local suite=$1 package=$2 folder=$3 program=$4 mirror apt
-    [ -x "$folder/$program" ] && return
+# Fetches the index of a Debian suite into FOLDER/apt, from the mirror that this machine uses. Sets the caller's `apt`
+# to an apt-get command that sees only this suite.
+open_suite() { # suite folder
+    local suite=$1 folder=$2 mirror
     rm -rf "$folder/apt"
     mkdir -p "$folder/apt/lists/partial" "$folder/apt/cache"
     mirror=$(apt-get indextargets --format '$(REPO_URI)' | grep -v security | sort -u | head -1)
@@ -54,7 +53,15 @@ fetch_program() { # suite package folder program
         -o Dir::Etc::preferencesparts=/dev/null -o Dir::State::status=/dev/null
         -o Dir::State::lists="$folder/apt/lists" -o Dir::Cache="$folder/apt/cache"
         -o APT::Sandbox::User=)
-    "${apt[@]}" update && (cd "$folder/apt" && "${apt[@]}" download "$package") || return 1
+    "${apt[@]}" update
+}
+
+# Extracts the program of a package of a Debian suite into a folder, without installing it. Prints nothing; fails if it
+# is not available.
+fetch_program() { # suite package folder program
+    local suite=$1 package=$2 folder=$3 program=$4 apt
+    [ -x "$folder/$program" ] && return
+    open_suite "$suite" "$folder" && (cd "$folder/apt" && "${apt[@]}" download "$package") || return 1
     dpkg-deb -x "$folder"/apt/"$package"_*.deb "$folder/apt/root" || return 1
     cp "$folder/apt/root/usr/bin/$program" "$folder/$program" || return 1
     rm -rf "$folder/apt"

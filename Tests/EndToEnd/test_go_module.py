@@ -1,0 +1,56 @@
+"""The Go module in packaging/go, built with Debian's Go and client-go. Debian's libraries need GOPATH mode."""
+
+import os
+import re
+import shutil
+import subprocess
+
+import pytest
+
+from plane import BIN, CLIENTS, ROOT
+from ports import free_ports
+
+DEBIAN = CLIENTS / "go/usr"
+
+
+@pytest.fixture(scope="module")
+def run(tmp_path_factory):
+    """Runs a command in a copy of the module, whose directory `example` has the manual's program."""
+    if not (CLIENTS / "go/version").exists():
+        pytest.skip("Go could not be fetched")
+    workspace = tmp_path_factory.mktemp("go")
+    module = shutil.copytree(ROOT / "packaging/go", workspace / "src/martlet.dev/bulk")
+    (example,) = re.findall(r"```go\n(.*?)```", (ROOT / "docs/go.md").read_text(), re.DOTALL)
+    (module / "example").mkdir()
+    (module / "example/main.go").write_text(example)
+    environment = os.environ | {
+        "PATH": f"{BIN}:{DEBIAN}/lib/go/bin:{os.environ['PATH']}",
+        "GOROOT": f"{DEBIAN}/lib/go",
+        "GOPATH": f"{workspace}:{DEBIAN}/share/gocode",
+        "GO111MODULE": "off",
+        "GOENV": "off",
+        "CGO_ENABLED": "0",
+        # Unoptimized code compiles faster. Without paths, all checkouts share Go's build cache.
+        "GOFLAGS": "-trimpath '-gcflags=all=-N -l -dwarf=false'",
+        "TEST_SERVER_ADDRESS": f"127.0.0.1:{free_ports(1)[0]}",
+    }
+
+    def run(*command):
+        done = subprocess.run(command, cwd=module, env=environment, capture_output=True, text=True)
+        assert done.returncode == 0, done.stdout + done.stderr
+        return done.stdout
+
+    return run
+
+
+def test_gofmt_and_vet_find_nothing(run):
+    assert run("gofmt", "-d", ".") == ""
+    run("go", "vet", "./...")
+
+
+def test_the_tests_of_the_module_pass(run):
+    assert "--- PASS: TestWritingContinuesThroughRestarts" in run("go", "test", "-v", "-vet=off", "-count=1", ".")
+
+
+def test_the_documented_program_runs(run):
+    assert "1000 created" in run("martlet", "dev", "--", "go", "run", "./example")

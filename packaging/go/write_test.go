@@ -1,0 +1,204 @@
+package bulk_test
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"martlet.dev/bulk"
+	bulkv1 "martlet.dev/bulk/v1"
+)
+
+func parse(text string) *unstructured.Unstructured {
+	object := &unstructured.Unstructured{}
+	check(object.UnmarshalJSON([]byte(text)))
+	return object
+}
+
+func TestOperationsOnOneObjectKeepTheirOrder(t *testing.T) {
+	f := setUp()
+	applied := parse(`{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": {"key": "2"}}`)
+	outcomes := must(f.write(
+		create("a"), bulk.Delete{Target: target("a")}, create("a"), bulk.Update{Object: configMap("a", "1")},
+		bulk.Patch{Target: target("a"), Type: types.JSONPatchType,
+			Data: []byte(`[{"op": "copy", "from": "/data/key", "path": "/data/copy"}]`)},
+		bulk.Apply{Configuration: applied, Force: true},
+		bulk.Patch{Target: target("a"), Data: []byte(`{"data": {"more": "ü"}}`)}))
+	expect(t, codes(outcomes), []int{201, 200, 201, 200, 200, 200, 200})
+	stored := must(f.Read(ctx, f.maps)).Objects[0].(*corev1.ConfigMap)
+	expect(t, stored.Data, map[string]string{"key": "2", "copy": "1", "more": "ü"})
+}
+
+func TestFourBatchesOfProtobufAreInFlight(t *testing.T) {
+	f := setUp()
+	var all sync.WaitGroup
+	all.Add(4)
+	f.intercept = func(batch *bulkv1.Batch, send sender) (*http.Response, error) {
+		if data := batch.Operations[0].GetCreate().Object; string(data[:3]) != "k8s" {
+			t.Errorf("not protobuf: %q", data)
+		}
+		all.Done()
+		all.Wait()
+		return send()
+	}
+	for index, outcome := range must(f.write(creates(40)...)) {
+		expect(t, outcome.Index, index)
+	}
+	expect(t, f.count(), 40)
+}
+
+func TestBatchesStayBelowTheMessageLimit(t *testing.T) {
+	f := setUp()
+	large := slices.Repeat([]bulk.Operation{bulk.Create{Object: configMap("", strings.Repeat("x", 900_000))}}, 5)
+	must(f.write(large...))
+	expect(t, f.count(), 5)
+	f.options.Atomic = true
+	_, err := f.write(large...)
+	expect(t, bulk.CodeOf(err), bulk.ResourceExhausted)
+}
+
+type Widget struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata"`
+}
+
+func (w *Widget) DeepCopyObject() runtime.Object {
+	return &Widget{w.TypeMeta, *w.ObjectMeta.DeepCopy()}
+}
+
+func TestCustomObjectsCanFollowTheirNamespaceAndDefinition(t *testing.T) {
+	version := schema.GroupVersion{Group: "example.com", Version: "v1"}
+	scheme := runtime.NewScheme()
+	scheme.AddKnownTypes(version, &Widget{})
+	client := must(bulk.NewForConfig(server.config(), bulk.Options{Scheme: scheme}))
+	definition := parse(`{"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+		"metadata": {"name": "widgets.example.com"}, "spec": {"group": "example.com", "scope": "Namespaced",
+		"names": {"kind": "Widget", "plural": "widgets"}, "versions": [{"name": "v1", "served": true, "storage": true,
+		"schema": {"openAPIV3Schema": {"type": "object"}}}]}}`)
+	widget := &Widget{ObjectMeta: metav1.ObjectMeta{Name: "a", Namespace: "widgets"}}
+	must(client.Write(ctx, []bulk.Operation{
+		bulk.Create{Object: parse(`{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "widgets"}}`)},
+		bulk.Create{Object: definition}, bulk.Create{Object: widget},
+	}, bulk.WriteOptions{}))
+	expect(t, widget.Kind, "")
+	definitions := definition.GroupVersionKind().GroupVersion().WithResource("customresourcedefinitions")
+	objects := must(client.Read(ctx,
+		bulk.Selection{Resource: version.WithResource("widgets")}, bulk.Selection{Resource: definitions})).Objects
+	expect(t, objects[0].(*Widget).Name, "a")
+	expect(t, objects[1].(*unstructured.Unstructured).GetName(), "widgets.example.com")
+}
+
+func TestRejectionsAreStatusErrors(t *testing.T) {
+	f := setUp()
+	for _, test := range []struct {
+		atomic, dryRun bool
+		code, stored   int
+	}{{true, false, 424, 0}, {false, true, 201, 0}, {false, false, 201, 1}} {
+		f.options.Atomic = test.atomic
+		f.options.DryRun = test.dryRun
+		outcomes, err := f.write(create("a"), create("B"))
+		expectError(t, err, `operation 1: ConfigMap "B" is invalid`)
+		expect(t, apierrors.IsInvalid(err), true)
+		expect(t, codes(outcomes), []int{test.code, 422})
+		expect(t, f.count(), test.stored)
+	}
+}
+
+func TestAnOperationThatCannotBeEncodedEndsTheWrite(t *testing.T) {
+	f := setUp()
+	invalid := []bulk.Operation{
+		nil, bulk.Create{}, bulk.Create{Object: (*corev1.Pod)(nil)}, bulk.Create{Object: &Widget{}},
+		bulk.Update{Object: &corev1.PodList{}}, bulk.Apply{Configuration: "text"}, bulk.Patch{Type: "other"},
+	}
+	for _, operation := range invalid {
+		outcomes, err := f.write(append(creates(11), operation)...)
+		expectError(t, err, "operation 11")
+		expect(t, len(outcomes), 10)
+	}
+	expect(t, f.count(), 10*len(invalid))
+}
+
+func TestAnAbandonedRunIsResumedWithoutDuplicates(t *testing.T) {
+	f := setUp()
+	f.options.RunID = "run"
+	var first bulk.Outcome
+	for first = range f.Submit(ctx, slices.Values(creates(60)), f.options) {
+		break
+	}
+	expect(t, must(f.write(creates(60)...))[0].UID, first.UID)
+	expect(t, f.count(), 60)
+}
+
+func TestWritingContinuesThroughRestarts(t *testing.T) {
+	f := setUp()
+	signals := map[int]syscall.Signal{15: syscall.SIGKILL, 95: syscall.SIGTERM}
+	for outcome, err := range f.Submit(ctx, slices.Values(creates(160)), f.options) {
+		expect(t, errors.Join(err, outcome.Err), nil)
+		if signal, ok := signals[outcome.Index]; ok {
+			server.restart(signal)
+		}
+	}
+	expect(t, f.count(), 160)
+}
+
+func TestALostResultRepeatsEverythingButJSONPatches(t *testing.T) {
+	f := setUp()
+	must(f.write(create("a"), create("b")))
+	calls := 0
+	f.intercept = func(_ *bulkv1.Batch, send sender) (*http.Response, error) {
+		if calls++; calls == 2 {
+			return send()
+		}
+		must(io.ReadAll(must(send()).Body))
+		return nil, syscall.ECONNRESET
+	}
+	must(f.write(create(""), bulk.Delete{Target: target("a")}))
+	expect(t, f.count(), 2)
+	_, err := f.write(bulk.Patch{Target: target("b"), Type: types.JSONPatchType, Data: []byte("[]")})
+	expectError(t, err, "is not repeated")
+	expect(t, calls, 3)
+}
+
+func TestAThrottledOperationIsRepeatedAloneAndNotOvertaken(t *testing.T) {
+	f := setUp()
+	f.intercept = func(batch *bulkv1.Batch, send sender) (*http.Response, error) {
+		if len(batch.Operations) == 2 {
+			return respond(&bulkv1.Outcome{Id: 0, Code: 201}, &bulkv1.Outcome{Id: 1, Code: 429, RetryAfterSeconds: 1})
+		}
+		return send()
+	}
+	expect(t, codes(must(f.write(create("a"), create("b"), bulk.Delete{Target: target("b")}))), []int{201, 201, 200})
+	expect(t, f.count(), 0)
+}
+
+func TestAMissingOutcomeIsAnError(t *testing.T) {
+	f := setUp()
+	f.intercept = func(*bulkv1.Batch, sender) (*http.Response, error) { return respond() }
+	_, err := f.write(create("a"))
+	expectError(t, err, "no outcome for operation 0")
+}
+
+func TestCancellingEndsRetries(t *testing.T) {
+	f := setUp()
+	ctx, cancel := context.WithCancel(ctx)
+	f.intercept = func(*bulkv1.Batch, sender) (*http.Response, error) {
+		cancel()
+		return nil, syscall.ECONNRESET
+	}
+	_, err := f.Write(ctx, creates(1), f.options)
+	expect(t, err, context.Canceled)
+}
