@@ -1,12 +1,15 @@
 """The bulk client against a server that can be restarted."""
 import base64
+import datetime
 import itertools
 import json
 import re
+import signal
 import subprocess
 import sys
 from contextlib import closing
 
+import kubernetes.client as models
 import martlet
 import pytest
 import yaml
@@ -141,6 +144,42 @@ def test_writing_continues_after_a_restart(server, client):
 
     assert sorted(outcome.name for outcome in client.create(objects())) == names(client)
     assert len(names(client)) == 50
+
+
+def test_batches_are_sent_while_the_server_does_not_respond(server, client):
+    def objects():
+        server.process.send_signal(signal.SIGSTOP)
+        try:
+            yield from [config_map()] * 40
+        finally:
+            server.process.send_signal(signal.SIGCONT)
+
+    assert [outcome.index for outcome in client.create(objects())] == list(range(40))
+    assert len(names(client)) == 40
+
+
+def test_batches_in_flight_finish_before_an_error_of_the_input(client):
+    outcomes = []
+    with pytest.raises(TypeError, match="operation 25"):
+        outcomes.extend(client.submit([*[Create(config_map())] * 25, None]))
+    assert len(outcomes) == len(names(client)) == 20
+
+
+def test_models_of_the_official_client_are_accepted(client):
+    metadata = models.V1ObjectMeta(name="a", labels={"test": "yes"})
+    time = datetime.datetime(2026, 1, 2, tzinfo=datetime.UTC)
+    client.write([
+        Create(models.V1ConfigMap(metadata=metadata, binary_data={"snake_case": "YQ=="})),
+        Patch(Target("v1", "configmaps", "a"), models.V1ConfigMap(immutable=False)),
+        Create({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": metadata}),
+        Create(models.V1Lease(metadata=metadata, spec=models.V1LeaseSpec(renew_time=time)))])
+    stored, lease = client.read(maps(client), Selection("coordination.k8s.io/v1", "leases", client.namespace)).objects
+    assert (stored["binaryData"], stored["immutable"]) == ({"snake_case": "YQ=="}, False)
+    assert lease["spec"] == {"renewTime": "2026-01-02T00:00:00.000000Z"}
+    with pytest.raises(TypeError, match="set its api_version and kind"):
+        client.create([metadata])
+    with pytest.raises(TypeError, match="pass a list"):
+        client.create(models.V1ConfigMap())
 
 
 def test_a_json_patch_is_not_repeated_and_retries_end(server, client):

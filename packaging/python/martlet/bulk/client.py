@@ -9,6 +9,7 @@ import os
 import time
 import uuid
 import warnings
+from collections import deque
 from collections.abc import Generator, Iterable, Iterator, Mapping
 from typing import Literal
 
@@ -16,9 +17,10 @@ import grpc
 
 import martlet.bulk.v1.bulk_pb2 as pb
 from martlet.bulk import kubeconfig as kubeconfigs
-from martlet.bulk.batches import Entry, batches, entries
+from martlet.bulk.batches import Batch, Entry, batches, entries
 from martlet.bulk.connection import Backoff, Connection
 from martlet.bulk.errors import RejectedError
+from martlet.bulk.models import is_model
 from martlet.bulk.operations import Apply, Create, Delete, Manifest, Operation, Outcome, decode
 from martlet.bulk.selections import Change, Follower, Selection, Snapshot, request_fields
 
@@ -27,6 +29,15 @@ _BATCH_SIZE_MAX = 5000
 _DEFINITION_SECONDS = 10
 #: A call that lasts this long was connected: gRPC gives up connecting after 20 seconds.
 _CONNECTED_SECONDS = 30
+
+
+@dataclasses.dataclass(frozen=True)
+class _Call:
+    """An attempt to execute operations."""
+
+    entries: list[Entry]
+    future: grpc.Future
+    sent_at: float
 
 
 class Client:
@@ -38,13 +49,16 @@ class Client:
         field_manager: The manager of the fields that this client writes.
         field_validation: What the server does with unknown fields. By default it rejects them, as with kubectl.
         batch_size: The maximum number of operations in one call.
+        batches_in_flight: How many batches are sent before the result of the first is awaited.
         retry_seconds: How long to repeat a call while the server is unavailable or asks for a retry.
     """
 
     def __init__(self, kubeconfig: str | os.PathLike[str] | None = None, *, context: str | None = None,
                  field_manager: str = "martlet-python",
                  field_validation: Literal["Strict", "Warn", "Ignore"] = "Strict", batch_size: int = 500,
-                 retry_seconds: float = 60) -> None:
+                 batches_in_flight: int = 4, retry_seconds: float = 60) -> None:
+        if batches_in_flight < 1:
+            raise ValueError("batches_in_flight must be at least 1")
         if not 1 <= batch_size <= _BATCH_SIZE_MAX:
             raise ValueError(f"batch_size must be from 1 to {_BATCH_SIZE_MAX}")
         config = kubeconfigs.load(kubeconfig, context)
@@ -53,6 +67,7 @@ class Client:
         self._field_manager = field_manager
         self._field_validation = field_validation
         self._batch_size = batch_size
+        self._batches_in_flight = batches_in_flight
         self._retry_seconds = retry_seconds
         self._definition_written_at = -math.inf
         self._connection = Connection(config)
@@ -99,7 +114,8 @@ class Client:
         """Executes operations in batches while the caller iterates, and yields their outcomes in the same order.
 
         Operations on one object take effect in order. Namespaces and CustomResourceDefinitions take effect before the
-        operations that follow them. A rejected operation raises nothing here.
+        operations that follow them. A rejected operation raises nothing here. If a call fails or the caller stops
+        early, the batches in flight are cancelled, and may have partly taken effect.
 
         Args:
             namespace: For objects that name none. By default, the context's.
@@ -112,41 +128,76 @@ class Client:
             defaults=pb.Target(namespace=namespace), encoding=pb.ENCODING_JSON, atomic=atomic, dry_run=dry_run,
             field_manager=self._field_manager, field_validation=self._field_validation)
         prepared = entries(operations, namespace, run_id or uuid.uuid4().hex)
-        for batch in [list(prepared)] if atomic else batches(prepared, self._batch_size):
-            yield from self._execute(batch, settings)
-            if not dry_run and any(entry.kind == "CustomResourceDefinition" for entry in batch):
-                self._definition_written_at = time.monotonic()
+        yield from self._pipeline(batches(prepared, self._batch_size, atomic), settings)
 
-    def _execute(self, batch: list[Entry], settings: pb.Batch) -> list[Outcome]:
-        """Sends a batch, and then those of its operations that the server cannot execute yet."""
+    def _pipeline(self, source: Iterator[Batch], settings: pb.Batch) -> Iterator[Outcome]:
+        """Only first attempts overlap. A batch is retried when it is the oldest, so this needs no threads."""
+        in_flight: deque[tuple[Batch, _Call]] = deque()
+
+        def finish_oldest() -> list[Outcome]:
+            outcomes = self._finish(in_flight[0][1], settings)
+            in_flight.popleft()
+            return outcomes
+
+        try:
+            while True:
+                try:
+                    batch = next(source, None)
+                except Exception:
+                    # The caller's operations have raised it. What was sent before is not left half done.
+                    while in_flight:
+                        yield from finish_oldest()
+                    raise
+                if batch is None:
+                    break
+                while not all(earlier.can_overlap(batch) for earlier, _ in in_flight):
+                    yield from finish_oldest()
+                in_flight.append((batch, self._send(batch.entries, settings)))
+                while in_flight and (len(in_flight) >= self._batches_in_flight or in_flight[0][1].future.done()):
+                    yield from finish_oldest()
+            while in_flight:
+                yield from finish_oldest()
+        finally:
+            for _, call in in_flight:
+                call.future.cancel()
+
+    def _send(self, batch: list[Entry], settings: pb.Batch) -> _Call:
+        request = pb.Batch(operations=[entry.message for entry in batch])
+        request.MergeFrom(settings)
+        future = self._connection.stub.Write.future(request, metadata=self._connection.metadata)
+        return _Call(batch, future, time.monotonic())
+
+    def _finish(self, call: _Call, settings: pb.Batch) -> list[Outcome]:
+        """Waits for a batch, and repeats those of its operations that the server could not execute yet."""
         outcomes: dict[int, Outcome] = {}
         backoff = Backoff(self._retry_seconds)
-        waiting = batch
+        batch = call.entries
         may_have_arrived = False
-        while waiting:
-            request = pb.Batch(operations=[entry.message for entry in waiting])
-            request.MergeFrom(settings)
+        while True:
             try:
-                result = self._connection.stub.Write(request, metadata=self._connection.metadata)
+                result = call.future.result()
             except grpc.RpcError as error:
-                self._connection.recover(error, backoff, is_repeatable=all(entry.is_repeatable for entry in waiting))
+                self._connection.recover(error, backoff, is_repeatable=all(one.is_repeatable for one in call.entries))
                 may_have_arrived |= error.code() == grpc.StatusCode.UNAVAILABLE
+                call = self._send(call.entries, settings)
                 continue
             self._connection.has_responded = True
             outcomes.update((message.id, decode(message)) for message in result.outcomes)
-            delays = {message.id: message.retry_after_seconds for message in result.outcomes if self._is_early(message)}
+            delays = {one.id: one.retry_after_seconds for one in result.outcomes if self._is_early(one, call.sent_at)}
             if not delays or not backoff.wait(max(delays.values())):
                 break
-            waiting = [entry for entry in waiting if settings.atomic or entry.message.id in delays]
+            call = self._send([one for one in call.entries if settings.atomic or one.message.id in delays], settings)
+        if not settings.dry_run and any(entry.kind == "CustomResourceDefinition" for entry in batch):
+            self._definition_written_at = time.monotonic()
         found = [outcomes[entry.message.id] for entry in batch]
         if may_have_arrived and not settings.atomic:
             return [_after_repetition(entry, outcome) for entry, outcome in zip(batch, found, strict=True)]
         return found
 
-    def _is_early(self, outcome: pb.Outcome) -> bool:
+    def _is_early(self, outcome: pb.Outcome, sent_at: float) -> bool:
         """Whether an operation had no effect, and may succeed later."""
         if outcome.code == 404 and outcome.message.startswith("no matches for kind"):
-            return time.monotonic() < self._definition_written_at + _DEFINITION_SECONDS
+            return sent_at < self._definition_written_at + _DEFINITION_SECONDS
         # After a timeout, it is not known whether the operation took effect.
         return bool(outcome.code != 504 and (outcome.retry_after_seconds > 0 or outcome.code == 429))
 
@@ -208,7 +259,7 @@ class Client:
 
 
 def _many(objects: Iterable[Manifest]) -> Iterable[Manifest]:
-    if isinstance(objects, Mapping | str):
+    if isinstance(objects, Mapping | str) or is_model(objects):
         raise TypeError("pass a list of objects, even for one object")
     return objects
 

@@ -7,9 +7,10 @@ from dataclasses import dataclass
 from typing import Any, Literal
 
 import martlet.bulk.v1.bulk_pb2 as pb
+from martlet.bulk.models import Model, fields_of, is_model
 
-#: A Kubernetes object as in JSON, with `apiVersion`, `kind` and `metadata`.
-Manifest = Mapping[str, Any]
+#: A Kubernetes object as in JSON, with `apiVersion`, `kind` and `metadata`, or a model of the official client.
+Manifest = Mapping[str, Any] | Model
 
 
 @dataclass(frozen=True)
@@ -128,7 +129,9 @@ def _json(value: object) -> bytes:
 
 
 def _plain(value: object) -> object:
-    """Converts what YAML loaders return besides JSON's types."""
+    """Converts models, and what YAML loaders return besides JSON's types."""
+    if is_model(value):
+        return fields_of(value)
     if isinstance(value, Mapping):
         return dict(value)
     if isinstance(value, datetime.datetime) and value.tzinfo is None:
