@@ -1,14 +1,39 @@
 """Kubernetes' own kube-apiserver, etcd and kube-scheduler, as one server under test."""
+import contextlib
 import json
 import subprocess
+from collections.abc import Iterator
 from pathlib import Path
 
 from etcd import Etcd
 from process import Process
-from server import TOKEN, KubeAPIServer, StartFailed
+from server import TOKEN, KubeAPIServer, Server, StartFailed
 
 #: kube-scheduler's default of 50 requests per second would be all that is measured.
 REQUESTS_PER_SECOND = 5_000
+
+
+def write_kubeconfig(server: Server, directory: Path) -> Path:
+    path = directory / "bench.kubeconfig"
+    path.write_text(json.dumps({
+        "apiVersion": "v1", "kind": "Config", "current-context": "bench",
+        "clusters": [{"name": "bench", "cluster": {
+            "server": f"https://127.0.0.1:{server.port}", "insecure-skip-tls-verify": True}}],
+        "users": [{"name": "bench", "user": {"token": TOKEN}}],
+        "contexts": [{"name": "bench", "context": {"cluster": "bench", "user": "bench"}}]}))
+    return path
+
+
+@contextlib.contextmanager
+def component(server: Server, program: Path, *flags: str) -> Iterator[subprocess.Popen[bytes]]:
+    """Runs kube-scheduler or kube-controller-manager. It is an error if it exits by itself."""
+    with subprocess.Popen([program, "--secure-port=0", *flags], stdout=server.log, stderr=server.log) as child:
+        try:
+            yield child
+        finally:
+            if child.poll() is not None:
+                raise StartFailed(f"{program.name} has exited:\n" + Path(server.log.name).read_text()[-2000:])
+            child.kill()
 
 
 class KubernetesPlane(KubeAPIServer):
@@ -17,13 +42,7 @@ class KubernetesPlane(KubeAPIServer):
     def __init__(self, api_server: str, scheduler: str, etcd: Etcd, work: str) -> None:
         super().__init__(api_server, work, etcd)
         self.etcd = etcd
-        kubeconfig = Path(work) / "scheduler.kubeconfig"
-        kubeconfig.write_text(json.dumps({
-            "apiVersion": "v1", "kind": "Config", "current-context": "bench",
-            "clusters": [{"name": "bench", "cluster": {
-                "server": f"https://127.0.0.1:{self.port}", "insecure-skip-tls-verify": True}}],
-            "users": [{"name": "bench", "user": {"token": TOKEN}}],
-            "contexts": [{"name": "bench", "context": {"cluster": "bench", "user": "bench"}}]}))
+        kubeconfig = write_kubeconfig(self, Path(work))
         configuration = Path(work) / "scheduler.json"
         configuration.write_text(json.dumps({
             "apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration",

@@ -1,6 +1,7 @@
 """What a process has cost so far, as the kernel counts it."""
 import os
 import re
+import time
 
 
 class Process:
@@ -15,6 +16,11 @@ class Process:
         with open(f"/proc/{self.pid}/stat") as file:
             fields = file.read().rsplit(")", 1)[1].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    @property
+    def exact_cpu_s(self):
+        """The same to the nanosecond, from the clock that clock_getcpuclockid(3) would return."""
+        return time.clock_gettime(~self.pid << 3 | 2)
 
     @property
     def written_bytes(self):

@@ -23,18 +23,20 @@ class StartFailed(Exception):
 class Server:
     """`martlet serve` on a data directory. `start_s` is how long it took to answer /readyz."""
 
-    def __init__(self, martlet, work, api_only, options=()):
+    def __init__(self, martlet, work, api_only, options=(), users=()):
         self.port = free_port()
         command = [martlet, "serve", "--data-dir", os.path.join(work, "data"), "--listen", f"127.0.0.1:{self.port}",
                    *options]
         if api_only:
             command += ["--disable", "controllers,scheduler"]
-        self.start(command, work)
+        self.start(command, work, users)
 
-    def start(self, command, work):
+    def start(self, command, work, users=()):
+        """`users` are more lines of the token file."""
         tokens = os.path.join(work, "tokens.csv")
         with open(tokens, "w") as file:
             file.write(f'{TOKEN},bench,1,"system:masters"\n')
+            file.writelines(line + "\n" for line in users)
         command = [*command, "--token-auth-file", tokens]
         self.connection = None
         began = time.monotonic()
@@ -96,7 +98,7 @@ class Server:
 class KubeAPIServer(Server):
     """Kubernetes' kube-apiserver on an etcd, with its defaults."""
 
-    def __init__(self, program, work, etcd):
+    def __init__(self, program, work, etcd, options=(), users=()):
         self.port = free_port()
         key = os.path.join(work, "accounts.key")
         subprocess.run(["openssl", "genrsa", "-out", key, "2048"], check=True, capture_output=True)
@@ -104,7 +106,8 @@ class KubeAPIServer(Server):
                     "--secure-port", str(self.port), "--endpoint-reconciler-type", "none",
                     "--advertise-address", "127.0.0.1", "--authorization-mode", "Node,RBAC",
                     "--service-cluster-ip-range", "10.0.0.0/24", "--service-account-issuer", "https://127.0.0.1",
-                    "--service-account-key-file", key, "--service-account-signing-key-file", key], work)
+                    "--service-account-key-file", key, "--service-account-signing-key-file", key, *options],
+                   work, users)
 
 
 def free_port():

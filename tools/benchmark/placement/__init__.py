@@ -1,0 +1,1 @@
+"""The quality of placements: a trace, a cluster to replay it in, and the experiments."""
