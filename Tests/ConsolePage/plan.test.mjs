@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { load } from "./support/page.mjs";
 
-const { consolidationOf, effectOf, figuresOf, haveSameMoves, hourlyLimitOf, stepsOf } = await load("model/plan.js");
+const { consolidationOf, effectOf, figuresOf, haveSameMoves, hourlyLimitOf, stepsOf, without } = await load("model/plan.js");
 
 const move = (name, from, to, makesRoomFor) => ({ namespace: "shop", name, from, to, makesRoomFor });
 const texts = (figures) => figures.map(({ value, label, tone }) => `${value} ${label} ${tone}`.trim());
@@ -12,7 +12,8 @@ test("a plan gets what is left of the hourly limit, and the policy's limit per n
     spec: { rebalance: { maxEvictionsPerHour: 10, maxEvictionsPerNode: 3 } },
     status: { rebalance: { evictionsLastHour: 4 } },
   };
-  assert.deepEqual(consolidationOf(policy, hourlyLimitOf(policy)), { maxEvictions: 6, maxEvictionsPerNode: 3 });
+  assert.deepEqual(consolidationOf(policy, hourlyLimitOf(policy), { minAge: "1h" }),
+    { maxEvictions: 6, maxEvictionsPerNode: 3, options: { minAge: "1h" } });
   assert.equal(consolidationOf(policy, 2).maxEvictions, 0);
   assert.equal(consolidationOf(undefined, hourlyLimitOf(undefined)).maxEvictions, 60);
 });
@@ -51,4 +52,13 @@ test("another target makes another plan", () => {
   assert.ok(haveSameMoves({ moves: [move("x", "a", "b")] }, { moves: [move("x", "a", "b")] }));
   assert.ok(!haveSameMoves({ moves: [move("x", "a", "b")] }, { moves: [move("x", "a", "c")] }));
   assert.ok(!haveSameMoves({ moves: [move("x", "a", "b")] }, {}));
+});
+
+test("leaving out a move gives up its goal", () => {
+  const moves = [move("v", "a", "b", "ml/train"), move("w", "a", "b", "ml/train"), move("x", "c", "d")];
+  const plan = { summary: { before: { nodesInUse: 3 } }, moves, freedNodes: ["c"], openedNodes: ["d"] };
+  const effect = (...leftOut) => effectOf(without(plan, new Set(leftOut)));
+  assert.equal(effect(moves[0]), "2 evictions free 1 of 3 nodes. The plan starts to use 1 empty node.");
+  assert.equal(effect(moves[2]), "2 evictions make room for 1 pending pod.");
+  assert.equal(effect(moves[0], moves[2]), "1 eviction frees no node.");
 });

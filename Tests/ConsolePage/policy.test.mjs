@@ -76,7 +76,16 @@ test("a shadow strategy is never promoted automatically", async () => {
 
 test("a plan starts with its strategy and its limit in one write", async () => {
   const { page, startRebalancing } = await open();
-  startRebalancing(spread, { strategy: "bin-packing" }, 20);
-  assert.deepEqual(page.takeRequest().json.spec,
-    { strategy: "bin-packing", config: null, rebalance: { mode: "Apply", maxEvictionsPerHour: 20 } });
+  const moves = [{ name: "web" }];
+  startRebalancing(spread, { strategy: "bin-packing" }, { maxEvictionsPerHour: 20 }, moves);
+  const rebalance = { mode: "Apply", maxEvictionsPerHour: 20, options: null, windows: null, plan: { moves } };
+  assert.deepEqual(page.takeRequest().json.spec, { strategy: "bin-packing", config: null, rebalance });
+});
+
+test("continuous rebalancing removes the reviewed plan, and replaces nested options", async () => {
+  const { page, startRebalancing } = await open();
+  const old = { spec: { rebalance: { options: { allow: ["Jobs"], podSelector: { matchLabels: { a: "b" } } } } } };
+  startRebalancing(old, packing.spec, { options: { podSelector: { matchLabels: { c: "" } } } });
+  const { options, plan } = page.takeRequest().json.spec.rebalance;
+  assert.deepEqual([options, plan], [{ allow: null, podSelector: { matchLabels: { a: null, c: "" } } }, null]);
 });

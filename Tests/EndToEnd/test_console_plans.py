@@ -8,6 +8,7 @@ import pytest
 import browser
 from conftest import eventually
 from console import Console, Page, install_strategies, start_demo
+from plane import ControlPlane
 from upstream import SERVER, MixedCluster, needs_kubernetes
 
 pytestmark = pytest.mark.skipif(not browser.program(), reason="there is no chromium")
@@ -30,9 +31,21 @@ def pods_by_node(plane):
     return Counter(pod["spec"]["nodeName"] for pod in pods)
 
 
-def patch_spec(plane, path, spec):
+def node_of(plane, namespace, name):
+    return plane.get(f"/api/v1/namespaces/{namespace}/pods/{name}")["spec"]["nodeName"]
+
+
+def allow_single_replicas(page):
+    page.wait("document.querySelectorAll('.strategy .numbers').length === 6", 120)
+    page.click("Plan options…")
+    page.click("Single replicas")
+    page.click("Update the forecasts")
+    page.wait_text("Allowed: SingleReplicas", ".scope")
+
+
+def patch(plane, path, **fields):
     header = "content-type: application/merge-patch+json"
-    assert plane.curl(path, "-X", "PATCH", "-H", header, "-d", json.dumps({"spec": spec}))[0] == 200
+    assert plane.curl(path, "-X", "PATCH", "-H", header, "-d", json.dumps(fields))[0] == 200
 
 
 def planned_targets(page):
@@ -54,29 +67,50 @@ def test_the_plan_for_the_demo_is_reviewed_started_watched_and_stopped(page, tmp
             page.wait_text("12 → ", CARD, seconds=120)
             page.click("Review the plan…")
             page.wait_text("Free node-", "dialog")
+            assert "a node loss" in page.text("dialog .risks")
             assert not plane.get(POLICY)["spec"].get("rebalance"), "a review changes nothing"
 
             # The plan that is displayed is no longer possible.
             target = displayed(page, TARGETS)[0]
-            patch_spec(plane, f"/api/v1/nodes/{target}", {"unschedulable": True})
+            patch(plane, f"/api/v1/nodes/{target}", spec={"unschedulable": True})
             eventually(lambda: target not in planned_targets(page))
+            page.click("Keep rebalancing")
             page.click("Start rebalancing")
             page.wait_text("nothing was started", "dialog")
             assert not plane.get(POLICY)["spec"].get("rebalance")
 
-            freed = {step.removeprefix("Free ") for step in displayed(page, "dialog th[scope=rowgroup]")}
-            assert len(freed) >= 2
-            expected = Counter({node: pods for node, pods in pods_by_node(plane).items() if node not in freed})
-            expected.update(displayed(page, TARGETS))
+            assert len(displayed(page, "dialog th[scope=rowgroup]")) >= 2
+            *selected, left_out = displayed(page, "dialog td .choice")
+            page.click(left_out)
+            page.wait_text("runs only the selected moves", "dialog")
+            expected = pods_by_node(plane) + Counter(displayed(page, TARGETS)[:-1])
+            expected -= Counter(node_of(plane, *pod.split("/")) for pod in selected)
             page.click("Start rebalancing")
             page.wait_text("Active strategy: bin-packing", seconds=120)
-            page.wait_text("Balanced", ".rebalancing", seconds=180)
+            page.wait_text("Completed", ".rebalancing", seconds=300)
             eventually(lambda: pods_by_node(plane) == expected)
+            page.click("Strategy libraries")
+            page.wait_text(plane.get(POLICY)["status"]["active"]["sha256"][:12], ".libraries")
             page.click("Stop rebalancing")
             page.wait("!document.querySelector('.rebalancing')")
-            assert plane.get(POLICY)["spec"]["rebalance"]["mode"] == "Off"
+            assert plane.get(POLICY)["spec"]["rebalance"] == {"mode": "Off", "maxEvictionsPerHour": 60}
     finally:
         plane.stop()
+
+
+def test_a_pause_and_a_missing_library_are_shown(page, tmp_path):
+    plane = ControlPlane(tmp_path, "--simulated-nodes=1", "--disable=scheduler").start()
+    eventually(lambda: plane.curl(POLICY)[0] == 200)
+    patch(plane, POLICY, spec={"rebalance": {"mode": "Apply", "options": {"headroomPercent": 10}}})
+    patch(plane, f"{POLICY}/status", status={
+        "rebalance": {"phase": "Paused", "message": "the replacement of shop/web-1 is not ready"},
+        "libraries": [{"member": "n2", "strategy": "custom", "state": "Missing"}]})
+    with Console(plane.kubeconfig) as console:
+        page.show(console).go("strategies")
+        page.wait_text("The replacement of shop/web-1 is not ready.", ".rebalancing")
+        assert "no other move begins" in page.text(".rebalancing [role=alert]")
+        assert page.text(".libraries tbody").split() == ["n2", "custom", "Missing"]
+        assert "Headroom: 10" in page.text(".scope")
 
 
 def add_gpu_node(cluster, name):
@@ -137,9 +171,11 @@ def test_forecasts_are_computed_locally_on_kubernetes(page, kubernetes):
     with console_of(kubernetes, "reader", ["*"]) as console:
         page.show(console).go("strategies")
         page.wait_text("This cluster has no SchedulingPolicy")
+        allow_single_replicas(page)
         page.wait_text("12 → 4", CARD)
         page.click("Review the plan…")
         page.wait_text("2 evictions free 2 of 3 nodes", "dialog")
+        assert page.text("dialog .risks").count("Downtime") == 2
         assert page.text("dialog .buttons") == "Close"
         page.go("nodes?pod=default%2Fhuge")
         page.wait_text("It fits on no node", ".side")
@@ -151,6 +187,7 @@ def test_forecasts_are_computed_locally_on_kubernetes(page, kubernetes):
 def test_a_local_forecast_names_what_it_could_not_list(page, kubernetes):
     with console_of(kubernetes, "planner", ["nodes", "pods"]) as console:
         page.show(console).go("strategies")
+        allow_single_replicas(page)
         page.wait_text("12 → 4", CARD)
         page.wait_text("poddisruptionbudgets", ".warn")
 

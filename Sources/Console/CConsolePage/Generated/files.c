@@ -33,6 +33,9 @@ static const unsigned char file_lib_quantity_js[] = {
 static const unsigned char file_lib_router_js[] = {
 #embed "../../Page/lib/router.js"
 };
+static const unsigned char file_lib_selector_js[] = {
+#embed "../../Page/lib/selector.js"
+};
 static const unsigned char file_lib_stream_js[] = {
 #embed "../../Page/lib/stream.js"
 };
@@ -74,6 +77,9 @@ static const unsigned char file_model_node_js[] = {
 };
 static const unsigned char file_model_openapi_js[] = {
 #embed "../../Page/model/openapi.js"
+};
+static const unsigned char file_model_plan_options_js[] = {
+#embed "../../Page/model/plan-options.js"
 };
 static const unsigned char file_model_plan_js[] = {
 #embed "../../Page/model/plan.js"
@@ -150,6 +156,9 @@ static const unsigned char file_views_finder_js[] = {
 static const unsigned char file_views_legend_js[] = {
 #embed "../../Page/views/legend.js"
 };
+static const unsigned char file_views_libraries_js[] = {
+#embed "../../Page/views/libraries.js"
+};
 static const unsigned char file_views_log_js[] = {
 #embed "../../Page/views/log.js"
 };
@@ -168,6 +177,9 @@ static const unsigned char file_views_nodes_js[] = {
 static const unsigned char file_views_object_js[] = {
 #embed "../../Page/views/object.js"
 };
+static const unsigned char file_views_options_dialog_js[] = {
+#embed "../../Page/views/options-dialog.js"
+};
 static const unsigned char file_views_parts_js[] = {
 #embed "../../Page/views/parts.js"
 };
@@ -176,6 +188,9 @@ static const unsigned char file_views_placement_js[] = {
 };
 static const unsigned char file_views_plan_review_js[] = {
 #embed "../../Page/views/plan-review.js"
+};
+static const unsigned char file_views_plan_risks_js[] = {
+#embed "../../Page/views/plan-risks.js"
 };
 static const unsigned char file_views_pod_js[] = {
 #embed "../../Page/views/pod.js"
@@ -219,6 +234,7 @@ static const struct console_file files[] = {
     {"lib/key.js", file_lib_key_js, sizeof file_lib_key_js},
     {"lib/quantity.js", file_lib_quantity_js, sizeof file_lib_quantity_js},
     {"lib/router.js", file_lib_router_js, sizeof file_lib_router_js},
+    {"lib/selector.js", file_lib_selector_js, sizeof file_lib_selector_js},
     {"lib/stream.js", file_lib_stream_js, sizeof file_lib_stream_js},
     {"lib/terminal.js", file_lib_terminal_js, sizeof file_lib_terminal_js},
     {"lib/yaml.js", file_lib_yaml_js, sizeof file_lib_yaml_js},
@@ -233,6 +249,7 @@ static const struct console_file files[] = {
     {"model/metrics.js", file_model_metrics_js, sizeof file_model_metrics_js},
     {"model/node.js", file_model_node_js, sizeof file_model_node_js},
     {"model/openapi.js", file_model_openapi_js, sizeof file_model_openapi_js},
+    {"model/plan-options.js", file_model_plan_options_js, sizeof file_model_plan_options_js},
     {"model/plan.js", file_model_plan_js, sizeof file_model_plan_js},
     {"model/pod.js", file_model_pod_js, sizeof file_model_pod_js},
     {"model/policy.js", file_model_policy_js, sizeof file_model_policy_js},
@@ -258,15 +275,18 @@ static const struct console_file files[] = {
     {"views/events.js", file_views_events_js, sizeof file_views_events_js},
     {"views/finder.js", file_views_finder_js, sizeof file_views_finder_js},
     {"views/legend.js", file_views_legend_js, sizeof file_views_legend_js},
+    {"views/libraries.js", file_views_libraries_js, sizeof file_views_libraries_js},
     {"views/log.js", file_views_log_js, sizeof file_views_log_js},
     {"views/node-actions.js", file_views_node_actions_js, sizeof file_views_node_actions_js},
     {"views/node-panel.js", file_views_node_panel_js, sizeof file_views_node_panel_js},
     {"views/node-table.js", file_views_node_table_js, sizeof file_views_node_table_js},
     {"views/nodes.js", file_views_nodes_js, sizeof file_views_nodes_js},
     {"views/object.js", file_views_object_js, sizeof file_views_object_js},
+    {"views/options-dialog.js", file_views_options_dialog_js, sizeof file_views_options_dialog_js},
     {"views/parts.js", file_views_parts_js, sizeof file_views_parts_js},
     {"views/placement.js", file_views_placement_js, sizeof file_views_placement_js},
     {"views/plan-review.js", file_views_plan_review_js, sizeof file_views_plan_review_js},
+    {"views/plan-risks.js", file_views_plan_risks_js, sizeof file_views_plan_risks_js},
     {"views/pod.js", file_views_pod_js, sizeof file_views_pod_js},
     {"views/rebalancing.js", file_views_rebalancing_js, sizeof file_views_rebalancing_js},
     {"views/resources.js", file_views_resources_js, sizeof file_views_resources_js},

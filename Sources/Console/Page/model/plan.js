@@ -1,18 +1,24 @@
 // Consolidation plans: what to ask the scheduler, and what its result means.
 import { count } from "../lib/format.js";
 
-/** @typedef {{namespace: string, name: string, from: string, to: string, makesRoomFor?: string, phase?: string}} Move */
+/** @typedef {{namespace: string, name: string, from: string, to: string, makesRoomFor?: string, phase?: string,
+ *   surge?: boolean}} Move */
+/** @typedef {{survives: boolean, survivesBefore: boolean, message?: string}} LossCheck */
+/** @typedef {{risks?: {reason: string, workload: string, message: string}[], nodeLoss?: LossCheck,
+ *   zoneLoss?: LossCheck}} Assessment */
 /** @typedef {{nodes: number, nodesInUse: number, cpuUtilization: number, gpus?: number, gpusOfNodesInUse?: number,
  *   cost?: string}} Use */
 /** @typedef {{namespace: string, kind: string, name: string, replicas: number, topology: string, domain: string}} Loss */
 /** The status of a SchedulingSimulation. `isLocal` says that the console has computed it.
  * @typedef {{moves?: Move[], freedNodes?: string[], keptNodes?: {name: string, reason: string, message: string}[],
  *   lostRedundancy?: Loss[], pods?: {namespace: string, name: string, node?: string}[], isLocal?: boolean,
- *   summary: {moved: number, unschedulable: number, minNodes?: number, before: Use, after: Use}}} Outcome */
+ *   openedNodes?: string[],
+ *   summary: {moved: number, unschedulable: number, minNodes?: number, before: Use, after: Use}} & Assessment} Outcome */
 /** @typedef {{phase?: string, message?: string, plannedMoves?: number, completedMoves?: number, moves?: Move[],
- *   evictions?: number, freedNodes?: number, evictionsLastHour?: number}} Progress */
-/** @typedef {{spec?: {rebalance?: {mode?: string, maxEvictionsPerHour?: number, maxEvictionsPerNode?: number}},
- *   status?: {rebalance?: Progress}}} Policy */
+ *   evictions?: number, freedNodes?: number, evictionsLastHour?: number,
+ *   skipped?: {message: string}[]} & Assessment} Progress */
+/** @typedef {{spec?: {rebalance?: {mode?: string, maxEvictionsPerHour?: number, maxEvictionsPerNode?: number,
+ *   plan?: object}}, status?: {rebalance?: Progress}}} Policy */
 /** @typedef {{value: string, label: string, tone: "good" | "bad" | "", title?: string}} Figure */
 
 /** The default of spec.rebalance.maxEvictionsPerHour. */
@@ -24,11 +30,13 @@ export const hourlyLimitOf = (policy) => policy?.spec?.rebalance?.maxEvictionsPe
 /** The spec.consolidate that yields the moves which the rebalancer would make now.
  *
  * @param {Policy | undefined} policy
- * @param {number} hourlyLimit */
-export function consolidationOf(policy, hourlyLimit) {
+ * @param {number} hourlyLimit
+ * @param {import("./plan-options.js").Options} [options] */
+export function consolidationOf(policy, hourlyLimit, options) {
   return {
     maxEvictions: Math.max(0, hourlyLimit - (policy?.status?.rebalance?.evictionsLastHour ?? 0)),
     maxEvictionsPerNode: policy?.spec?.rebalance?.maxEvictionsPerNode,
+    options,
   };
 }
 
@@ -47,6 +55,23 @@ export function haveSameMoves(a, b) {
   return text(a) === text(b);
 }
 
+/** What is left of a plan without some moves. A goal needs all its moves.
+ *
+ * @param {Outcome} plan
+ * @param {Set<Move>} leftOut */
+export function without(plan, leftOut) {
+  const kept = new Set([...leftOut].map(({ from }) => from));
+  const stillPending = new Set([...leftOut].flatMap(({ makesRoomFor }) => makesRoomFor ?? []));
+  const moves = (plan.moves ?? []).filter((move) => !leftOut.has(move))
+    .map((move) => (stillPending.has(move.makesRoomFor ?? "") ? { ...move, makesRoomFor: undefined } : move));
+  return {
+    ...plan,
+    moves,
+    freedNodes: plan.freedNodes?.filter((node) => !kept.has(node)),
+    openedNodes: plan.openedNodes?.filter((node) => moves.some(({ to }) => to === node)),
+  };
+}
+
 /** The moves in their order, grouped by what they achieve.
  *
  * @param {Outcome} outcome */
@@ -60,19 +85,21 @@ export function stepsOf({ moves = [] }) {
   return [...steps];
 }
 
-/** What a plan achieves, in one to three sentences.
+/** What a plan achieves, in a few sentences.
  *
  * @param {Outcome} plan */
-export function effectOf({ moves = [], freedNodes = [], keptNodes = [], summary: { before, minNodes } }) {
+export function effectOf({ moves = [], freedNodes = [], openedNodes = [], keptNodes = [], summary }) {
+  const { before, minNodes } = summary;
   const [free, make] = moves.length === 1 ? ["frees", "makes"] : ["free", "make"];
   const helped = new Set(moves.flatMap(({ makesRoomFor }) => makesRoomFor ?? [])).size;
   const goals = [
     helped > 0 && `${make} room for ${count(helped, "pending pod")}`,
     freedNodes.length > 0 && `${free} ${freedNodes.length} of ${count(before.nodesInUse, "node")}`,
-  ].filter(Boolean);
+  ].filter(Boolean).join(" and ") || `${free} no node`;
   const isLimited = keptNodes.some(({ reason }) => reason === "EvictionLimit");
   return [
-    moves.length ? `${count(moves.length, "eviction")} ${goals.join(" and ")}.` : "The plan frees no node.",
+    moves.length ? `${count(moves.length, "eviction")} ${goals}.` : "The plan frees no node.",
+    openedNodes.length > 0 && `The plan starts to use ${count(openedNodes.length, "empty node")}.`,
     isLimited && "A higher eviction limit may free more.",
     minNodes && `The pods' requests need at least ${count(minNodes, "node")}.`,
   ].filter(Boolean).join(" ");

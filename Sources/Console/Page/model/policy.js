@@ -6,11 +6,12 @@ const memory = "martlet-former-policy";
 
 const choice = ({ strategy = "", config = null } = {}) => ({ strategy, config });
 const same = (a, b) => JSON.stringify(choice(a)) === JSON.stringify(choice(b));
+const isMap = (value) => typeof value === "object" && value !== null && !Array.isArray(value);
 
 /** A merge patch that makes an object equal to another one, and does not only add to it. */
 function replacing(old, next) {
-  if (!next) return null;
-  return { ...Object.fromEntries(Object.keys(old ?? {}).map((name) => [name, null])), ...next };
+  if (!isMap(old) || !isMap(next)) return next ?? null;
+  return Object.fromEntries(Object.keys({ ...old, ...next }).map((name) => [name, replacing(old[name], next[name])]));
 }
 
 /** @param rebalance fields of spec.rebalance to set; undefined leaves it as it is */
@@ -41,10 +42,20 @@ export async function choose(policy, spec) {
   localStorage.setItem(memory, JSON.stringify({ former: choice(policy?.spec), chosen: choice(written.spec) }));
 }
 
-/** Chooses a strategy and lets the scheduler execute its plan, in one write. */
-export const startRebalancing = (policy, spec, maxEvictionsPerHour) => write(policy, spec, { mode: "Apply", maxEvictionsPerHour });
+/** Chooses a strategy and starts rebalancing, in one write.
+ *
+ * @param moves the only moves to run; undefined for continuous rebalancing */
+export function startRebalancing(policy, spec, { maxEvictionsPerHour, options, windows }, moves) {
+  return write(policy, spec, {
+    mode: "Apply",
+    maxEvictionsPerHour,
+    options: replacing(policy?.spec?.rebalance?.options, options),
+    windows: windows ?? null,
+    plan: moves ? { moves } : null,
+  });
+}
 
-export const stopRebalancing = () => merge(`${collection}/default`, { spec: { rebalance: { mode: "Off" } } });
+export const stopRebalancing = () => merge(`${collection}/default`, { spec: { rebalance: { mode: "Off", plan: null } } });
 
 /** The strategy before the last choice; null if there was none, or somebody has changed the policy since. */
 export function former(policy) {

@@ -5,9 +5,13 @@ import { age, count } from "../lib/format.js";
 import { route, setParameters } from "../lib/router.js";
 import { Forecasts } from "../model/forecasts.js";
 import { consolidationOf, hourlyLimitOf, lossText } from "../model/plan.js";
+import { summaryOf } from "../model/plan-options.js";
 import { choose, former, shadow, startRebalancing, stopRebalancing, undo } from "../model/policy.js";
+import { simulate } from "../model/simulation.js";
 import { builtIn, configOf, strategyOf } from "../model/strategies.js";
-import { busy, failed, say } from "./parts.js";
+import { libraries } from "./libraries.js";
+import { editOptions } from "./options-dialog.js";
+import { busy, chip, failed, say } from "./parts.js";
 import { reviewPlan } from "./plan-review.js";
 import { rebalancing } from "./rebalancing.js";
 import { strategyCard } from "./strategy-card.js";
@@ -31,6 +35,7 @@ export function open(main, { cluster, rights }) {
   const weights = new Map();
   const draggedWeights = new Map();
   let enteredLimit = null;
+  let enteredScope = null;
   let timer = null;
   let isClosed = false;
 
@@ -41,6 +46,7 @@ export function open(main, { cluster, rights }) {
   const policy = () => policies.items.get("default");
   const mayChange = () => policies.isComplete && rights.may("patch", policyTarget);
   const hourlyLimit = () => enteredLimit ?? hourlyLimitOf(policy());
+  const scope = () => enteredScope ?? policy()?.spec?.rebalance ?? {};
 
   /** The weights that were moved here; otherwise those of the policy, if it has this strategy. */
   function configNow(name) {
@@ -48,7 +54,8 @@ export function open(main, { cluster, rights }) {
     return weights.has(name) ? configOf(name, { ...config, ...weights.get(name) }) : config;
   }
 
-  const inputsOf = (name) => ({ strategy: name, config: configNow(name), consolidate: consolidationOf(policy(), hourlyLimit()) });
+  const inputsOf = (name, { options } = scope()) => (
+    { strategy: name, config: configNow(name), consolidate: consolidationOf(policy(), hourlyLimit(), options) });
 
   const names = () => [...new Set([
     ...Object.keys(builtIn),
@@ -133,9 +140,14 @@ export function open(main, { cluster, rights }) {
   const goBack = act(() => undo(policy()), "The previous strategy is restored.");
   const stop = act(stopRebalancing, "Rebalancing is off. No more pods are evicted.");
 
+  async function changeOptions(name) {
+    enteredScope = await editOptions(scope(), (edited) => simulate(inputsOf(name, edited))) ?? enteredScope;
+    update();
+  }
+
   async function review(inputs, outcome) {
-    const limit = hourlyLimit();
-    const starter = { hourlyLimit: limit, start: () => startRebalancing(policy(), inputs, limit) };
+    const limits = { ...scope(), maxEvictionsPerHour: hourlyLimit() };
+    const starter = { hourlyLimit: hourlyLimit(), start: (moves) => startRebalancing(policy(), inputs, limits, moves) };
     // Only a scheduler that simulates can also rebalance.
     if (await reviewPlan(inputs, outcome, mayChange() && !outcome.isLocal ? starter : null)) say("Rebalancing has started.");
   }
@@ -165,6 +177,7 @@ export function open(main, { cluster, rights }) {
     return h("div.strategy-actions", {},
       h("div.buttons", {},
         h("button.primary", { disabled: !plan, onclick: () => review(inputs, plan) }, "Review the plan…"),
+        h("button", { onclick: () => changeOptions(name) }, "Plan options…"),
         mayChange() && policyButtons(name),
         forecasts.isStale(name) && (cluster.pods.size > podsFollowedMax)
           && h("button.quiet", { onclick: () => compute(name) }, "The cluster has changed: simulate again")),
@@ -178,12 +191,13 @@ export function open(main, { cluster, rights }) {
         ", so these are forecasts only. They change nothing."),
     ];
     const { spec, status } = policy() ?? {};
-    const problem = (status?.conditions ?? []).find((condition) => condition.status === "False");
+    const problems = (status?.conditions ?? []).filter((condition) => condition.status === "False");
     const { id, decisions = 0, differences = 0, lastDifference: last } = status?.shadow ?? {};
     return [
       h("h1", {}, `Active strategy: ${status?.active?.id ?? strategyOf(spec)}`,
         status?.active?.since && h("small", {}, ` for ${age(status.active.since)}`)),
-      problem && h("p.failed", {}, problem.message),
+      problems.map(({ message }) => h("p.failed", {}, message)),
+      libraries(status?.libraries),
       id && h("p", {}, `The shadow ${id} differed in ${differences} of ${count(decisions, "decision")}.`,
         last && ` Most recently, ${last.pod} went to ${last.node} instead of ${last.shadowNode}.`),
       rebalancing(policy(), mayChange() && stop),
@@ -218,6 +232,7 @@ export function open(main, { cluster, rights }) {
       h("div.strategy-cards", { "data-key": "cards", role: "group", "aria-label": "Strategies" },
         names().map((name) => card(name, selected))),
       actions(selected),
+      h("div.scope", {}, summaryOf(scope()).map((text) => chip(text))),
       forecast?.error && failed(forecast.error, `Cannot simulate ${selected}`),
       result?.outcome.unreadable?.length > 0
         && h("p.warn", {}, `The forecasts ignore what you may not list: ${result.outcome.unreadable.join(", ")}.`),
