@@ -90,8 +90,9 @@ def main() -> None:
         parser.error(f"--kube-scheduler: {asked.kube_scheduler} is not a file")
     results = measure([one for one in EXPERIMENTS if one.name in asked.names or not asked.names], asked)
     if asked.json:
-        print(json.dumps({"results": [{"experiment": one.name, "variant": one.variant, "scheduler": scheduler, **figures}
-                                      for one, scheduler, figures in results]}))
+        rows = [{"experiment": one.name, "variant": one.variant, "scheduler": scheduler, **figures}
+                for one, scheduler, figures in results]
+        print(json.dumps({"results": rows}))
         return
     print("| experiment | variant | scheduler | figures |\n|---|---|---|---|")
     for one, scheduler, figures in results:

@@ -154,7 +154,7 @@ class Session:
         self._selector.close()
 
     def send(self, requests: Iterable[Request], keeps_watches: bool = False) -> list[Exchange]:
-        """Returns when all have their response. A watch is cancelled as soon as it is established, unless it is kept."""
+        """Returns when all have their response. A watch is cancelled once it is established, unless it is kept."""
         # The server may have closed idle connections.
         while self._receive(0):
             pass

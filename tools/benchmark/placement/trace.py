@@ -32,8 +32,9 @@ class Task:
 
 def lower_bound(sizes: Collection[Size], node: Size) -> int:
     """The number of nodes that the scarcest resource needs."""
-    return max(math.ceil(sum(getattr(size, resource) for size in sizes) / capacity)
-               for resource, capacity in vars(node).items() if capacity)
+    needs: list[float] = [sum(getattr(size, resource) for size in sizes) / capacity
+                          for resource, capacity in vars(node).items() if capacity]
+    return math.ceil(max(needs))
 
 
 def read_nodes(directory: Path) -> list[Size]:

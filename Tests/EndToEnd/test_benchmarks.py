@@ -1,0 +1,39 @@
+"""Small runs of the benchmarks that the documented figures come from. No test checks a time."""
+
+import json
+import subprocess
+import sys
+
+import pytest
+
+from plane import BIN, ROOT
+
+#: A separate process, because the benchmarks and the tests have modules with the same names.
+ONE_ROUND = """
+import argparse, contextlib, pathlib, sys
+import production
+with contextlib.ExitStack() as stack:
+    asked = argparse.Namespace(martlet=sys.argv[1], work=pathlib.Path(sys.argv[2]), seed=1)
+    side, _ = production.start("martlet", asked, stack)
+    print(sum(exchange.is_success for exchange in side.cluster.session.send(side.traffic.next_round())))
+"""
+
+
+def python(*arguments):
+    done = subprocess.run([sys.executable, *arguments], cwd=ROOT / "tools/benchmark", capture_output=True, text=True)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
+
+
+@pytest.mark.release
+def test_all_requests_of_the_production_mix_succeed(tmp_path):
+    assert python("-c", ONE_ROUND, (BIN / "martlet").absolute(), tmp_path) == 250
+
+
+def test_equal_pods_of_a_trace_are_packed_to_the_lower_bound(tmp_path):
+    (tmp_path / "nodes.csv").write_text("cpu_milli,memory_mib,gpu\n96000,393216,8\n")
+    (tmp_path / "pods-default.csv").write_text("cpu_milli,memory_mib,num_gpu,gpu_milli\n" + "8000,1024,1,500\n" * 30)
+    pool, *plans = python("quality.py", "--martlet", (BIN / "martlet").absolute(), "--work", tmp_path,
+                          "--trace", tmp_path, "--scale=100", "--json", "pool", "plan")["results"]
+    assert (pool["nodes in use / lower bound"], pool["unschedulable pods"]) == (1, 0)
+    assert [(plan["nodes before"], plan["nodes after"]) for plan in plans] == [(5, 3), (4, 3)]
