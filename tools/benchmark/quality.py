@@ -19,6 +19,8 @@ ROOT = Path(__file__).resolve().parents[2]
 PACKING = Scheduler("bin-packing")
 SPREAD = Scheduler("spread")
 AFFINITY = Scheduler("affinity")
+#: examples/strategies/gpu-sharing.c
+GPU_SHARING = Scheduler("example")
 MOST_ALLOCATED = Scheduler("MostAllocated", {"cpu": 1, "memory": 1, GPU: 5}, is_kubernetes=True)
 LEAST_ALLOCATED = Scheduler("LeastAllocated", {"cpu": 1, "memory": 1}, is_kubernetes=True)
 
@@ -36,7 +38,7 @@ EXPERIMENTS = [
     Experiment("fill", "", fill, [PACKING, MOST_ALLOCATED]),
     Experiment("fill", "cpu250", fill, [PACKING, MOST_ALLOCATED], sample="cpu250"),
     Experiment("fill", "multigpu50", fill, [PACKING], sample="multigpu50"),
-    Experiment("share", "", partial(fill, shares_gpus=True), [PACKING, Scheduler("gpu-sharing")]),
+    Experiment("share", "", partial(fill, shares_gpus=True), [PACKING, GPU_SHARING]),
     Experiment("half", "", half, [PACKING, MOST_ALLOCATED]),
     Experiment("pool", "", pool, [PACKING, MOST_ALLOCATED]),
     Experiment("replicas", "8 cores", partial(replicas, cores=8),
@@ -55,7 +57,7 @@ def install_strategies(build: Path, plugins: Path) -> None:
     plugins.mkdir(mode=0o755)
     subprocess.run([ROOT / "tools/install-plugins", build, plugins], check=True)
     subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-I", ROOT / "Sources/SchedulerPlugins/CSchedulerABI/include",
-                    ROOT / "examples/strategies/gpu-sharing.c", "-o", plugins / "libmartlet-gpu-sharing.so"],
+                    ROOT / "examples/strategies/gpu-sharing.c", "-o", plugins / "libmartlet-example.so"],
                    check=True, umask=0o022)
 
 

@@ -18,6 +18,7 @@ Object = dict[str, Any]
 GPU = "nvidia.com/gpu"
 HOSTNAME = "kubernetes.io/hostname"
 SCHEDULING = "/apis/scheduling.martlet.dev/v1"
+POLICY = f"{SCHEDULING}/schedulingpolicies/default"
 DEVICES = "/apis/resource.k8s.io/v1"
 MERGE = "application/merge-patch+json"
 READY = [{"type": "Ready", "status": "True"}]
@@ -141,6 +142,8 @@ class Cluster:
 
     def consolidate(self, limits: Object) -> int:
         """Asks for a plan with bin-packing, and replaces each moved pod on its target. Returns the number of moves."""
+        # Returns only when the planner's watch has the newest pod.
+        self.server.expect("GET", f"{SCHEDULING}/namespaces/default/podplacements/{list(self.pods)[-1]}")
         # A pod of the trace is the only one of its controller.
         spec = {"strategy": "bin-packing", "consolidate": limits | {"options": {"allow": ["SingleReplicas"]}}}
         plan = self.server.expect("POST", f"{SCHEDULING}/schedulingsimulations", {"spec": spec})["status"]
@@ -196,25 +199,23 @@ def start(scheduler: Scheduler, martlet: Path, plugins: Path, kube_scheduler: Pa
         # Waits until the scheduler runs.
         Cluster(server).schedule([Pod(Size(1, 1))])
         yield Cluster(server)
-        if not scheduler.is_kubernetes:
-            # After a fault, another strategy would have placed the pods.
-            _check_active(scheduler, server)
+        if not scheduler.is_kubernetes and _active_strategy(server) != scheduler.strategy:
+            raise SystemExit(f"another strategy has replaced {scheduler} during the experiment")
 
 
 def _activate(scheduler: Scheduler, server: Server) -> None:
-    path = f"{SCHEDULING}/schedulingpolicies/default"
-    wait_until("the policy exists", lambda: server.request("GET", path)[0] == 200)
+    wait_until("the policy exists", lambda: server.request("GET", POLICY)[0] == 200)
     spec = {"strategy": scheduler.strategy, "config": scheduler.config or None}
-    generation = server.expect("PATCH", path, {"spec": spec}, MERGE)["metadata"]["generation"]
-    wait_until("the scheduler has read the policy",
-               lambda: server.expect("GET", path)["status"].get("observedGeneration") == generation)
-    _check_active(scheduler, server)
+    server.expect("PATCH", POLICY, {"spec": spec}, MERGE)
+    wait_until(f"{scheduler} is active", lambda: _active_strategy(server) == scheduler.strategy)
 
 
-def _check_active(scheduler: Scheduler, server: Server) -> None:
-    status = server.expect("GET", f"{SCHEDULING}/schedulingpolicies/default")["status"]
-    if status.get("active", {}).get("id") != scheduler.strategy:
-        raise SystemExit(f"{scheduler} is not active: {status}")
+def _active_strategy(server: Server) -> str:
+    status = server.expect("GET", POLICY)["status"]
+    for condition in status.get("conditions", []):
+        if (condition["type"], condition["status"]) == ("Active", "False"):
+            raise SystemExit(f"the strategy has failed: {condition['message']}")
+    return str(status.get("active", {}).get("id", ""))
 
 
 def _write_configuration(scheduler: Scheduler, server: Server, directory: Path) -> Path:
