@@ -11,15 +11,15 @@ import { ask } from "./parts.js";
  * @returns {Promise<Scope | undefined>} undefined if the user cancels */
 export function editOptions({ options = {}, windows = [] }, validate) {
   const content = h("div.plan.plan-options", {},
-    group("Label selectors", h("div.row", {}, selectors.map(([name, title]) =>
+    group("Label selectors", h("div.inputs", {}, selectors.map(([name, title]) =>
       field(title, { name, value: selectorText(options[name]), placeholder: "all" })))),
-    group("Margin", h("div.row", {},
+    group("Margin", h("div.inputs", {},
       field("Minimum age, such as 30m", { name: "minAge", value: options.minAge }),
       field("Headroom on targets, %",
         { name: "headroomPercent", value: options.headroomPercent, type: "number", min: 0, max: 99 }))),
-    group("Also allow", Object.entries(allowances).map(([value, text]) => h("label.choice", {},
+    group("Also allow", Object.entries(allowances).map(([value, text]) => h("label.toggle", {},
       h("input", { type: "checkbox", name: "allow", value, checked: options.allow?.includes(value) }), text))),
-    group("Time windows", [...windows, {}].map(({ schedule, duration, timeZone }) => h("div.row", {},
+    group("Time windows", [...windows, {}].map(({ schedule, duration, timeZone }) => h("div.inputs", {},
       field("Cron schedule, such as 0 2 * * *", { name: "schedule", value: schedule }),
       field("Duration, such as 4h", { name: "duration", value: duration }),
       field("Time zone", { name: "timeZone", value: timeZone, placeholder: "UTC" })))));

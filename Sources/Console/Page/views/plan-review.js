@@ -78,7 +78,7 @@ class Review {
     const extent = this.#isContinuous ? "rebalances until you stop it" : "runs only the selected moves";
     render(this.element,
       describe(this.plan, this.#leftOut, (move) => this.#toggle(move)),
-      h("label.choice", {},
+      h("label.toggle", {},
         h("input", { type: "checkbox", checked: this.#isContinuous, disabled: this.#leftOut.size > 0, onchange }),
         "Keep rebalancing as the cluster changes, without further reviews"),
       h("p.hint", {}, `Starting makes ${this.inputs.strategy} the active strategy and ${extent}, `,
@@ -94,7 +94,7 @@ function describe(plan, leftOut, toggle) {
   const keptNodes = [...plan.keptNodes ?? []].sort((a, b) => collator.compare(a.name, b.name));
   const rows = stepsOf(plan).flatMap(([goal, own]) => own.map((move, index) => h("tr", {},
     index === 0 && h("th", { scope: "rowgroup", rowspan: own.length }, goal),
-    h("td", {}, h("label.choice", {},
+    h("td", {}, h("label.toggle", {},
       toggle && h("input", { type: "checkbox", checked: !leftOut.has(move), onchange: () => toggle(move) }),
       `${move.namespace}/${move.name}`)),
     h("td", { class: move.surge ? "" : "warn" }, move.surge ? "starts first" : "after eviction"),
