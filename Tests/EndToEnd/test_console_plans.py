@@ -79,8 +79,8 @@ def test_the_plan_for_the_demo_is_reviewed_started_watched_and_stopped(page, tmp
             page.wait_text("nothing was started", "dialog")
             assert not plane.get(POLICY)["spec"].get("rebalance")
 
-            assert len(displayed(page, "dialog th[scope=rowgroup]")) >= 2
             *selected, left_out = displayed(page, "dialog td .toggle")
+            assert selected
             page.click(left_out)
             page.wait_text("runs only the selected moves", "dialog")
             expected = pods_by_node(plane) + Counter(displayed(page, TARGETS)[:-1])

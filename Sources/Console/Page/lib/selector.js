@@ -26,9 +26,8 @@ function parseRequirement(text) {
 
 /** @param {Selector} [selector] */
 export function selectorText(selector) {
-  const { matchLabels = {}, matchExpressions = [] } = selector ?? {};
-  const labels = Object.entries(matchLabels).map(([key, value]) => `${key}=${value}`);
-  return [...labels, ...matchExpressions.map(requirementText)].join(", ");
+  const labels = Object.entries(selector?.matchLabels ?? {}).map(([key, value]) => `${key}=${value}`);
+  return [...labels, ...(selector?.matchExpressions ?? []).map(requirementText)].join(", ");
 }
 
 /** @param {Requirement} requirement */
