@@ -253,7 +253,8 @@ def test_device_selectors(tenant, outcome, make):
 
 DOUBLED = "[dyn(1)]" + ".map(x,dyn([x,x]))" * 60
 LONG_DEFAULT = array({"type": "object", "properties": {"a": {"type": "string", "default": "x" * 100_000}}})
-LONG_KEYS = {"type": "object", "additionalProperties": array(array({"type": "string"}))}
+STRING_SET = array({"type": "string"}, **{"x-kubernetes-list-type": "set"})
+LONG_KEYS = {"type": "object", "additionalProperties": array(STRING_SET)}
 LONG_SET = array({"type": "integer"}, maxItems=50_000, **{"x-kubernetes-list-type": "set"})
 
 
