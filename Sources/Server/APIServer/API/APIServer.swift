@@ -72,7 +72,7 @@ public final class APIServer: Sendable {
 extension APIServer {
     /// Returns the response to a client's request, in a format that the client accepts.
     public func respond(to request: APIRequest) async -> APIResponse {
-        var context = RequestContext(request, registry.resources.current)
+        var context = RequestContext(request)
         return await respond(in: &context)
     }
 
@@ -141,14 +141,18 @@ extension APIServer {
     /// Returns the response to an authorized request.
     func response(to context: inout RequestContext) async throws(APIError) -> APIResponse {
         guard let prepared = context.prepared else { return try await routedResponse(to: &context) }
-        var operation: Operation = prepared.operation
         let body: [UInt8] = context.request.upload == nil ? [] : try await context.request.body()
+        var operation: Operation = prepared.operation
         operation.reuse(by: context.caller, name: context.target.name, body: body)
-        return try await response(to: &operation, by: prepared.handler, prepared.form, accept: prepared.accept, context)
+        context.attach(to: &operation, prepared.form)
+        return try await response(
+            to: consume operation, by: prepared.handler, prepared.form, accept: prepared.accept,
+            context.request.audit?.ifLogged)
     }
 
     private func routedResponse(to context: inout RequestContext) async throws(APIError) -> APIResponse {
-        switch Endpoint(context.target, context.catalog) {
+        let catalog: ResourceCatalog = registry.resources.current
+        switch Endpoint(context.target, catalog) {
         case .resource: break
         case .operators:
             if let response = try await undeleteResponse(to: context) { return response }
@@ -166,10 +170,10 @@ extension APIServer {
         case .document:
             return try await longRequests.run { [self, context] () throws(APIError) in
                 try nonResourceEndpoints.respond(  // 404, 406
-                    context.target, context.request, context.query, metrics, context.catalog)
+                    context.target, context.request, context.query, metrics, catalog)
             }
         }
-        let router = Router(try await registry.catalog(for: context.target, context.catalog))
+        let router = Router(try await registry.catalog(for: context.target, catalog))
         guard router.serves(group: context.target.group) else { return NonResourceEndpoints.notFound }
         let route = try router.route(context.target)  // 404, 405
         context.counted = RequestClass(route, context.target)
@@ -179,22 +183,21 @@ extension APIServer {
         var operation = try await Operation(  // 400, 413, 415, 422
             route, context.target, by: context.caller, request: context.request, query: context.query)
         context.counted?.add(operation.write)
-        return try await response(to: &operation, by: handler, form, accept: context.request.header("accept"), context)
+        context.attach(to: &operation, form)
+        return try await response(
+            to: consume operation, by: handler, form, accept: context.request.header("accept"),
+            context.request.audit?.ifLogged)
     }
 
     /// Returns the response to an authorized operation.
     private func response(
-        to operation: inout Operation, by handler: OperationHandler, _ form: ResponseFormat, accept: String,
-        _ context: RequestContext
+        to operation: Operation, by handler: OperationHandler, _ form: ResponseFormat, accept: String,
+        _ record: AuditRecord?
     ) async throws(APIError) -> APIResponse {
-        let record: AuditRecord? = context.request.audit?.ifLogged
-        operation.audit = record
-        operation.slot = context.slot
-        operation.write.wantsJSON = form == .json || record?.hasResponseObject == true
         guard registry.mayTakeLong(operation) else {
             return try await responseHere(to: operation, by: handler, form, accept: accept, record)
         }
-        return try await longRequests.run(holding: operation.slot) { [self, operation] () throws(APIError) in
+        return try await longRequests.run(holding: operation.slot) { [self] () throws(APIError) in
             try await responseHere(to: operation, by: handler, form, accept: accept, record)
         }
     }
@@ -230,7 +233,7 @@ extension APIServer {
 
     /// How metrics count a request, also one that was refused before its resource was looked up.
     private func requestClass(of context: RequestContext) -> RequestClass {
-        context.counted ?? requestClass(of: context.target, method: context.request.method, context.catalog)
+        context.counted ?? requestClass(of: context.target, method: context.request.method, registry.resources.current)
     }
 
     private func requestClass(

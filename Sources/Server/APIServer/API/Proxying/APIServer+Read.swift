@@ -26,7 +26,7 @@ extension APIServer {
     ///
     /// - Throws: A timeout if the response does not begin in time.
     package func respond(to request: APIRequest, as caller: UserInfo) async throws(APIError) -> APIResponse {
-        var context = RequestContext(request, registry.resources.current)
+        var context = RequestContext(request)
         context.caller = caller
         context.slot = try await place(for: context.target, by: caller, listLimit: nil)
         defer { context.slot?.release() }

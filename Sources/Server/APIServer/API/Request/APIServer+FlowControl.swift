@@ -118,12 +118,12 @@ extension APIServer {
 }
 
 extension RequestDigest {
-    fileprivate convenience init(_ target: RequestTarget, by caller: UserInfo, listLimit: Int?) {
+    fileprivate convenience init(_ target: borrowing RequestTarget, by caller: borrowing UserInfo, listLimit: Int?) {
         self.init(
             user: caller.name, groups: caller.groups, verb: target.verb, path: target.path,
             isResource: target.isResource, group: target.group, version: target.version, resource: target.resource,
             subresource: target.subresource ?? "", namespace: target.namespace ?? "",
-            name: target.name ?? target.selectedName ?? "", listLimit: listLimit)
+            name: target.onlyName, listLimit: listLimit)
     }
 }
 

@@ -34,9 +34,10 @@ public final class PreparedRequest: Sendable {
         request.upload = nil
         request.stream = { nil }
         generation = registry.hub.generation
-        let context: RequestContext = RequestContext(request, registry.resources.current)
-        guard case .resource = Endpoint(context.target, context.catalog), context.options.auditID == nil,
-            let route = try? Router(context.catalog).route(context.target), route.handler != .connection,
+        let context: RequestContext = RequestContext(request)
+        let catalog: ResourceCatalog = registry.resources.current
+        guard case .resource = Endpoint(context.target, catalog), context.options.auditID == nil,
+            let route = try? Router(catalog).route(context.target), route.handler != .connection,
             let form = try? ResponseFormat(request, for: route),
             let operation = try? await Operation(
                 route, context.target, by: context.caller, request: request, query: context.query),
@@ -71,7 +72,7 @@ extension APIServer {
         to prepared: PreparedRequest, name: String?, path: String,
         body: @escaping @Sendable (SlowUpload) async throws(APIError) -> [UInt8]
     ) async -> APIResponse {
-        var context = RequestContext(prepared, name: name, path: path, registry.resources.current)
+        var context = RequestContext(prepared, name: name, path: path)
         if case .encoded = prepared.operation.body { context.request.upload = body }
         return await respond(in: &context)
     }

@@ -6,7 +6,7 @@ import Registry
 
 extension RequestActivity {
     /// - Parameter caller: Nil during authentication.
-    init(_ target: RequestTarget, by caller: UserInfo?) {
+    init(_ target: borrowing RequestTarget, by caller: UserInfo?) {
         self.init(
             verb: target.verb, user: caller?.name ?? "", group: target.group,
             resource: target.isResource ? target.resource : target.path, subresource: target.subresource ?? "",

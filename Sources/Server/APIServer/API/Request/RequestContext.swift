@@ -16,10 +16,8 @@ struct RequestContext: Sendable {
     let options: Options
     /// Nil if the request's route, parameters and formats still have to be parsed.
     let prepared: PreparedRequest?
-    let target: RequestTarget
+    private(set) var target: RequestTarget
     let query: QueryParameters
-    /// What is served, as at the start of the request.
-    let catalog: ResourceCatalog
     /// Has no name until the request is authenticated.
     var caller = UserInfo(name: "")
     /// Nil for a request that does not count.
@@ -29,8 +27,8 @@ struct RequestContext: Sendable {
     /// How metrics count the request; nil until its resource is known.
     var counted: RequestClass?
 
-    init(_ request: APIRequest, _ catalog: ResourceCatalog) {
-        (self.request, self.catalog) = (request, catalog)
+    init(_ request: APIRequest) {
+        self.request = request
         query = QueryParameters(request.query)
         target = RequestTarget(method: request.method, path: String(request.path), query: query)
         options = Options(
@@ -39,18 +37,24 @@ struct RequestContext: Sendable {
         prepared = nil
     }
 
-    init(_ prepared: PreparedRequest, name: String?, path: String, _ catalog: ResourceCatalog) {
-        var target: RequestTarget = prepared.target
-        target.name = name
-        target.path = path
-        self.target = target
+    init(_ prepared: PreparedRequest, name: String?, path: String) {
+        target = prepared.target
         self.prepared = prepared
-        self.catalog = catalog
         request = prepared.request
         options = prepared.options
         query = prepared.query
         counted = prepared.counted
         request.path = path[...]
+        target.name = name
+        target.path = path
+    }
+
+    /// Gives an operation the seats and the audit record of this request.
+    func attach(to operation: inout Operation, _ form: ResponseFormat) {
+        let record: AuditRecord? = request.audit?.ifLogged
+        operation.audit = record
+        operation.slot = slot
+        operation.write.wantsJSON = form == .json || record?.hasResponseObject == true
     }
 }
 

@@ -13,10 +13,10 @@ extension ResponseEncoder {
         case (.object, .json): return try response(JSONListParts(list, .objects))
         case (.object, .protobuf): return try response(ProtobufListParts(list))
         case (.table, .yaml), (.table, .protobuf): return try tableOf(list)
-        case (.table, .json) where TableLayout.layout(of: operation.type).isOrdered: return try tableOf(list)
+        case (.table, .json) where TableLayout.layout(of: objectType).isOrdered: return try tableOf(list)
         case (.table, .json):
             let table = TableWriter(
-                of: operation.type, included: operation.list.tableObjects, apiVersion: form.metaVersion, now: now())
+                of: objectType, included: tableObjects, apiVersion: form.metaVersion, now: now())
             return try response(JSONListParts(list, .table, table))
         case (.metadata, .json): return try response(JSONListParts(list, .metadata(apiVersion: form.metaVersion)))
         case (.object, .yaml) where list.type.isCustom: return try customYAML(list)

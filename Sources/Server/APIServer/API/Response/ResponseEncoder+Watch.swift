@@ -41,7 +41,7 @@ extension ResponseEncoder {
             }
         case .bookmark(let revision, let endsInitialEvents):
             return try frame(.bookmark) { writer throws(APIError) in
-                try append(Self.bookmark(operation.type, revision, endsInitialEvents), to: &writer)
+                try append(Self.bookmark(objectType, revision, endsInitialEvents), to: &writer)
             }
         case .error(let error):
             return try frame(.error) { writer throws(APIError) in

@@ -8,16 +8,28 @@ import Wire
 /// Encodes outcomes in the format that the client accepts.
 struct ResponseEncoder: Sendable {
     let form: ResponseFormat
-    let operation: Operation
+    let objectType: MessageType
+    let tableObjects: IncludedObject
+    private let isList: Bool
+    private let warnings: Warnings
     /// Returns the current time, for ages in tables. A watch reads it for each event.
     let now: @Sendable () -> Timestamp
 
     /// The number of bytes to buffer before they are sent to the transport.
     static let chunkBytes = 64 * 1024
 
+    init(form: ResponseFormat, operation: borrowing Operation, now: @escaping @Sendable () -> Timestamp) {
+        self.form = form
+        self.now = now
+        objectType = operation.type
+        tableObjects = operation.list.tableObjects
+        isList = operation.verb == .list
+        warnings = operation.warnings
+    }
+
     func encode(_ outcome: Outcome) throws(APIError) -> APIResponse {
         var response = try respond(outcome)
-        for text in operation.warnings.shortened { response.warn(text) }
+        for text in warnings.shortened { response.warn(text) }
         return response
     }
 
@@ -30,9 +42,9 @@ struct ResponseEncoder: Sendable {
                 return Self.tree(tree, status: status, form: form)
             }
             let metadata = MetaV1.ListMeta { $0.resourceVersion = tree.metadata.resourceVersion }
-            let rows = tree.type === operation.type || operation.verb != .list ? [tree] : tree.items
+            let rows = tree.type === objectType || !isList ? [tree] : tree.items
             return try table(status: status) {
-                appendRows(rows, of: rows.first?.type ?? operation.type, metadata, to: &$0)
+                appendRows(rows, of: rows.first?.type ?? objectType, metadata, to: &$0)
             }
         case .list(let list): return try self.list(list)
         case .watch(let session): return watch(session)
@@ -74,7 +86,7 @@ struct ResponseEncoder: Sendable {
         var metadata = list.map { MetaV1.ListMeta($0) } ?? MetaV1.ListMeta()
         if list == nil, let object = objects.first { metadata.resourceVersion = "\(object.revision)" }
         appendRows(
-            TableLayout.layout(of: operation.type).inOrder(trees), of: operation.type, metadata,
+            TableLayout.layout(of: objectType).inOrder(trees), of: objectType, metadata,
             showsColumns: showsColumns, to: &writer)
     }
 
@@ -83,7 +95,7 @@ struct ResponseEncoder: Sendable {
         showsColumns: Bool = true, to writer: inout ByteWriter
     ) {
         TableWriter.write(
-            trees, of: type, list: metadata, included: operation.list.tableObjects,
+            trees, of: type, list: metadata, included: tableObjects,
             apiVersion: form.metaVersion, showsColumns: showsColumns, now: now(), into: &writer)
     }
 

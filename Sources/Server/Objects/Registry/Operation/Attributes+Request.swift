@@ -10,18 +10,18 @@ extension UserInfo {
 
 extension Attributes {
     /// The attributes of a request for a resource or a path.
-    package init(of target: RequestTarget, by user: UserInfo) {
+    package init(of target: borrowing RequestTarget, by user: UserInfo) {
         self =
             target.isResource
             ? Attributes(user: user, target)
             : Attributes(user: user, verb: target.verb, path: target.path)
     }
 
-    init(user: UserInfo, _ target: RequestTarget) {
+    init(user: UserInfo, _ target: borrowing RequestTarget) {
         self.init(
             user: user, verb: target.verb, apiGroup: target.group, apiVersion: target.version,
             resource: target.resource, subresource: target.subresource ?? "",
-            namespace: target.namespace ?? "", name: target.name ?? target.selectedName ?? "")
+            namespace: target.namespace ?? "", name: target.onlyName)
         (fieldSelector, labelSelector) = (target.fieldSelector, target.labelSelector)
         guard !target.fieldSelector.isEmpty, user.groups.contains(UserInfo.Group.nodes) else { return }
         // Only authorization of nodes depends on the selector. An invalid one is ignored here, and refused later.
@@ -29,7 +29,12 @@ extension Attributes {
         fieldRequirements = selector?.requirements ?? []
     }
 
-    init(of operation: Operation) { self.init(user: operation.caller, operation.target) }
+    init(of operation: borrowing Operation) { self.init(user: operation.caller, operation.target) }
+}
+
+extension RequestTarget {
+    /// The name in the path or in the field selector; empty if there is none.
+    package var onlyName: String { name ?? selectedName ?? "" }
 }
 
 extension Operation {
