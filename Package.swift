@@ -516,7 +516,8 @@ targets += group(
         tests("SchedulerEngine", uses: "CaseFiles SchedulerEngine SchedulerScript SeededRandomness", data: ["Cases"]),
         tests(
             "SchedulerPlugin",
-            uses: "CaseFiles CSchedulerABI PKI SchedulerEngine SchedulerScript SeededRandomness StrategyHost", data: ["Cases"]),
+            uses: "CaseFiles CSchedulerABI PKI SchedulerEngine SchedulerScript SeededRandomness StrategyHost",
+            data: ["Cases"]),
         tests(
             "Scheduler",
             uses: """
