@@ -106,7 +106,8 @@ struct AuthorizationTests {
     func components() {
         let scheduler = UserInfo(name: "system:kube-scheduler").authenticated
         #expect(allows(asks("create", "pods", sub: "binding", as: scheduler)))
-        #expect(!allows(asks("create", "pods", as: scheduler)))
+        // Rebalancing tries each replacement as a dry run.
+        #expect(allows(asks("create", "pods", as: scheduler)))
         let controller = UserInfo.serviceAccount(
             namespace: "kube-system", name: "deployment-controller"
         ).authenticated
