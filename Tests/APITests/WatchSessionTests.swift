@@ -107,7 +107,8 @@ struct WatchSessionTests {
         let world = try await World()
         try await world.storeConfigMaps(9_000)
         try await world.configMap("seen", labels: #"{"x":"1"}"#)
-        let session = try session(world) { $0.labelSelector = "x=1" }
+        // No index answers a comparison.
+        let session = try session(world) { $0.labelSelector = "x>0" }
         let (wakes, waking) = AsyncStream.makeStream(of: Void.self)
         session.onWake { waking.yield() }
         var (wake, turns, items) = (wakes.makeAsyncIterator(), 1, try take(session))
