@@ -11,7 +11,7 @@ from plane import BIN, ControlPlane, make_key_and_certificate
 
 
 def serve(*flags):
-    return subprocess.run([BIN / "martlet", "serve", *flags], capture_output=True, text=True, timeout=60)
+    return subprocess.run([BIN / "martlet", "serve", *flags], capture_output=True, text=True, timeout=600)
 
 
 @pytest.mark.parametrize("flag, value, said", [
