@@ -5,7 +5,7 @@ import Wire
 /// The strategies that one member has installed.
 public struct MemberLibraries: Equatable, Sendable {
     /// Returns all members of the control plane.
-    public typealias Source = @Sendable () -> [MemberLibraries]
+    public typealias Lister = @Sendable () -> [MemberLibraries]
 
     var name: String
     /// SHA-256 by strategy; nil if the member does not report them.

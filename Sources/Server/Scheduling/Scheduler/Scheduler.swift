@@ -14,7 +14,7 @@ public final class Scheduler: Sendable {
     private let configuration: SchedulerConfiguration
     private let placesGroups: Bool
     private let plugins: PluginLoader
-    private let members: MemberLibraries.Source?
+    private let members: MemberLibraries.Lister?
     private let record: StrategyRecord?
     private let logger: Logger
     private let metrics: SchedulerMetrics
@@ -30,7 +30,7 @@ public final class Scheduler: Sendable {
     public init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration = SchedulerConfiguration(),
         placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil, recordPath: String? = nil,
-        members: MemberLibraries.Source? = nil, logger: Logger,
+        members: MemberLibraries.Lister? = nil, logger: Logger,
         metrics: SchedulerMetrics = SchedulerMetrics()
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)

@@ -18,7 +18,7 @@ final class SchedulingSession: Sendable {
     private let thread: WatchedThread<EngineDriver>
     private let calls: StrategyCalls
     private let preparation: StrategyPreparation
-    private let members: MemberLibraries.Source?
+    private let members: MemberLibraries.Lister?
     private let changedMembers = Mutex<[MemberLibraries]?>(nil)
     private let client: any APIClient
     private let time: any TimeSource
@@ -34,7 +34,7 @@ final class SchedulingSession: Sendable {
     init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration, placesGroups: Bool = false,
         plugins: PluginLoader, record: StrategyRecord?, hung: EngineDriver.HungStrategy?,
-        members: MemberLibraries.Source? = nil, logger: Logger, metrics: SchedulerMetrics
+        members: MemberLibraries.Lister? = nil, logger: Logger, metrics: SchedulerMetrics
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
         let profiles = configuration.profiles
