@@ -157,8 +157,8 @@ def test_a_shadow_is_told_of_while_there_is_one(kubectl):
         kubectl("patch", "schedulingpolicy", "default", "--type", "merge", "-p", json.dumps({"spec": {"shadow": strategy}}))
         eventually(lambda: {
             c["type"]: c["status"] for c in policy_status(kubectl).get("conditions", [])} == conditions)
-    with_shadow("affinity", {"Active": "True", "ShadowActive": "True"})
-    with_shadow("nonesuch", {"Active": "True", "ShadowActive": "False"})
+    with_shadow("affinity", {"Active": "True", "ShadowActive": "True", "LibrariesMatch": "True"})
+    with_shadow("nonesuch", {"Active": "True", "ShadowActive": "False", "LibrariesMatch": "False"})
     with_shadow(None, {"Active": "True"})
 
 
