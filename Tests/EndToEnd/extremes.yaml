@@ -253,6 +253,7 @@ skeletons:
   PersistentVolumeClaimTemplate: {spec: *claim}
   PodCondition: *condition
   PodFailurePolicyRule: {action: FailJob, onExitCodes: {operator: In}}
+  PodMove: {namespace: default, name: a, uid: a, from: a, to: b}
   PreferredSchedulingTerm: {preference: {matchExpressions: [{key: kubernetes.io/hostname, operator: Exists}]}}
   PriorityLevelConfigurationCondition: *condition
   ReplicaSetCondition: *condition
