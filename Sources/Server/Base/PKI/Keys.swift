@@ -85,10 +85,12 @@ public struct PrivateKey: Sendable {
 
     public var algorithm: SignatureAlgorithm { handle.algorithm }
 
-    /// Returns unencrypted PKCS#8 in PEM. Write it to files with mode 0600 only.
+    /// Returns the unencrypted key in PEM. Write it to files with mode 0600 only.
+    ///
+    /// The form is SEC 1 or PKCS#1, whose label names the algorithm: fabric8's Java client takes PKCS#8 for RSA.
     public func pem() throws(PKIError) -> [UInt8] {
         try unsafe bytesWritten("private key") { bio in
-            unsafe PEM_write_bio_PKCS8PrivateKey(bio, handle.raw, nil, nil, 0, nil, nil)
+            unsafe PEM_write_bio_PrivateKey_traditional(bio, handle.raw, nil, nil, 0, nil, nil)
         }
     }
 
