@@ -4,6 +4,8 @@ public import Wire
 public struct OptionalAPIs: Equatable, Sendable {
     /// A kind whose version is off by default is served if its feature is on here.
     public var features = Features()
+    /// Kinds that clients cannot use or discover. The components in the server's process still use them.
+    public var disabled: Set<MessageType> = []
 
     /// The PodGroups and Workloads of `scheduling.k8s.io/v1alpha2`.
     public var hasPodGroups: Bool { features.has(.genericWorkload) }
@@ -29,5 +31,5 @@ public struct OptionalAPIs: Equatable, Sendable {
     public func contains(_ type: MessageType) -> Bool { Self.feature(of: type).map(features.has) ?? true }
 
     /// The types that a REST resource serves.
-    public var resourceTypes: [MessageType] { Schema.resourceTypes.filter(contains) }
+    public var resourceTypes: [MessageType] { Schema.resourceTypes.filter { contains($0) && !disabled.contains($0) } }
 }
