@@ -15,7 +15,7 @@
 enum { stack_bytes_max = 64 << 20, descriptors_max = 256 };
 
 int sandbox_create_memory(int64_t bytes) {
-    int file = memfd_create("martlet-strategy-input", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    int file = memfd_create("martlet-strategy", MFD_CLOEXEC | MFD_ALLOW_SEALING);
     if (file < 0) return -1;
     // Access to a mapped file beyond its end would crash the server.
     if (ftruncate(file, bytes) == 0 && fcntl(file, F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) == 0) {

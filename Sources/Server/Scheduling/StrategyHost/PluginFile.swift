@@ -1,3 +1,4 @@
+internal import CSandbox
 internal import Glibc
 internal import PKI
 
@@ -120,7 +121,7 @@ struct PluginFile: ~Copyable {
     ///
     /// - Returns: The descriptor of the copy, or -1 with `errno`.
     func copyInMemory() -> Int32 {
-        let copy = MemoryFile.create("martlet-strategy")
+        let copy = sandbox_create_memory(Int64(bytes.count))
         guard copy >= 0 else { return -1 }
         var offset: off_t = 0
         while true {
