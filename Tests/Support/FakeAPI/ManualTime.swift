@@ -30,14 +30,16 @@ public final class ManualTime: TimeSource {
     /// The uptimes at which they wake up.
     public var sleepEnds: [Duration] { state.withLock { $0.sleepers.values.map(\.due) }.sorted() }
 
-    public func sleep(for duration: Duration) async throws {
+    public func sleep(for duration: Duration) async throws { try await wait(until: uptime + duration) }
+
+    public func wait(until deadline: Duration) async throws {
         let id = state.withLock { state in
             state.count += 1
             return state.count
         }
         try await withTaskCancellationHandler {
             try await withCheckedThrowingContinuation { continuation in
-                register(id, duration, continuation)
+                register(id, deadline, continuation)
             }
         } onCancel: {
             let sleeper = state.withLock { $0.sleepers.removeValue(forKey: id) }
@@ -45,21 +47,15 @@ public final class ManualTime: TimeSource {
         }
     }
 
-    private func register(
-        _ id: UInt64, _ duration: Duration, _ continuation: CheckedContinuation<Void, any Error>
-    ) {
-        let isCancelled = Task.isCancelled
-        let isOver = state.withLock { state in
-            if isCancelled || duration <= .zero { return true }
-            state.sleepers[id] = Sleeper(
-                due: state.uptime + duration, continuation: continuation)
-            return false
+    private func register(_ id: UInt64, _ deadline: Duration, _ continuation: CheckedContinuation<Void, any Error>) {
+        let result: Result<Void, any Error>? = state.withLock { state in
+            // Checked under the lock, so that a later cancellation finds the sleeper.
+            if Task.isCancelled { return .failure(CancellationError()) }
+            if deadline <= state.uptime { return .success(()) }
+            state.sleepers[id] = Sleeper(due: deadline, continuation: continuation)
+            return nil
         }
-        if isCancelled {
-            continuation.resume(throwing: CancellationError())
-        } else if isOver {
-            continuation.resume()
-        }
+        if let result { continuation.resume(with: result) }
     }
 
     /// Advances the time and resumes the tasks whose deadline has passed, earliest first.
@@ -71,6 +67,16 @@ public final class ManualTime: TimeSource {
             return due.values.sorted { $0.due < $1.due }
         }
         for sleeper in woken { sleeper.continuation.resume() }
+    }
+
+    /// Advances the time in steps until `condition` is true. Any amount of time may pass before other tasks run, so
+    /// the test must not depend on a timeout not expiring.
+    public func advance(by step: Duration = .seconds(1), until condition: () async -> Bool) async -> Bool {
+        await eventually {
+            if await condition() { return true }
+            advance(by: step)
+            return false
+        }
     }
 }
 

@@ -137,14 +137,14 @@ public final class Workers<Key: WorkKey>: Sendable {
                     break
                 }
             }
-            scheduleTimer(&state, now: now)
+            scheduleTimer(&state)
             return woken
         }
         for (worker, key) in woken { worker.resume(returning: key) }
     }
 
     /// Schedules a check of the queue when its first delayed key is due.
-    private func scheduleTimer(_ state: inout State, now: Duration) {
+    private func scheduleTimer(_ state: inout State) {
         guard let due = state.queue.nextDue, !state.isStopped else { return }
         if let timer = state.timer {
             guard due < timer.due else { return }
@@ -152,7 +152,7 @@ public final class Workers<Key: WorkKey>: Sendable {
         }
         let time = self.time
         let task = Task { [weak self] in
-            do { try await time.sleep(for: due - now) } catch { return }
+            do { try await time.wait(until: due) } catch { return }
             self?.timerFired(due)
         }
         state.timer = (due, task)

@@ -9,6 +9,12 @@ public protocol TimeSource: Sendable {
     var uptime: Duration { get }
     /// Returns after `duration`, or throws `CancellationError` once the task is cancelled.
     func sleep(for duration: Duration) async throws
+    /// Returns when ``uptime`` has reached `deadline`, or throws `CancellationError` once the task is cancelled.
+    func wait(until deadline: Duration) async throws
+}
+
+extension TimeSource {
+    public func wait(until deadline: Duration) async throws { try await sleep(for: deadline - uptime) }
 }
 
 /// The system clock.
