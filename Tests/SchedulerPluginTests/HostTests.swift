@@ -33,12 +33,20 @@ import Testing
     }
 
     @Test func replacesAStrategyThatIsTooSlow() throws {
-        let directory = try PluginDirectory("bin-packing")
-        let host = host(try directory.load("bin-packing"), step: .seconds(1))
+        let host = host(SlowStrategy())
         _ = try Script.play(nodesAndPods, host: host)
         #expect(
-            host.failure?.reason == "strategy bin-packing takes longer than 0.1 seconds to answer; "
+            host.failure?.reason == "strategy slow takes longer than 0.1 seconds to answer; "
                 + "the built-in strategy has taken over")
+    }
+
+    @Test func keepsAStrategyAndItsShadowOnABusyMachine() throws {
+        let directory = try PluginDirectory("bin-packing")
+        let host = host(try directory.load("bin-packing"), step: .seconds(1))
+        host.setShadow(try directory.load("bin-packing"))
+        _ = try Script.play(nodesAndPods, host: host)
+        #expect(host.failure == nil)
+        #expect(try #require(host.shadow).decisions >= PluginHost.failuresMax)
     }
 
     @Test func keepsAStrategyThatFailedTwice() throws {

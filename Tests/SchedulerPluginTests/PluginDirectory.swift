@@ -49,7 +49,7 @@ final class PluginDirectory {
 }
 
 /// A host whose clock stands still unless it is told how far to go at each look.
-func host(_ strategy: LoadedStrategy? = nil, step: Duration = .zero) -> PluginHost {
+func host(_ strategy: (any PluginStrategy)? = nil, step: Duration = .zero) -> PluginHost {
     var now = Duration.zero
     let host = PluginHost(
         clock: {

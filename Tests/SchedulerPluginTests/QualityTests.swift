@@ -13,12 +13,8 @@ import Testing
         #expect(packed.workloadsOnOneNode == 0 && packed.servicePodsPending == 0)
     }
 
-    @Test func aStrategyThatIsTooSlowForAServerFailsItsTrial() throws {
-        var now = Duration.zero
-        let trial = StrategyTrial(try PluginDirectory("bin-packing").load("bin-packing")) {
-            now += .milliseconds(200)
-            return now
-        }
+    @Test func aStrategyThatIsTooSlowForAServerFailsItsTrial() {
+        let trial = StrategyTrial(SlowStrategy()) { .zero }
         #expect(trial.run().failure?.reason.contains("takes longer than") == true)
     }
 

@@ -95,10 +95,10 @@ struct ExchangeTests {
             api.all(MartletSchedulingV1.SchedulingPolicy.self).first
         }
         #expect(await eventually { policy()?.status.active?.id == "spread" })
-        var stalling = try #require(policy())
-        stalling.spec.strategy = "misbehaving"
-        stalling.spec.config = RawJSON(bytes: Array(#"{"do":"stall"}"#.utf8))
-        _ = try await api.update(stalling)
+        let stalling = #"{"spec":{"strategy":"misbehaving","config":{"do":"stall"}}}"#
+        _ = try await api.patch(
+            ResourceAddress(MartletSchedulingV1.SchedulingPolicy.messageType, name: "default"),
+            Patch(.merge, json: stalling), WriteOptions())
         for number in 0..<10 { _ = try await api.create(pod("web-\(number)")) }
         #expect(await eventually { api.all(CoreV1.Pod.self).allSatisfy { !$0.spec.nodeName.isEmpty } })
         #expect(policy()?.status.conditions.first?.status == "True")
@@ -117,6 +117,19 @@ struct ExchangeTests {
         await task.value
     }
 
+    @Test("is reported although the API fails at first")
+    func statusAfterErrors() async throws {
+        let api = FakeAPI(time: time)
+        _ = try await api.create(MartletSchedulingV1.SchedulingPolicy { $0.metadata.name = "default" })
+        for _ in 0..<3 { api.failNext("update", "schedulingpolicies", with: .timeout()) }
+        let task = start(api, "/nowhere")
+        #expect(
+            await time.advance(until: { api.all(MartletSchedulingV1.SchedulingPolicy.self).first?.status.active != nil }
+            ))
+        task.cancel()
+        await task.value
+    }
+
     @Test("happens by itself when the shadow has worked long enough, and the policy says so")
     func promotion() async throws {
         let directory = try plugins("spread", "bin-packing")
@@ -127,27 +140,29 @@ struct ExchangeTests {
             MartletSchedulingV1.SchedulingPolicy {
                 $0.metadata.name = "default"
                 ($0.spec.strategy, $0.spec.shadow, $0.spec.promoteAfter) = ("spread", "bin-packing", "24h")
+                $0.spec.rebalance = MartletSchedulingV1.RebalanceSpec { $0.maxEvictionsPerHour = 7 }
             })
         for number in 0..<20 { _ = try await api.create(pod("web-\(number)")) }
         let task = start(api, directory)
         func status() -> MartletSchedulingV1.SchedulingPolicyStatus? {
             api.all(MartletSchedulingV1.SchedulingPolicy.self).first?.status
         }
-        #expect(
-            await eventually {
-                time.advance(by: .seconds(1))
-                return status()?.shadow?.decisions == 20
-            })
+        try #require(await eventually { api.all(CoreV1.Pod.self).allSatisfy { !$0.spec.nodeName.isEmpty } })
+        // Counters are reported at intervals.
+        time.advance(by: .seconds(60))
+        try #require(await eventually { status()?.shadow?.decisions == 20 })
         #expect(status()?.active?.id == "spread")
         #expect((status()?.shadow?.differences ?? 0) > 0)
         #expect(status()?.shadow?.lastDifference?.pod.hasPrefix("default/web-") == true)
 
         time.advance(by: .seconds(24 * 3600))
-        #expect(await eventually { status()?.active?.id == "bin-packing" })
+        // A promotion that conflicts with a write of the status is repeated later.
+        try #require(await time.advance(until: { status()?.active?.id == "bin-packing" }))
         let spec = try #require(api.all(MartletSchedulingV1.SchedulingPolicy.self).first).spec
         #expect(spec.strategy == "bin-packing")
         #expect(spec.shadow.isEmpty)
         #expect(spec.promoteAfter == nil)
+        #expect(spec.rebalance?.maxEvictionsPerHour == 7)
         let message = "strategy bin-packing, the shadow, has taken over from spread after 24h without a fault"
         #expect(
             await eventually {
@@ -170,6 +185,8 @@ struct TimeForStrategies: TimeSource {
         let isForEver = duration == HangDetector.interval
         try await time.sleep(for: isForEver ? .seconds(Int32.max) : duration)
     }
+
+    func wait(until deadline: Duration) async throws { try await time.wait(until: deadline) }
 }
 
 /// Counts the successful bindings of each pod.

@@ -4,7 +4,7 @@ import Foundation
 import Kubernetes
 import Logging
 @testable import Scheduler
-import StrategyHost
+@testable import StrategyHost
 import Synchronization
 import Testing
 import Waiting
@@ -13,7 +13,7 @@ import Wire
 @Suite("A strategy that does not answer")
 struct HangTests {
     func isSilent(_ calls: StrategyCalls, _ detector: inout HangDetector) -> Bool {
-        detector.check(at: calls.current)
+        detector.check(at: calls.current, usage: ProcessUsage(isActive: false, cpuTime: .zero))
     }
 
     @Test("is noticed when the same call is seen for a second")
@@ -30,6 +30,19 @@ struct HangTests {
         for _ in 0..<4 { #expect(!isSilent(calls, &detector)) }
         #expect(isSilent(calls, &detector))
         #expect(calls.current?.role == .shadow)
+    }
+
+    @Test("is given more time while it waits for a core", arguments: [(250, 1), (25, 10), (0, 30)])
+    func busyMachine(cpuMillisecondsPerCheck: Int, seconds: Int) {
+        let calls = StrategyCalls()
+        calls.begin(.active)
+        #expect(calls.usage?.isActive == true)
+        var detector = HangDetector()
+        let checks = (0..<1000).first { check in
+            let usage = ProcessUsage(isActive: true, cpuTime: .milliseconds(check * cpuMillisecondsPerCheck))
+            return detector.check(at: calls.current, usage: usage)
+        }
+        #expect(checks.map { HangDetector.interval * $0 } == .seconds(seconds))
     }
 
     /// Counts how many there are.

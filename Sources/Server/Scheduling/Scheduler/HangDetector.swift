@@ -3,23 +3,24 @@ import StrategyHost
 
 /// Detects a strategy that does not return from a call.
 ///
-/// Counts checks instead of time, because the strategy did not run either if the whole process was suspended.
+/// Counts only the time in which it computes or sleeps, as for a strategy in a worker process.
 struct HangDetector {
     static let interval = Duration.milliseconds(250)
-    /// A call that is seen again this many times has run for about a second.
-    static let repetitionsMax = 4
+    private static let callDurationMax = Duration.seconds(1)
 
     private var call: StrategyCalls.Call?
-    private var repetitions = 0
+    private var timer = CallTimer()
 
+    /// - Parameter usage: Of the calling thread.
     /// - Returns: Whether to give up `current`, the call in progress.
-    mutating func check(at current: StrategyCalls.Call?) -> Bool {
+    mutating func check(at current: StrategyCalls.Call?, usage: ProcessUsage?) -> Bool {
         guard let current, current == call else {
-            (call, repetitions) = (current, 0)
+            call = current
+            timer = CallTimer(interval: Self.interval, usage: usage)
             return false
         }
-        repetitions += 1
-        return repetitions >= Self.repetitionsMax
+        timer.tick(usage)
+        return timer.exceeds(Self.callDurationMax)
     }
 
     /// Returns true when a call does not return, and false when the task is cancelled.
@@ -27,7 +28,7 @@ struct HangDetector {
         var detector = HangDetector()
         repeat {
             do { try await time.sleep(for: interval) } catch { return false }
-        } while !detector.check(at: calls.current)
+        } while !detector.check(at: calls.current, usage: calls.usage)
         return true
     }
 }

@@ -40,6 +40,8 @@ struct SchedulingProgress {
         case reported
         case reportedGroup(PodName)
         case published
+        /// The status is to be written again, unless there is a newer one.
+        case unpublished(PolicyStatus)
         case advised(ExtenderAdvice)
         case loaded(PreparedStrategies)
         case timer
@@ -127,6 +129,9 @@ struct SchedulingProgress {
         case .reported: reports -= 1
         case .reportedGroup(let name): groupReports.end(name)
         case .published: isPublishing = false
+        case .unpublished(let report):
+            isPublishing = false
+            pendingPolicyReport = pendingPolicyReport ?? report
         case .loaded(let loaded):
             isPreparing = false
             strategies = loaded

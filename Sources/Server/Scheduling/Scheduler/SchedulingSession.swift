@@ -204,20 +204,25 @@ final class SchedulingSession: Sendable {
             await writer.report(report)
             return .reportedGroup(report.group)
         case .consult(let asked): return .advised(await writer.extenders.advice(on: asked))
-        case .publish(let report):
-            if followsPolicy { await writer.publish(report) }
-            if !followsPolicy, let refusal = report.refusal {
-                logger.error("the strategy of --strategy is not used: \(refusal)")
-            }
-            return .published
+        case .publish(let report): return await publish(report)
         case .load(let request): return .loaded(await preparation.prepare(request))
         case .promote(let promotion):
             await writer.write(promotion)
             return nil
         case .wake(let wakeAt):
-            do { try await time.sleep(for: max(wakeAt - start, .zero)) } catch { return nil }
+            do { try await time.wait(until: wakeAt) } catch { return nil }
             return .timer
         }
+    }
+
+    private func publish(_ report: PolicyStatus) async -> Completion? {
+        guard followsPolicy else {
+            if let refusal = report.refusal { logger.error("the strategy of --strategy is not used: \(refusal)") }
+            return .published
+        }
+        if await writer.publish(report) { return .published }
+        do { try await time.sleep(for: .seconds(1)) } catch { return nil }
+        return .unpublished(report)
     }
 
     private func record(

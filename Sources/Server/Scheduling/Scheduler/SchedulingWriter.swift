@@ -119,7 +119,9 @@ struct SchedulingWriter: Sendable {
     }
 
     /// Writes the policy's status, and an event if a strategy is not used.
-    func publish(_ report: PolicyStatus) async {
+    ///
+    /// - Returns: false after a temporary error.
+    func publish(_ report: PolicyStatus) async -> Bool {
         do throws(APIError) {
             var changed: CoreV1.ObjectReference?
             try await changeStatus(of: PolicyStatus.objectName) {
@@ -129,7 +131,7 @@ struct SchedulingWriter: Sendable {
                 changed = policy.status == before ? nil : CoreV1.ObjectReference(to: policy.tree)
                 return changed != nil
             }
-            guard let changed else { return }
+            guard let changed else { return true }
             for refusal in [report.refusal, report.shadowRefusal].compactMap({ $0 }) {
                 events.record(EventNote(.warning, about: changed, "StrategyNotUsed", refusal.reason))
             }
@@ -141,7 +143,10 @@ struct SchedulingWriter: Sendable {
                 metadata: [
                     "error": "\(error.message)"
                 ])
+            let isRejected = (400..<500).contains(error.code) && error.code != 429
+            return isRejected && !error.isConflict
         }
+        return true
     }
 }
 

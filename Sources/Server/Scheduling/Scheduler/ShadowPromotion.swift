@@ -42,8 +42,11 @@ struct ShadowPromotion: Equatable, Sendable {
     /// - Returns: false if the policy has changed meanwhile.
     func apply(to policy: inout MartletSchedulingV1.SchedulingPolicy) -> Bool {
         guard policy.spec.shadow == strategy, policy.spec.promoteAfter == after else { return false }
+        policy.spec.strategy = strategy
+        policy.spec.shadow = ""
+        policy.spec.promoteAfter = nil
         // The configuration is that of the strategy that goes. The shadow has worked without one.
-        policy.spec = MartletSchedulingV1.SchedulingPolicySpec { $0.strategy = strategy }
+        policy.spec.config = nil
         return true
     }
 }

@@ -69,10 +69,10 @@ public final class PluginHost: SchedulingStrategy {
     private let wallSeconds: () -> Int64
 
     /// - Parameters:
-    ///   - callDurationMax: Time limit for one call of a strategy.
+    ///   - callDurationMax: Limit for the ``PluginStrategy/chargedTime`` of one call.
     ///   - consequence: What follows when a strategy is replaced, for ``failure``.
     ///   - calls: Shows other threads whether a call has not returned.
-    ///   - clock: Time since any fixed moment.
+    ///   - clock: Time since any fixed moment, for metrics.
     ///   - wallSeconds: Seconds since 1970, for reports.
     public init(
         callDurationMax: Duration = .milliseconds(100), consequence: String = "the built-in strategy has taken over",
@@ -309,14 +309,15 @@ extension PluginHost {
     private func problem(
         _ isSuccess: Bool, of strategy: any PluginStrategy, since start: Duration, point: ExtensionPoint? = .score
     ) -> String? {
-        let duration = clock() - start
         if let point {
+            let duration = clock() - start
             observer?(Call(strategy: strategy.id, isFilter: point == .filter, isSuccess: isSuccess, duration: duration))
         }
         if let fault = strategy.fault { return fault }
         if !isSuccess { return "fails to answer" }
-        return strategy.chargedTime ?? duration > callDurationMax
-            ? "takes longer than \(callDurationMax) to answer" : nil
+        // Elapsed time would blame the strategy for a busy machine.
+        guard let charged = strategy.chargedTime, charged > callDurationMax else { return nil }
+        return "takes longer than \(callDurationMax) to answer"
     }
 
     /// Limits scores to the valid range. - Returns: whether those of feasible nodes were valid.

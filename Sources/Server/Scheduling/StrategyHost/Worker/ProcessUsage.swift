@@ -1,7 +1,7 @@
 internal import Glibc
 
-/// What the kernel reports about a process.
-struct ProcessUsage: Equatable {
+/// What the kernel reports about a process, or about one thread.
+package struct ProcessUsage: Equatable {
     /// Whether its main thread runs, or waits for a core or a disk. Otherwise it sleeps or is stopped.
     var isActive: Bool
     /// Of all threads.
