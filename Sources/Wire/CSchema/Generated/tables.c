@@ -2579,7 +2579,7 @@ static const martlet_field kubernetes__core__v1__security_context_fields[] = {
   {"runAsGroup", 0, 0, 8, 1, 0, 0, "The group's ID; the runtime's default if absent."},
   {"runAsNonRoot", 0, 0, 5, 1, 0, 0, "Whether the container is refused if it would run as root."},
   {"readOnlyRootFilesystem", 0, 0, 6, 1, 0, 0, "Whether its own file system can only be read."},
-  {"allowPrivilegeEscalation", 0, 0, 7, 1, 0, 0, "Whether a process can gain more privileges than its parent; true if absent."},
+  {"allowPrivilegeEscalation", 0, 0, 7, 1, 0, 0, "If false, no_new_privs is set, so setuid binaries and file capabilities have no effect. Default: true."},
   {"procMount", 0, 0, 9, 1, 0, 0, "Default hides parts of /proc, Unmasked doesn't.", "Default,Unmasked", 0},
   {"seccompProfile", 0, 0, 11, 1, 0, 0, "Which system calls are allowed."},
   {"appArmorProfile", 0, 0, 12, 1, 0, 0, "The AppArmor profile."},
