@@ -1,11 +1,10 @@
 import ArgumentParser
 import Kubernetes
-import SchedulerEngine
 import Wire
 
 /// The flags that correspond to `spec.consolidate` of a SchedulingSimulation.
 struct PlanFlags: ParsableArguments {
-    private static let permissions: String = PlanOptions.Permission.allCases.map(\.rawValue).joined(separator: ", ")
+    private static let permissions: String = MartletSchedulingV1.PlanOptions.permissions.joined(separator: ", ")
 
     @Option(help: ArgumentHelp("Maximum number of evictions in a plan. (default: no limit)", valueName: "n"))
     var maxEvictions: Int32?
@@ -33,12 +32,6 @@ struct PlanFlags: ParsableArguments {
 
     func spec() throws -> MartletSchedulingV1.ConsolidationSpec {
         if let maxEvictions, maxEvictions < 0 { throw ValidationError("--max-evictions must not be negative") }
-        guard (0...99).contains(headroomPercent ?? 0) else {
-            throw ValidationError("--headroom-percent takes a number from 0 to 99")
-        }
-        if let minAge, ((try? GoDuration(parsing: minAge))?.nanoseconds ?? -1) < 0 {
-            throw ValidationError("--min-age takes a duration such as 30m, not \(minAge)")
-        }
         var options = MartletSchedulingV1.PlanOptions()
         options.nodeSelector = try Self.selector(nodeSelector, flag: "--node-selector")
         options.namespaceSelector = try Self.selector(namespaceSelector, flag: "--namespace-selector")
@@ -46,8 +39,9 @@ struct PlanFlags: ParsableArguments {
         options.minAge = minAge
         options.headroomPercent = headroomPercent
         options.allow = allow.flatMap { $0.split(separator: ",") }.map { String($0) }
-        if let unknown = options.allow.first(where: { PlanOptions.Permission(rawValue: $0) == nil }) {
-            throw ValidationError("--allow takes \(Self.permissions), not \(unknown)")
+        if let problem = options.problems.first {
+            let flag: String = problem.field.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
+            throw ValidationError("--\(flag) takes \(problem.expected), not \(problem.value)")
         }
         return MartletSchedulingV1.ConsolidationSpec {
             $0.maxEvictions = maxEvictions.map { Int($0) }

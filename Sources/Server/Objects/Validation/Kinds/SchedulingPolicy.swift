@@ -21,23 +21,10 @@ enum SchedulingPolicyRules {
         }
     }
 
-    private static func checkOptions(_ options: MartletSchedulingV1.PlanOptions, _ errors: inout ErrorCollector) {
-        let selectors: KeyValuePairs<String, MetaV1.LabelSelector?> = [
-            "nodeSelector": options.nodeSelector, "namespaceSelector": options.namespaceSelector,
-            "podSelector": options.podSelector,
-        ]
-        for case (let field, let selector?) in selectors { errors.at(field) { ObjectRules.check(selector.tree, &$0) } }
-        if let age = options.minAge, ((try? GoDuration(parsing: age))?.nanoseconds ?? -1) < 0 {
-            errors.invalid("minAge", age, "must be a duration that is not negative, such as 30m")
-        }
-        errors.within(0...99, "headroomPercent", options.headroomPercent)
-        for (index, name) in options.allow.enumerated() {
-            errors.oneOf(["CriticalPods", "EmptyDir", "Jobs", "SingleReplicas", "SoftRules"], "allow[\(index)]", name)
-        }
-    }
-
     private static func checkRebalance(_ rebalance: MartletSchedulingV1.RebalanceSpec, _ errors: inout ErrorCollector) {
-        if let options = rebalance.options { errors.at("spec.rebalance.options") { checkOptions(options, &$0) } }
+        for problem in rebalance.options?.problems ?? [] {
+            errors.invalid("spec.rebalance.options.\(problem.field)", problem.value, "must be \(problem.expected)")
+        }
         if !rebalance.mode.isEmpty { errors.oneOf(["Apply", "Off", "Plan"], "spec.rebalance.mode", rebalance.mode) }
         errors.atLeast(0, "spec.rebalance.maxEvictionsPerHour", rebalance.maxEvictionsPerHour)
         errors.atLeast(0, "spec.rebalance.maxEvictionsPerNode", rebalance.maxEvictionsPerNode)

@@ -9,34 +9,18 @@ extension PlanOptions {
     init(_ spec: MartletSchedulingV1.PlanOptions?, at path: String = "options") throws(APIError) {
         self.init()
         guard let spec else { return }
-        nodes = try Self.selector(spec.nodeSelector, "\(path).nodeSelector")
-        namespaces = try Self.selector(spec.namespaceSelector, "\(path).namespaceSelector")
-        pods = try Self.selector(spec.podSelector, "\(path).podSelector")
-        if let text = spec.minAge {
-            guard let age = try? GoDuration(parsing: text), age.nanoseconds >= 0 else {
-                throw .invalid("\(path).minAge", "\"\(text)\"", "must be a duration that is not negative, such as 30m")
-            }
-            ageSecondsMin = age.duration.components.seconds
+        if let problem = spec.problems.first {
+            throw .invalid("\(path).\(problem.field)", "\"\(problem.value)\"", "must be \(problem.expected)")
         }
+        nodes = Self.selector(spec.nodeSelector)
+        namespaces = Self.selector(spec.namespaceSelector)
+        pods = Self.selector(spec.podSelector)
+        ageSecondsMin = spec.ageSecondsMin ?? 0
         headroomPercent = spec.headroomPercent ?? 0
-        guard (0...99).contains(headroomPercent) else {
-            throw .invalid("\(path).headroomPercent", "\(headroomPercent)", "must be between 0 and 99, inclusive")
-        }
-        for (index, name) in spec.allow.enumerated() {
-            guard let permission = Permission(rawValue: name) else {
-                let known: String = Permission.allCases.map(\.rawValue).joined(separator: ", ")
-                throw .invalid("\(path).allow[\(index)]", "\"\(name)\"", "must be one of \(known)")
-            }
-            permissions.insert(permission)
-        }
+        permissions = Set(spec.allow.compactMap(Permission.init))
     }
 
-    private static func selector(_ selector: MetaV1.LabelSelector?, _ field: String) throws(APIError) -> EngineSelector
-    {
-        guard let selector else { return EngineSelector([]) }
-        do throws(SelectorError) { _ = try Wire.LabelSelector(object: selector.tree) } catch {
-            throw .invalid(field, "\"object\"", "\(error)")
-        }
-        return EngineSelector(requirements(of: selector))
+    private static func selector(_ selector: MetaV1.LabelSelector?) -> EngineSelector {
+        EngineSelector(selector.map { requirements(of: $0) } ?? [])
     }
 }
