@@ -1,3 +1,4 @@
+@testable import Controllers
 import Kubernetes
 @testable import Scheduler
 import SchedulerEngine
@@ -29,7 +30,9 @@ struct PodMobilityTests {
             status: {startTime: "1970-01-01T00:01:00Z"}
             """
         let pod = CoreV1.Pod(unchecked: try ObjectCodec.decode(Array(text.utf8), .yaml, default: nil).object)
-        return PodDescription(pod).mobility
+        let described = PodDescription(pod)
+        #expect(described.keepsNodeInUse == pod.keepsNodeInUse, "plans and scale-downs free the same nodes")
+        return described.mobility
     }
 
     @Test func itsController() throws {

@@ -30,7 +30,8 @@ final class NodeFreeing: Sendable {
             let tenants: Int = pods.views(CoreV1.Pod.self, .node, name).count(where: \.keepsNodeInUse)
             let zone: String? = nodes.view(CoreV1.Node.self, ObjectKey(name: name))?.metadata.label(
                 "topology.kubernetes.io/zone")
-            return Host(name: name, zone: zone, replicas: replicas.count, hasOnlyReplicas: tenants <= replicas.count)
+            let own: Int = replicas.count(where: \.keepsNodeInUse)
+            return Host(name: name, zone: zone, replicas: replicas.count, hasOnlyReplicas: tenants <= own)
         }
         return Self.nodesToFree(hosts, wanted: wanted)
     }
@@ -54,8 +55,10 @@ final class NodeFreeing: Sendable {
 }
 
 extension CoreV1.Pod {
-    /// Static pods and those of DaemonSets end with their node.
-    fileprivate var keepsNodeInUse: Bool {
-        isActive && !["DaemonSet", "Node"].contains(metadata.controllerReference?.kind ?? "")
+    var keepsNodeInUse: Bool {
+        let tenancy = NodeTenancy(
+            controllerKind: metadata.controllerReference?.kind, priority: spec.priority ?? 0,
+            annotations: metadata.annotations)
+        return isActive && tenancy.keepsNodeInUse
     }
 }

@@ -5,10 +5,7 @@ import Wire
 // Reads what keeps pods on their nodes. The annotations are those of cluster-autoscaler, Karpenter and the descheduler.
 
 extension PodMobility {
-    private static let safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict"
     private static let safeVolumes = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes"
-    /// The default of cluster-autoscaler's `--expendable-pods-priority-cutoff`.
-    private static let expendablePriority: Int32 = -10
 
     /// - Parameters:
     ///   - owner: The pod's controller.
@@ -20,23 +17,21 @@ extension PodMobility {
         isReady =
             described.nodeName != nil && pod.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
         let annotations: [String: String] = pod.metadata.annotations
-        isSafeToEvict = annotations[Self.safeToEvict] == "true"
-        if let value = annotations["karpenter.sh/do-not-disrupt"], value != "false" {
+        isSafeToEvict = annotations[NodeTenancy.safeToEvictAnnotation] == "true"
+        if let value = annotations[NodeTenancy.doNotDisruptAnnotation], value != "false" {
             protectedUntilSeconds = Self.endOfProtection(value, startSeconds: described.startedAtSeconds)
         }
         if !isSafeToEvict, !volumes.isEmpty { addLocalData(volumes, annotations) }
-        anchor = anchor(of: described, annotations)
-        isExpendable =
-            (described.priority < Self.expendablePriority || owner == nil && isSafeToEvict)
-            && protectedUntilSeconds == .min && ![.daemonSet, .staticPod, .optedOut].contains(anchor)
+        let tenancy = NodeTenancy(
+            controllerKind: owner?.kind, priority: Int(described.priority), annotations: annotations)
+        anchor = anchor(of: described, tenancy)
+        isExpendable = tenancy == .expendable
     }
 
-    private func anchor(of pod: PodDescription, _ annotations: [String: String]) -> Anchor? {
-        if ownerKind == "DaemonSet" || annotations["cluster-autoscaler.kubernetes.io/daemonset-pod"] == "true" {
-            return .daemonSet
-        }
-        if ownerKind == "Node" || annotations[CoreV1.Pod.mirrorAnnotation] != nil { return .staticPod }
-        if protectedUntilSeconds == .max || Self.isOptedOut(annotations) { return .optedOut }
+    private func anchor(of pod: PodDescription, _ tenancy: NodeTenancy) -> Anchor? {
+        if tenancy == .daemonSet { return .daemonSet }
+        if tenancy == .staticPod { return .staticPod }
+        if tenancy == .optedOut || protectedUntilSeconds == .max { return .optedOut }
         if pod.group != nil { return .podGroup }
         if pod.isTiedToNode || pod.deviceClaims?.claims.contains(where: { $0.template == nil }) == true {
             return .pinned
@@ -48,14 +43,6 @@ extension PodMobility {
     private static func endOfProtection(_ value: String, startSeconds: Int64?) -> Int64 {
         guard let duration = try? GoDuration(parsing: value), let startSeconds else { return .max }
         return startSeconds.addingSaturating(duration.duration.components.seconds)
-    }
-
-    /// A value that is not understood forbids the eviction.
-    private static func isOptedOut(_ annotations: [String: String]) -> Bool {
-        if annotations.isEmpty { return false }
-        return annotations[safeToEvict, default: "true"] != "true"
-            || annotations["karpenter.sh/do-not-evict", default: "false"] != "false"
-            || annotations["descheduler.alpha.kubernetes.io/prefer-no-eviction"] != nil
     }
 
     private mutating func addLocalData(_ volumes: [CoreV1.Volume], _ annotations: [String: String]) {
