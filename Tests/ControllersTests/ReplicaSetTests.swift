@@ -109,6 +109,7 @@ private struct ReplicaSetScript {
             case "pod": observed.pods.append(PodDigest(Self.pod(line, owner: observed.owner)))
             case "orphan": observed.orphans.append(PodDigest(Self.pod(line, owner: nil)))
             case "relative": observed.relatives.append(Self.pod(line, owner: nil))
+            case "evicting": observed.evictions.insert(line.name)
             case "frees": observed.nodesToFree.insert(line.name)
             case "now": observed.now = Self.start + .seconds(Int(line.name) ?? 0)
             case "failure":

@@ -121,6 +121,7 @@ kind: ClusterRole
 metadata:
   name: martlet-surge
 rules:
+- {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get]}
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,4 +1,4 @@
-import Wire
+internal import Wire
 
 extension MartletSchedulingV1.PlanOptions {
     /// An invalid option of a policy, a simulation or `martlet scheduler advise`.

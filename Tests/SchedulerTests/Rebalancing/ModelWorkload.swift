@@ -19,6 +19,7 @@ final class ModelWorkload {
     /// A pod whose eviction the controller sees late, as it was before.
     private var stale: (pod: CoreV1.Pod, until: Timestamp)?
     private var surges: [String: String] = [:]
+    private var evictions: Set<String> = []
     private var isDirty = true
     private var podsEver = 0
 
@@ -51,8 +52,6 @@ final class ModelWorkload {
     func changeSpec(_ change: (inout AppsV1.DeploymentSpec) -> Void) {
         change(&deployment.spec)
         deployment.metadata.generation += 1
-        // No client can exclude a scale-down that crosses an eviction.
-        stale = nil
         isDirty = true
     }
 
@@ -76,12 +75,13 @@ final class ModelWorkload {
 
     /// Runs each controller once, and returns whether they had a reason to.
     ///
-    /// - Parameter status: nil for a controller that knows no surges.
+    /// - Parameter status: nil for a controller that does not read the policy.
     func reconcile(_ status: MartletSchedulingV1.RebalanceStatus?, now: Timestamp) throws -> Bool {
         let current = RebalancePolicy.surges(in: status).filter { $0.key.hasPrefix("\(name)-") }
         guard isDirty || current != surges || stale != nil else { return false }
         isDirty = false
         surges = current
+        evictions = RebalancePolicy.evictions(in: status)
         if stale?.until ?? now <= now { stale = nil }
         let selector = try LabelSelector(checked: deployment.objectSelector)
         perform(
@@ -99,7 +99,7 @@ final class ModelWorkload {
         return ObservedReplicaSet(
             owner: set, selector: try LabelSelector(checked: set.objectSelector),
             pods: seen.filter { $0.metadata.controllerReference?.uid == set.metadata.uid }.map { PodDigest($0) },
-            orphans: [], surges: surges, now: now)
+            orphans: [], surges: surges, evictions: evictions, now: now)
     }
 
     private func perform(_ decision: Decision, _ now: Timestamp) {
@@ -147,6 +147,7 @@ final class ModelWorkload {
     }
 
     private func delete(_ pod: CoreV1.Pod, _ now: Timestamp) {
+        guard pods.contains(where: { $0.metadata.uid == pod.metadata.uid && $0.isActive }) else { return }
         change(pod: pod.metadata.name) { $0.metadata.deletionTimestamp = now }
         let owner: String? = pod.metadata.controllerReference?.uid
         let ready: Int = pods.count { $0.isActive && $0.isReady && $0.metadata.controllerReference?.uid == owner }

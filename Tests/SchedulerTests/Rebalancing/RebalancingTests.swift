@@ -81,6 +81,28 @@ struct RebalancingTests {
         }
     }
 
+    @Test("removes no pod too many if a scale-down comes before or after any write", arguments: [true, false], [2, 3])
+    func scaleDowns(surges: Bool, replicas: Int) async throws {
+        for point in 1... {
+            let workloads = try (0..<2).map {
+                try ModelWorkload("w\($0)", replicas: replicas, cpu: "1", allowsSurge: surges)
+            }
+            let world = try await RebalancingWorld(seed: UInt64(point), nodes: 2 * replicas, workloads)
+            world.scaleDownPoint = point
+            world.hasSlowControllers = true
+            world.rebalance()
+            try await world.run(seconds: 60) { $0.points >= point }
+            try await world.run(seconds: 15)
+            #expect(world.violations == [] && world.status.phase != "Paused", "point \(point)")
+            if world.points < point { break }
+        }
+    }
+
+    @Test("has a permission for each value of allow")
+    func permissions() {
+        #expect(PlanOptions.Permission.allCases.map(\.rawValue) == MartletSchedulingV1.PlanOptions.permissions)
+    }
+
     @Test("pauses after one move if no new pod can start, whoever leads", arguments: [true, false])
     func failingImages(surges: Bool) async throws {
         let world = try await world(nodes: 6, workloads: 3, replicas: 2, controllerSurges: surges)

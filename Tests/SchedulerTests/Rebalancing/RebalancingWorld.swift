@@ -5,6 +5,7 @@ import Kubernetes
 import SchedulerEngine
 import SeededRandomness
 import StrategyHost
+import Testing
 import Wire
 
 /// A cluster that the real engine, planner, rebalancer and controllers run, second by second. The API server and the
@@ -17,6 +18,10 @@ final class RebalancingWorld {
     var faultsPermille = 0
     /// The leader crashes at this point. Each write has one point before and one after it.
     var crashPoint: Int?
+    /// Every workload loses a replica at this point, and the rebalancer's watches show that a second later.
+    var scaleDownPoint: Int?
+    /// Whether the controllers see an eviction as late as they can, instead of after a random time.
+    var hasSlowControllers = false
     /// Workloads whose evictions a webhook denies.
     var denied: Set<String> = []
 
@@ -132,11 +137,21 @@ final class RebalancingWorld {
         change(node: name) { $0.taints = $0.taints.filter { $0 != taint } + (isSet ? [taint] : []) }
     }
 
+    /// The controllers act at once, in the middle of the rebalancer's step.
+    private func scaleDown(_ workload: ModelWorkload) {
+        guard controllerSurges, workload.replicas > 1 else { return }
+        let replicas: Int = workload.replicas - 1
+        workload.changeSpec { $0.replicas = replicas }
+        #expect(throws: Never.self) { try workload.reconcile(status, now: now) }
+    }
+
     /// The leader may crash, or the request or its response may get lost.
     private func write(_ effect: () -> Void) throws(APIError) {
         for isDone in [false, true] {
             if isDone { effect() }
             points += 1
+            if points == scaleDownPoint { workloads.forEach(scaleDown) }
+            if random.chance(permille: faultsPermille) { scaleDown(random.pick(workloads)) }
             if points == crashPoint || random.chance(permille: 3 * faultsPermille) { crash() }
             if hasCrashed || random.chance(permille: faultsPermille) { throw .timeout() }
         }
@@ -249,6 +264,10 @@ extension RebalancingWorld: RebalancedCluster {
         return PodDescription(pod.replacement(from: workload.deployment.spec.template))
     }
 
+    func ownerGeneration(of pod: PodName) -> Int? {
+        workload(of: pod).sets.first { $0.metadata.uid == pods[pod.name]?.owner }?.metadata.generation
+    }
+
     func evict(_ move: PodMove, isDryRun: Bool) throws(APIError) {
         let workload: ModelWorkload = workload(of: move.pod)
         if denied.contains(workload.name) {
@@ -259,7 +278,9 @@ extension RebalancingWorld: RebalancedCluster {
         func available() -> Int { workload.availablePods(now: now).count { failures[$0.spec.nodeName] == nil } }
         try write {
             let before: Int = available()
-            workload.evict(pod: move.pod.name, now: now, seenAfter: .seconds(random.below(5)))
+            // Only a controller that reads the policy can make up for a late watch.
+            let delay: Int = controllerSurges ? (hasSlowControllers ? 4 : random.below(5)) : 0
+            workload.evict(pod: move.pod.name, now: now, seenAfter: .seconds(delay))
             evictions.append(second)
             let needed: Int = max(1, workload.replicas - (workload.allowsSurge && controllerSurges ? 0 : 1))
             if available() < min(before, needed) { unsafeEvictions.append("\(move.pod) was evicted at \(second)") }

@@ -13,6 +13,8 @@ final class RebalancePolicy: Sendable {
         var isApplying = false
         var needsAnnouncement = false
         var surges: [String: String]?
+        var isAbsent = false
+        var status: MartletSchedulingV1.RebalanceStatus?
     }
 
     private static let name = "default"
@@ -34,6 +36,22 @@ final class RebalancePolicy: Sendable {
     static func surges(in status: MartletSchedulingV1.RebalanceStatus?) -> [String: String] {
         let moves = (status?.moves ?? []).filter { [Surge.startingPhase, Surge.retiringPhase].contains($0.phase) }
         return Dictionary(moves.map { ($0.controllerUID, $0.uid) }) { first, _ in first }
+    }
+
+    /// Reads the UIDs of the pods that rebalancing may have evicted, as ``EvictionFirst`` describes.
+    func currentEvictions() async -> Set<String> {
+        if state.withLock({ $0.isAbsent }) { return [] }
+        do throws(APIError) {
+            return Self.evictions(in: try await context.client.get(Policy.self, name: Self.name).status.rebalance)
+        } catch {
+            // Scale-downs must not depend on the policy, so the watch's copy has to do.
+            if !error.isNotFound { warn(error) }
+            return Self.evictions(in: state.withLock { $0.status })
+        }
+    }
+
+    static func evictions(in status: MartletSchedulingV1.RebalanceStatus?) -> Set<String> {
+        Set((status?.moves ?? []).filter { $0.phase == EvictionFirst.phase }.map(\.uid))
     }
 
     /// Runs until the task is cancelled. Other API servers than Martlet's may not have the policy.
@@ -67,10 +85,15 @@ final class RebalancePolicy: Sendable {
         let new = State(
             isApplying: policy?.spec.rebalance?.mode == "Apply",
             needsAnnouncement: policy?.status.surgeSupported == false,
-            surges: Self.surges(in: policy?.status.rebalance))
+            surges: Self.surges(in: policy?.status.rebalance), isAbsent: policy == nil, status: policy?.status.rebalance
+        )
         let old: State = state.withLock { exchange(&$0, with: new) }
         let sets = Set([old, new].flatMap { ($0.surges ?? [:]).keys })
         for uid in sets where old.surges?[uid] != new.surges?[uid] { wake(uid) }
+    }
+
+    private func warn(_ error: APIError) {
+        if !Task.isCancelled { context.failures.warn("SchedulingPolicy default", error, context.logger) }
     }
 
     private func announce(after changes: AsyncStream<Void>) async {
@@ -80,7 +103,7 @@ final class RebalancePolicy: Sendable {
                 do throws(APIError) {
                     _ = try await context.client.patch(Policy.self, name: Self.name, subresource: "status", patch)
                 } catch {
-                    if !Task.isCancelled { context.failures.warn("SchedulingPolicy default", error, context.logger) }
+                    warn(error)
                 }
                 // An older API server accepts the patch and drops the field.
                 do { try await context.time.sleep(for: .seconds(10)) } catch { return }

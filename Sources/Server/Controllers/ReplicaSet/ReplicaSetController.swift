@@ -56,6 +56,7 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         guard var observed = try observe(key) else { return nil }
         observed.surges = surges
         if observed.wanted > 0, observed.pods.count(where: \.isActive) > observed.wanted {
+            observed.evictions = await policy?.currentEvictions() ?? []
             observed.relatives = relatives(of: observed.owner)
             if policy?.isApplying == true, let freeing {
                 observed.nodesToFree =

@@ -17,6 +17,8 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
     var nodesToFree: Set<String> = []
     /// The UID of the pod whose replacement starts first, by the UID of its set; nil while that is not known.
     var surges: [String: String]? = [:]
+    /// UIDs of pods that may have been evicted, although they look active.
+    var evictions: Set<String> = []
     var now: Timestamp
 
     /// Maximum number of pods created in one round.
@@ -72,7 +74,13 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
             if !active[index].isReady || active.allSatisfy(\.isReady) { extra = [pods.remove(at: index)] }
         }
         let ranking = PodRanking(active: pods, relatives: relatives, nodesToFree: nodesToFree, now: now)
-        return extra + ranking.first(count - extra.count)
+        var chosen: [CoreV1.Pod] = extra + ranking.first(count - extra.count)
+        if let evicted = active.first(where: { evictions.contains($0.uid) }),
+            !chosen.contains(where: { $0.metadata.uid == evicted.uid }), let spared = chosen.lastIndex(where: \.isReady)
+        {
+            chosen[spared] = evicted.pod
+        }
+        return chosen
     }
 
     /// How long to wait before pods are created, if their nodes keep rejecting them: after three rounds of failed pods

@@ -126,6 +126,7 @@ extension BootstrapPolicy {
           read resource.k8s.io: resourceclaimtemplates
           list metrics.k8s.io: pods
         clusterrole system:scheduling.martlet.dev:surge
+          get scheduling.martlet.dev: schedulingpolicies
           patch scheduling.martlet.dev: schedulingpolicies/status
         clusterrole system:scheduling.martlet.dev:view
           label view

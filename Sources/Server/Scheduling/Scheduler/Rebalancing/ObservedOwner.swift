@@ -42,6 +42,7 @@ struct ObservedOwner: Sendable {
         _ metadata: MetaV1.ObjectMeta, _ replicas: Int?, _ template: CoreV1.PodTemplateSpec?, minReadySeconds: Int
     ) {
         description = OwnerDescription(replicas: replicas ?? 1)
+        description.generation = metadata.generation
         description.isSuperseded = metadata.deletionTimestamp != nil
         description.minReadySeconds = max(0, minReadySeconds)
         if replicas != 0, let template { description.templateRequests = Self.requests(of: template.spec) }

@@ -263,6 +263,11 @@ extension RebalanceProgress {
         return (outcomes, moves)
     }
 
+    /// The generation that the controller of a running move's pod had before this step's checks.
+    func ownerGeneration(of move: PodMove) -> Int? {
+        running.first { $0.move == move }.flatMap { owners[$0.owner]?.generation }
+    }
+
     /// Records that the Eviction API has accepted an eviction.
     mutating func confirmEviction() { obstacle = nil }
 

@@ -26,6 +26,9 @@ protocol RebalancedCluster {
     /// Creates a pod's replacement as a dry run, and returns it as admission has changed it.
     func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription
 
+    /// Reads the generation of a pod's controller from the API server; nil for a kind that ``owners(canSurge:)`` lacks.
+    func ownerGeneration(of pod: PodName) async throws(APIError) -> Int?
+
     func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError)
 
     /// Returns why the kubelet cannot start a pod; nil if it reports no such error.

@@ -184,7 +184,20 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         for move in undone.reversed() { progress.postpone(move, because: obstacle, now: now) }
     }
 
+    /// Why the checks of a recorded move may be out of date, as ``EvictionFirst`` describes.
+    private func ownerChange(of move: PodMove) async -> String? {
+        do throws(APIError) {
+            let generation: Int? = try await cluster.ownerGeneration(of: move.pod)
+            return generation == progress.ownerGeneration(of: move)
+                ? nil : "the workload of pod \(move.pod) has changed"
+        } catch { return "the workload of pod \(move.pod) cannot be read: \(error.message)" }
+    }
+
     private mutating func evict(_ move: PodMove) async {
+        // During a surge, the controller keeps an extra pod however it is scaled.
+        if !move.surges, let change = await ownerChange(of: move) {
+            return progress.postpone(move, because: change, now: now)
+        }
         do throws(APIError) {
             try await cluster.evict(move, isDryRun: false)
             progress.confirmEviction()

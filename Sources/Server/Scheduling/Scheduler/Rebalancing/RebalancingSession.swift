@@ -96,6 +96,8 @@ struct RebalancingSession: RebalancedCluster, Sendable {
         rules.described(try await writer.tryReplacement(of: move.pod), known: RecentReplicas()).pod
     }
 
+    func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await writer.ownerGeneration(of: pod) }
+
     func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError) {
         try await writer.evict(move, isDryRun: isDryRun)
         if !isDryRun { metrics.recordEviction() }

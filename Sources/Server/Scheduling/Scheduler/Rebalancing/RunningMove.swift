@@ -96,7 +96,7 @@ extension RunningMove {
         if move.surges {
             message.phase = evictedAt == nil ? Surge.startingPhase : Surge.retiringPhase
         } else {
-            message.phase = replacement == nil ? "Evicting" : "Starting"
+            message.phase = replacement == nil ? EvictionFirst.phase : "Starting"
         }
         message.startTime = startedAt.wholeSeconds
         message.controllerUID = owner

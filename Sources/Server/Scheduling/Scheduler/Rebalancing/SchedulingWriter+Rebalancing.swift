@@ -5,6 +5,13 @@ import SchedulerEngine
 import Wire
 
 extension SchedulingWriter {
+    /// The controller of a pod.
+    private struct Owner {
+        var generation: Int
+        var template: CoreV1.PodTemplateSpec?
+        var claimTemplates: Set<String> = []
+    }
+
     /// Evicts the pod of a move, if its disruption budget allows it.
     func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError) {
         let eviction = PolicyV1.Eviction {
@@ -30,21 +37,8 @@ extension SchedulingWriter {
     func tryReplacement(of name: PodName) async throws(APIError) -> CoreV1.Pod {
         let namespace: String = name.namespace
         let old: CoreV1.Pod = try await client.get(CoreV1.Pod.self, namespace: namespace, name: name.name)
-        let owner = old.metadata.ownerReferences.first { $0.controller == true } ?? MetaV1.OwnerReference()
-        let new: CoreV1.Pod
-        switch (owner.apiVersion, owner.kind) {
-        case ("apps/v1", "ReplicaSet"):
-            let set = try await client.get(AppsV1.ReplicaSet.self, namespace: namespace, name: owner.name)
-            new = old.replacement(from: set.spec.template)
-        case ("apps/v1", "StatefulSet"):
-            let set = try await client.get(AppsV1.StatefulSet.self, namespace: namespace, name: owner.name)
-            let claims = Set(set.spec.volumeClaimTemplates.map(\.metadata.name))
-            new = old.replacement(from: set.spec.template, claimTemplates: claims)
-        case ("v1", "ReplicationController"):
-            let set = try await client.get(CoreV1.ReplicationController.self, namespace: namespace, name: owner.name)
-            new = old.replacement(from: set.spec.template)
-        default: new = old.replacement(from: nil)
-        }
+        let owner: Owner? = try await owner(of: old)
+        let new: CoreV1.Pod = old.replacement(from: owner?.template, claimTemplates: owner?.claimTemplates ?? [])
         let address = ResourceAddress(CoreV1.Pod.messageType, namespace: namespace)
         do throws(APIError) {
             return CoreV1.Pod(unchecked: try await client.create(new.tree, at: address, WriteOptions(isDryRun: true)))
@@ -52,6 +46,29 @@ extension SchedulingWriter {
             // Quotas and Pod Security respond with 403 too.
             guard error.code == 403, try await !mayCreatePods(in: namespace) else { throw error }
             throw .failure("the scheduler may not create pods as a dry run; apply the manifest rebalancing.yaml")
+        }
+    }
+
+    func ownerGeneration(of name: PodName) async throws(APIError) -> Int? {
+        try await owner(of: client.get(CoreV1.Pod.self, namespace: name.namespace, name: name.name))?.generation
+    }
+
+    /// Returns nil for Jobs and custom controllers.
+    private func owner(of pod: CoreV1.Pod) async throws(APIError) -> Owner? {
+        guard let owner = pod.metadata.ownerReferences.first(where: { $0.controller == true }) else { return nil }
+        let namespace: String = pod.metadata.namespace
+        switch (owner.apiVersion, owner.kind) {
+        case ("apps/v1", "ReplicaSet"):
+            let set = try await client.get(AppsV1.ReplicaSet.self, namespace: namespace, name: owner.name)
+            return Owner(generation: set.metadata.generation, template: set.spec.template)
+        case ("apps/v1", "StatefulSet"):
+            let set = try await client.get(AppsV1.StatefulSet.self, namespace: namespace, name: owner.name)
+            let claims = Set(set.spec.volumeClaimTemplates.map(\.metadata.name))
+            return Owner(generation: set.metadata.generation, template: set.spec.template, claimTemplates: claims)
+        case ("v1", "ReplicationController"):
+            let set = try await client.get(CoreV1.ReplicationController.self, namespace: namespace, name: owner.name)
+            return Owner(generation: set.metadata.generation, template: set.spec.template)
+        default: return nil
         }
     }
 

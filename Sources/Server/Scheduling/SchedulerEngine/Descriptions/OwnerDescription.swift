@@ -8,6 +8,8 @@ public struct OwnerDescription: Equatable, Sendable {
     public var canSurge: Bool
     /// The requests of a new pod before admission.
     public var templateRequests: PodRequests?
+    /// metadata.generation.
+    public var generation = 0
     public var minReadySeconds = 0
     /// status.replicas: the active pods that its controller has seen.
     public var observedReplicas = 0

@@ -88,6 +88,8 @@ extension SchedulerEngine {
     private func state(afterEviction place: Reservations.Place, _ owner: OwnerDescription?, now: Duration) -> MoveState
     {
         guard let entry = place.replacement else {
+            // Until the controller has scaled down, the move tells it which pod to delete.
+            if let owner, owner.observedReplicas > owner.replicas { return .awaitsReplacement }
             let isNeedless: Bool = owner.map { servingPods(of: place.owner) >= $0.replicas } ?? place.hadOwner
             return isNeedless && now >= place.inherited?.adoptsAt ?? now ? .abandoned : .awaitsReplacement
         }
