@@ -88,6 +88,10 @@ struct RecipeTests {
         #expect(try await count { status($0, "Running") } == 4)
         #expect(try await count { status($0, "Running") } == 4, "without a change")
         #expect(try await count { status($0, "Failed") } == 4, "with an address in the managed fields")
+        #expect(
+            try await count {
+                .post("/api/v1/namespaces/a/configmaps", #"{"metadata":{"name":"m\#($0)"},"data":{"v":"d\#($0)"}}"#)
+            } == 4)
         let job = #"{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
         #expect(
             try await count {
@@ -284,7 +288,7 @@ private struct SimilarWrites {
         let apply = { (path: String, body: String) in
             Call.merge(path, body).with("content-type", "application/apply-patch+yaml")
         }
-        switch random.next() % 16 {
+        switch random.next() % 17 {
         case 0:
             let owner = #""ownerReferences":[{"apiVersion":"v1","kind":"Node","name":\#(text()),"uid":\#(text())}]"#
             return .post("\(core)/pods", "{\(metadata(#""generateName":"made-","# + owner)),\(spec())}")
@@ -316,6 +320,9 @@ private struct SimilarWrites {
         case 14:
             let target = #""target":{"kind":"Node","name":\#(text(["n1", "n2", "a"]))}"#
             return .post("\(core)/pods/u\(name)/binding", "{\(metadata(#""name":"u\#(name)""#)),\(target)}")
+        case 16:
+            let name = #""name":\#(text(["m\(random.next() % 40)"]))"#
+            return .post("\(core)/configmaps", #"{\#(metadata(name)),"data":{"v":\#(text()),"w":\#(text())}}"#)
         case 15: return .delete("\(core)/pods/u\(name)?gracePeriodSeconds=0")
         default:
             // A Job without labels gets those of its template, which are constants.

@@ -24,15 +24,16 @@ final class RecipeKind: Sendable {
             return isOfPod && (subresource == "status" || subresource == "binding") ? podStatus : nil
         }
         let type: MessageType = operation.servedType
-        if operation.verb == .create { return podsAndEvents[type] ?? workloads[type] }
+        if operation.verb == .create { return created[type] ?? workloads[type] }
         return operation.write.patch == .apply ? workloads[type] : nil
     }
 
     /// The body of a write to a pod's subresource `binding`.
     static let binding: RecipeKind = RecipeKind(CoreV1.Binding.self, values(.subdomain, "target.name"))
 
-    private static let podsAndEvents: [MessageType: RecipeKind] = [
+    private static let created: [MessageType: RecipeKind] = [
         CoreV1.Pod.messageType: RecipeKind(CoreV1.Pod.self, containers(in: "spec")),
+        CoreV1.ConfigMap.messageType: RecipeKind(CoreV1.ConfigMap.self, names: .subdomain, [("data", .values(.text))]),
         CoreV1.Event.messageType: RecipeKind(
             CoreV1.Event.self, names: .subdomain,
             event(about: "involvedObject") + values(.note, "message") + values(.text, "source.host")
