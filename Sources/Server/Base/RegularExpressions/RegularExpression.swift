@@ -12,6 +12,9 @@ public struct RegularExpression: Sendable {
         program = try RegexProgram(pattern)
     }
 
+    /// Whether it takes only a few KB. Repetitions can make a short pattern much larger.
+    public var isSmall: Bool { program.instructions.count <= 512 }
+
     /// Returns whether the expression matches anywhere in `text`.
     public func matches(_ text: String) -> Bool {
         var matcher = RegexMatcher(program, Array(text.utf8))

@@ -20,7 +20,7 @@ extension Message {
         switch field.kind {
         case .string, .bool, .int32, .int64, .quantity, .duration, .intOrString, .items: return value
         case .message where !field.isMap && !field.saysKind && field.type?.form == .fields: return value
-        default: return Value(writing: { JSONWriter.write(value, field, into: &$0) })
+        default: return field.member(value).fullyOpened
         }
     }
 }

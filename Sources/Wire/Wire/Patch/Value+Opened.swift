@@ -1,3 +1,5 @@
+import Encodings
+
 /// Patches see an object as JSON. They open it one level at a time, so that what they do not reach stays as it is:
 /// a free form that may contain messages, bytes and times. ``MembersReader`` makes a message of it again.
 extension Value {
@@ -7,7 +9,8 @@ extension Value {
         case .message(let message) where message.type.form == .raw:
             Value(writing: { $0.append(raw: message.rawJSON) })
         case .message(let message): .map(message.members)
-        case .bytes, .timestamp: Value(writing: { JSONWriter.write(self, into: &$0) })
+        case .bytes(let bytes): .string(Base64.encode(bytes))
+        case .timestamp(let time): Value(text: time, micro: time.nanoseconds != 0)
         default: self
         }
     }
@@ -19,6 +22,12 @@ extension Value {
         case .map(let map): return .map(map.mapValues(\.fullyOpened))
         case let plain: return plain
         }
+    }
+
+    fileprivate init(text time: Timestamp, micro: Bool) {
+        var writer = ByteWriter(capacity: 64)
+        writer.append(time: time, micro: micro)
+        self = .string(writer.text)
     }
 
     /// The free form of what `write` writes.
@@ -71,7 +80,7 @@ extension Field {
         }
     }
 
-    fileprivate func member(_ value: Value) -> Value {
+    func member(_ value: Value) -> Value {
         if hasPlainValues { return value }
         switch value {
         case .list(let list) where isList: return .list(list.map(element))
@@ -81,6 +90,7 @@ extension Field {
     }
 
     private func element(_ value: Value) -> Value {
+        if kind == .microTime, case .timestamp(let time) = value { return Value(text: time, micro: true) }
         // Raw JSON keeps its bytes, with the order of its keys, unless a patch reaches into it.
         if kind == .raw, let type, case .bytes = value {
             return .message(Message(type, [Message.Slot(number: 1, value: value)]))

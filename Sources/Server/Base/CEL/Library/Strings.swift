@@ -38,13 +38,9 @@ extension Library {
                 .bool(try text(a[0]).utf8.reversed().starts(with: text(a[1]).utf8.reversed()))
             },
             "startsWith": { (a) throws(EvaluationError) in .bool(try text(a[0]).utf8.starts(with: text(a[1]).utf8)) },
-            "matches": { (a) throws(EvaluationError) in .bool(try expression(a[1]).matches(text(a[0]))) },
-            "find": { (a) throws(EvaluationError) in .string(try expression(a[1]).firstMatch(in: text(a[0])) ?? "") },
-            "findAll": { (a) throws(EvaluationError) in
-                let countMax = a.count > 2 ? try number(a[2]) : -1
-                let found = try expression(a[1]).allMatches(in: text(a[0]), countMax: countMax < 0 ? .max : countMax)
-                return .list(CELList(found.map(CELValue.string)))
-            },
+            "matches": { (a) throws(EvaluationError) in try search("matches", for: expression(a[1]), a) },
+            "find": { (a) throws(EvaluationError) in try search("find", for: expression(a[1]), a) },
+            "findAll": { (a) throws(EvaluationError) in try search("findAll", for: expression(a[1]), a) },
             "charAt": { (a) throws(EvaluationError) in
                 let scalars = Array(try text(a[0]).unicodeScalars)
                 let index = try number(a[1])
@@ -66,6 +62,26 @@ extension Library {
             },
             "strings.quote": { (a) throws(EvaluationError) in .string(try text(a[0]).quotedForCEL) },
         ])
+
+    // MARK: Regular expressions
+
+    /// Returns `matches`, `find` or `findAll` for a call with a literal pattern, which is then compiled only once.
+    static func function(_ function: Function, searchingFor pattern: RegularExpression) -> Function {
+        guard pattern.isSmall else { return function }
+        return Function(name: function.name, overloads: function.overloads) { (a) throws(EvaluationError) in
+            try search(function.name, for: pattern, a)
+        }
+    }
+
+    private static func search(
+        _ name: String, for pattern: RegularExpression, _ a: [CELValue]
+    ) throws(EvaluationError) -> CELValue {
+        if name == "matches" { return .bool(pattern.matches(try text(a[0]))) }
+        if name == "find" { return .string(pattern.firstMatch(in: try text(a[0])) ?? "") }
+        let countMax = a.count > 2 ? try number(a[2]) : -1
+        let found = pattern.allMatches(in: try text(a[0]), countMax: countMax < 0 ? .max : countMax)
+        return .list(CELList(found.map(CELValue.string)))
+    }
 
     // MARK: Arguments
 
