@@ -67,10 +67,11 @@ struct UnchangedPartsTests {
             #expect(ObjectCodec.bytes(shared) == ObjectCodec.bytes(write.new))
             #expect(FieldChanges(from: write.old, to: shared) == FieldChanges(from: write.old, to: write.new))
             let changed = ChangedPaths(from: write.old, to: shared)
-            #expect(changed.isEmpty == (ObjectCodec.bytes(write.old) == ObjectCodec.bytes(write.new)))
+            #expect((changed.fields.count == 0) == (ObjectCodec.bytes(write.old) == ObjectCodec.bytes(write.new)))
             for field in shared.type.fields {
                 let isSame = write.old[field.number] == write.new[field.number]
                 #expect(changed.fields.contains(field.number) != isSame)
+                #expect(changed.contains(field: field.number) != isSame)
                 #expect(!isSame || shared[field.number]?.asMessage?.isEncoded != false)
             }
         }
@@ -165,6 +166,27 @@ struct UnchangedPartsTests {
         }
     }
 
+    @Test("of the metadata stay bytes when managed fields and resourceVersion change")
+    func splicing() throws {
+        let manager = FieldManager("a", .update, apiVersion: "v1")
+        for write in try writes(seed: 5) {
+            var tree = write.new
+            tree.setResourceVersion(7)
+            var spliced = try stored(tree)
+            for source in [write.new, write.old, Message(tree.type)] {
+                let managed = ManagedFields(
+                    creationOf: source, by: manager, at: Timestamp(seconds: 1), ignoring: FieldSet())
+                managed.write(into: &tree)
+                managed.write(into: &spliced)
+                #expect(ObjectCodec.bytes(spliced) == ObjectCodec.bytes(tree))
+                tree.removeResourceVersion()
+                spliced.removeResourceVersion()
+                #expect(spliced == tree && spliced.resourceVersion.isEmpty)
+                #expect(spliced["metadata"]?.asMessage?.isEncoded != false)
+            }
+        }
+    }
+
     @Test("are the whole object if a configuration is applied again")
     func repeatedApply() throws {
         let json = Array(Self.deployment.utf8)
@@ -195,6 +217,8 @@ struct UnchangedPartsTests {
             let short = text(upTo: 12)
             #expect(Array(long.utf8).contains(text: short) == long.contains(short))
             #expect(long.precedes(short) == (long < short))
+            let keys = (0..<6).map { _ in text(upTo: 12) + ["", "\0", "ж"][Int(random.next() % 3)] }
+            #expect(ValueMap(keys.map { (key: $0, value: Value.null) }).entries.map(\.key) == Set(keys).sorted())
         }
     }
 }

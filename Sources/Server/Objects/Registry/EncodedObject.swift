@@ -28,7 +28,7 @@ public struct EncodedObject: Sendable {
     init(_ tree: Message, revision: Revision) {
         var stored = tree
         // New objects have none, and need no copy.
-        if !stored.metadata.resourceVersion.isEmpty { stored.metadata.resourceVersion = "" }
+        if !stored.metadata.resourceVersion.isEmpty { stored.removeResourceVersion() }
         if tree.type.isCustom {
             (bytes, isValidCustom) = ObjectCodec.storedBytes(custom: stored)
         } else {

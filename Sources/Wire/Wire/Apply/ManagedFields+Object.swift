@@ -63,7 +63,8 @@ extension ManagedFields {
     /// Writes them into an object that has metadata, in Kubernetes' order.
     public func write(into object: inout Message) {
         let sorted = entries.count < 2 ? entries : entries.sorted { $0.rank < $1.rank }
-        object.managedFields = sorted.isEmpty ? nil : .list(sorted.map { .message(Self.message($0)) })
+        let list: [Value] = sorted.map { .message(Self.message($0)) }
+        object.modifyObjectMeta { $0.splice(ObjectMetaNumbers.managedFields, list) }
     }
 
     private static let entryType = Schema.messageType("kubernetes.meta.v1.ManagedFieldsEntry")
@@ -100,15 +101,7 @@ extension Message {
             else { return nil }
             return metadata[ObjectMetaNumbers.managedFields]
         }
-        set {
-            guard type.hasObjectMeta, let meta = type.field(ObjectMetaNumbers.metadata)?.type else { return }
-            modify(ObjectMetaNumbers.metadata) { value in
-                var metadata = value?.asMessage ?? Message(meta)
-                value = nil
-                metadata[ObjectMetaNumbers.managedFields] = newValue
-                value = .message(metadata)
-            }
-        }
+        set { modifyObjectMeta { $0[ObjectMetaNumbers.managedFields] = newValue } }
     }
 
     /// Brings `fieldsV1` into the order in which Kubernetes writes it. Custom objects and earlier versions have another one.

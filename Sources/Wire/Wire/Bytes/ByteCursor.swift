@@ -1,3 +1,5 @@
+internal import Glibc
+
 /// A position in bytes. The caller keeps the bytes alive while the cursor is used.
 ///
 /// The decoders read each byte of each request, and an array's retains and a string's validation at every step would
@@ -178,7 +180,9 @@
     /// Whether a range has the same bytes as one of another cursor.
     func equals(_ range: Range<Int>, _ other: ByteCursor, _ otherRange: Range<Int>) -> Bool {
         guard range.count == otherRange.count else { return false }
-        return unsafe memoryEquals(buffer(range).baseAddress!, other.buffer(otherRange).baseAddress!, range.count)
+        let mine = unsafe buffer(range).baseAddress!
+        let others = unsafe other.buffer(otherRange).baseAddress!
+        return unsafe mine == others || memcmp(mine, others, range.count) == 0
     }
 
     func equals(_ range: Range<Int>, _ text: StaticString) -> Bool {
@@ -250,7 +254,6 @@
 private func memoryEquals(
     _ a: UnsafePointer<UInt8>, _ b: UnsafePointer<UInt8>, _ count: Int
 ) -> Bool {
-    if unsafe a == b { return true }
     var index = 0
     while index + 8 <= count {
         let x = unsafe UnsafeRawPointer(a + index).loadUnaligned(as: UInt64.self)

@@ -6,8 +6,8 @@ public enum InputLimits {
     public static let storedBytesMax = objectBytesMax + 1024 * 1024
     /// The nesting depth of messages, lists and maps.
     public static let depthMax = 100
-    /// The nesting depth of the JSON in a stored custom object.
-    static let storedContentDepthMax = 8 * depthMax
+    /// The nesting depth of JSON that this program wrote, such as that in a stored custom object.
+    static let writtenDepthMax = 8 * depthMax
     /// Warnings collected about one object; later ones are dropped, as in Kubernetes.
     public static let issuesMax = 100
     /// The number of times that one object may return to an earlier field or repeat it. Each time may cost as much as

@@ -37,7 +37,7 @@ extension Message {
 }
 
 extension [UInt8] {
-    /// As `==`, but compares eight bytes at a time.
+    /// As `==`, but compares many bytes at a time.
     public func hasSameBytes(as other: [UInt8]) -> Bool {
         withCursor { one in other.withCursor { one.equals(0..<one.end, $0, 0..<$0.end) } }
     }

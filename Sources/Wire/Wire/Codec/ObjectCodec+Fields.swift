@@ -65,6 +65,6 @@ extension ByteCursor {
         do throws(ProtobufError) { start = try metadata()?.end ?? 0 } catch { return false }
         // `[` and `{` differ in one bit.
         let count: UInt32 = unsafe buffer(start..<end).reduce(0) { $0 &+ ($1 | 0x20 == UInt8(ascii: "{") ? 1 : 0) }
-        return count < InputLimits.storedContentDepthMax
+        return count < InputLimits.writtenDepthMax
     }
 }

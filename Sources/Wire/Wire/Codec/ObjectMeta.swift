@@ -31,12 +31,22 @@ extension Message {
 
     /// Sets metadata.resourceVersion. Does nothing if the message has no such metadata.
     public mutating func setResourceVersion(_ version: Int64) {
-        guard type.hasObjectMeta, let meta = type.field(ObjectMetaNumbers.metadata)?.type else {
-            return
+        modifyObjectMeta { $0[ObjectMetaNumbers.resourceVersion] = .string("\(version)") }
+    }
+
+    /// Removes metadata.resourceVersion, and decodes no other field of the metadata.
+    public mutating func removeResourceVersion() {
+        modifyObjectMeta { $0.splice(ObjectMetaNumbers.resourceVersion, []) }
+    }
+
+    /// Changes the metadata in place. Does nothing if the message has no such metadata.
+    mutating func modifyObjectMeta(_ body: (inout Message) -> Void) {
+        guard type.hasObjectMeta, let meta = type.field(ObjectMetaNumbers.metadata)?.type else { return }
+        modify(ObjectMetaNumbers.metadata) { value in
+            var metadata = value?.asMessage ?? Message(meta)
+            value = nil
+            body(&metadata)
+            value = .message(metadata)
         }
-        var metadata = Message(meta)
-        if case .message(let there)? = self[ObjectMetaNumbers.metadata] { metadata = there }
-        metadata[ObjectMetaNumbers.resourceVersion] = .string("\(version)")
-        self[ObjectMetaNumbers.metadata] = .message(metadata)
     }
 }

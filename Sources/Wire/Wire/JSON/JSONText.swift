@@ -31,7 +31,7 @@ public struct JSONText: Sendable {
     /// - Parameter isList: If false, nothing after the metadata is read.
     package func withoutManagedFields(isList: Bool) throws(JSONError) -> JSONText {
         try bytes.withCursor { (cursor) throws(JSONError) in
-            var syntax = JSONSyntax(cursor, depthMax: 8 * InputLimits.depthMax)
+            var syntax = JSONSyntax(cursor, depthMax: InputLimits.writtenDepthMax)
             var omitted: [Range<Int>] = []
             try syntax.findManagedFields(&omitted, stopsAfterMetadata: !isList)
             if omitted.isEmpty { return self }

@@ -28,20 +28,20 @@ extension Value {
     /// message, the last message may hold an object in an envelope, and that may hold raw JSON.
     init(written json: RawSpan) throws(JSONError) {
         self = try json.withCursor { (cursor) throws(JSONError) in
-            var reader = FreeJSONReader(JSONSyntax(cursor, depthMax: 8 * InputLimits.depthMax))
+            var reader = FreeJSONReader(JSONSyntax(cursor, depthMax: InputLimits.writtenDepthMax))
             return try reader.document()
         }
     }
 
     /// Decodes the members of a custom object from its stored bytes.
     init(content json: ByteCursor) throws(JSONError) {
-        var reader = FreeJSONReader(JSONSyntax(json, depthMax: 8 * InputLimits.depthMax))
+        var reader = FreeJSONReader(JSONSyntax(json, depthMax: InputLimits.writtenDepthMax))
         self = try reader.document()
     }
 
     /// Like ``init(content:)``, but only checks the members that are maps. They keep `bytes`, in which the cursor is.
     init(content json: ByteCursor, keeping bytes: [UInt8]) throws(JSONError) {
-        var reader = FreeJSONReader(JSONSyntax(json, depthMax: 8 * InputLimits.depthMax))
+        var reader = FreeJSONReader(JSONSyntax(json, depthMax: InputLimits.writtenDepthMax))
         self = try reader.document(keeping: bytes)
     }
 

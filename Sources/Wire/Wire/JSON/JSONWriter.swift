@@ -89,7 +89,10 @@ public enum JSONWriter {
         of message: Message, isFirst: inout Bool, into writer: inout ByteWriter
     ) {
         let message = message.listed
-        for field in message.type.fields {
+        let type: MessageType = message.type
+        let written: FieldNumbers = message.fieldNumbers.union(type.alwaysWritten)
+        for number in type.numbersInJSONOrder where written.contains(Int(number)) {
+            guard let field = type.field(Int(number)) else { continue }
             let value = message[field.number]
             if field.kind == .content {
                 guard case .map(let members)? = value else { continue }

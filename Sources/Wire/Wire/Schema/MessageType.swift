@@ -159,6 +159,8 @@ public final class MessageType: @unchecked Sendable {
     let custom: CustomTypeParts?
     /// In JSON's order.
     public private(set) var fields: [Field] = []
+    /// The numbers of ``fields``, which are read without a retain of each.
+    private(set) var numbersInJSONOrder: [UInt8] = []
     /// In the order of numbers, which is the order on the wire.
     public private(set) var fieldsByNumber: [Field] = []
     /// The fields that JSON has even if they are absent, and inlined messages, which may have such fields.
@@ -202,6 +204,7 @@ public final class MessageType: @unchecked Sendable {
         (index, form, isKind, isAtomic) = (-1, .fields, true, false)
         (numbered, names) = (layout.numbered, layout.names)
         (fields, fieldsByNumber) = (layout.fields, layout.fields)
+        numbersInJSONOrder = layout.fields.map { UInt8($0.number) }
         byName = ["metadata": layout.fields[0]]
         if layout.fields[0].isAlwaysWritten { alwaysWritten.insert(layout.fields[0].number) }
     }
@@ -224,6 +227,7 @@ public final class MessageType: @unchecked Sendable {
             numbered.set(field, at: field.number)
             if field.isInline || field.isAlwaysWritten { alwaysWritten.insert(field.number) }
         }
+        numbersInJSONOrder = fields.map { UInt8($0.number) }
         byName = Dictionary(uniqueKeysWithValues: fields.map { ($0.name, $0) })
     }
 

@@ -176,11 +176,14 @@ extension ByteCursor {
 
     private mutating func skip(element: Value, _ field: TranscodePlan.Field, _ bytes: [UInt8]) -> Bool {
         if field.kind == .string, case .string(let text) = element { return skip(text: text) }
-        if field.kind == .message, case .message(let message) = element,
-            case .slots(let slots, let type) = message.storage
-        {
+        if field.kind == .message, case .message(let message) = element {
             let part = EncodedPart(Int(field.message), knownPart())
-            return part.type == type.object.index && part.holds(slots, in: bytes)
+            switch message.storage {
+            case .slots(let slots, let type): return part.type == type.object.index && part.holds(slots, in: bytes)
+            case .encoded(let others, let other):
+                return part.type == other.type && part.equals(bytes, others, at: other)
+            case .custom: return false
+            }
         }
         if field.kind == .raw, case .bytes(let json) = element {
             var inner = subrange(knownPart())

@@ -3,8 +3,6 @@
 /// Each level is compared when it is asked for. A part that the new message shares with the old one
 /// (``Message/shareUnchangedParts(with:)``) is compared in constant time.
 public struct ChangedPaths: Sendable {
-    /// The numbers of the fields that differ. A create changes all fields, also absent ones.
-    public let fields: FieldNumbers
     private let old: Message?
     private let new: Message
 
@@ -12,17 +10,20 @@ public struct ChangedPaths: Sendable {
     public init(from old: Message?, to new: Message) {
         self.old = old
         self.new = new
-        fields = old.map(new.fields(differingFrom:)) ?? FieldNumbers(bits: .max)
     }
 
-    public var isEmpty: Bool { fields.bits == 0 }
+    /// The numbers of the fields that differ. A create changes all fields, also absent ones.
+    public var fields: FieldNumbers { old.map(new.fields(differingFrom:)) ?? FieldNumbers(bits: .max) }
+
+    /// Whether one field differs. Compares no other.
+    public func contains(field number: Int) -> Bool { old?.hasSame(number, as: new) != true }
 
     /// Whether anything differs at or below a path of JSON names, such as `["spec", "template"]`.
     ///
     /// The path can lead through messages, maps and the content of a custom object. A list ends it.
     public func contains(_ path: [String]) -> Bool {
         guard let old else { return true }
-        return !isEmpty && Self.differ(.message(old), .message(new), at: path[...])
+        return Self.differ(.message(old), .message(new), at: path[...])
     }
 
     private static func differ(_ old: Value?, _ new: Value?, at path: ArraySlice<String>) -> Bool {

@@ -246,6 +246,28 @@ extension Message {
         putBack(slots)
     }
 
+    /// Replaces the elements of a list, or with none removes any field. An encoded message stays encoded, so that its other
+    /// fields are still compared and written as bytes.
+    ///
+    /// - Complexity: O(*n*) copying.
+    mutating func splice(_ number: Int, _ elements: [Value]) {
+        guard let field = type.field(number) else { preconditionFailure("\(type.name) has no field \(number)") }
+        let value: Value? = elements.isEmpty ? nil : .list(elements)
+        guard case .encoded(let bytes, let part) = storage else { return set(field, value) }
+        if part.holds(value, at: number, in: bytes) { return }
+        var writer = ByteWriter(capacity: part.range.count + 256)
+        bytes.withCursor { all in
+            var rest = all.subrange(part.range)
+            _ = rest.seek(number)
+            writer.append(all, part.range.lowerBound..<rest.position)
+            if let value { ProtobufEncoder.encode(value, field, into: &writer) }
+            _ = rest.seek(number + 1)
+            writer.append(all, rest.position..<rest.end)
+        }
+        guard !writer.hasIrregularValue, writer.count <= InputLimits.objectBytesMax else { return set(field, value) }
+        storage = .encoded(writer.array(), EncodedPart(part.type, 0..<writer.count))
+    }
+
     /// Removes a field and returns what it held.
     mutating func removeValue(_ number: Int) -> Value? {
         var slots = takeSlots()

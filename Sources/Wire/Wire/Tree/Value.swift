@@ -125,11 +125,25 @@ public struct ValueMap: Hashable, Sendable {
     /// Sorts the members of a usual JSON object in place; nil if there are many, or two with the same key.
     private static func sorted(few entries: [Entry]) -> [Entry]? {
         guard entries.count <= 24 else { return nil }
+        var sortedCount = 1
+        while sortedCount < entries.count, entries[sortedCount - 1].key.precedes(entries[sortedCount].key) {
+            sortedCount += 1
+        }
+        guard sortedCount < entries.count else { return entries }
+        var heads = InlineArray<24, UInt64>(repeating: 0)
+        for index in entries.indices { heads[index] = entries[index].key.head }
         var entries = entries
-        for end in entries.indices.dropFirst() {
+        for end in sortedCount..<entries.count {
             var index = end
-            while index > 0, !entries[index - 1].key.precedes(entries[index].key) {
-                if entries[index - 1].key == entries[index].key { return nil }
+            while index > 0 {
+                // Texts with different bytes can be equal unless they are ASCII.
+                if heads[index - 1] != heads[index], (heads[index - 1] | heads[index]) & 0x8080_8080_8080_8080 == 0 {
+                    if heads[index - 1] < heads[index] { break }
+                } else {
+                    if entries[index - 1].key.precedes(entries[index].key) { break }
+                    if entries[index - 1].key == entries[index].key { return nil }
+                }
+                heads.swapAt(index - 1, index)
                 entries.swapAt(index - 1, index)
                 index -= 1
             }
@@ -231,6 +245,16 @@ extension String {
     /// Compares UTF-8 bytes, as Go does.
     public func precedes(_ other: String) -> Bool {
         withBytes { one in other.withBytes { one.compare($0) < 0 } }
+    }
+
+    /// The first eight bytes, padded with zeros. Texts with different heads are in the order of those.
+    fileprivate var head: UInt64 {
+        withBytes { bytes in
+            if bytes.endIndex >= 8 { return bytes.cursor.nextWord.byteSwapped }
+            var head: UInt64 = 0
+            for index in 0..<bytes.endIndex { head |= UInt64(bytes[index]) &<< UInt64(56 - 8 * index) }
+            return head
+        }
     }
 
     func hasSameBytes(as other: String) -> Bool {

@@ -53,7 +53,7 @@ final class CheckPlan: @unchecked Sendable {  // written only while the table of
         switch step {
         case .reading(let paths, _): isChanged = paths.contains { changed.contains($0) }
         case .field(let field, .nested, _, let plan?):
-            isChanged = changed.fields.contains(field.number)
+            isChanged = changed.contains(field: field.number)
             // The parts of a pod's spec depend on each other through ``ErrorCollector/pod``.
             guard isChanged, !field.isInline, field.type !== CoreV1.PodSpec.messageType,
                 case .message(let inner)? = message[field.number], case .message(let before)? = old[field.number]
