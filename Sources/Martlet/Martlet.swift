@@ -38,7 +38,7 @@ struct Martlet: AsyncParsableCommand {
         version: Build.current.description,
         subcommands: [
             Serve.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self, SchedulerCommand.self,
-            DoctorCommand.self, MigrateCommand.self, VersionCommand.self,
+            DoctorCommand.self, MigrateCommand.self, VersionCommand.self, ReferenceCommand.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
         ])
 

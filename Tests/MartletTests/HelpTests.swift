@@ -45,6 +45,18 @@ struct HelpTests {
         #expect(try #require(Help.commonServerFlags[command]).isSubset(of: common))
     }
 
+    @Test("groups the flags of --help-all by topic")
+    func topics() throws {
+        let sections = try #require(HelpPage(page(of: Serve.self, "--help-all"))).sections
+        func heading(of flag: String) -> String? {
+            sections.first { $0.entries.compactMap(HelpPage.flag).contains(flag) }?.heading
+        }
+        #expect(heading(of: "--service-account-issuer") == "SERVICE ACCOUNTS:")
+        #expect(heading(of: "--service-node-port-range") == "NETWORK:")
+        #expect(heading(of: "--kubelet-certificate-authority") == "KUBELETS:")
+        #expect(heading(of: "--log-format") == "OTHER OPTIONS:")
+    }
+
     @Test("leaves --help-all to the command that dev runs")
     func commandOfDev() {
         #expect(Help(["dev", "--", "tool", "--help-all"]).words == ["dev", "--", "tool", "--help-all"])

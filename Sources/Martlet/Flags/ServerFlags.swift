@@ -86,7 +86,7 @@ struct ServerFlags: ParsableArguments {
     var encryptionProviderConfig: String?
     @Option(help: "Whether to reload --encryption-provider-config when the file changes.")
     var encryptionProviderConfigAutomaticReload = false
-    @Option(help: "File with an AdmissionConfiguration for PodSecurity and ResourceQuota.")
+    @Option(help: "File with an AdmissionConfiguration, which configures admission plugins such as PodSecurity.")
     var admissionControlConfigFile: String?
     @Option(
         help: ArgumentHelp(

@@ -24,6 +24,19 @@ struct Help {
         "serve": ["--snapshot-dir", "--snapshot-retention", "--snapshot-hook", "--snapshot-hook-timeout"]
     ]
 
+    /// Headings for the flags whose option group has no title. A flag belongs to the first topic with a word of its name.
+    private static let topics: [(heading: String, words: [String])] = [
+        ("STORE:", ["snapshot", "etcd", "encryption", "quota-backend", "fsync", "event-ttl"]),
+        ("TLS:", ["--tls-", "cert-extra-sans"]),
+        ("SERVICE ACCOUNTS:", ["service-account", "api-audiences"]),
+        ("AUTHENTICATION:", ["-auth-", "token-auth", "anonymous", "authentication", "client-ca"]),
+        ("ADMISSION:", ["admission", "toleration", "webhooks"]),
+        ("REQUEST LIMITS:", ["request", "priority"]),
+        ("KUBELETS:", ["kubelet"]),
+        ("NETWORK:", ["--service-", "endpoint", "advertise", "egress"]),
+        ("SIMULATED NODES:", ["simulated", "--node-"]),
+    ]
+
     init(_ given: [String]) {
         // The words after `--` are another program's.
         let own: ArraySlice<String> = given.prefix { $0 != "--" }
@@ -59,11 +72,19 @@ struct Help {
             let hint = "See 'martlet \(command) --help-all' for \(advanced.count) more flags, such as kube-apiserver's."
             return common + [HelpPage.Section(heading: "", entries: [hint])]
         }
-        return common
-            + sections.map { section in
-                let heading: String = section.heading == "OPTIONS:" ? "OTHER OPTIONS:" : section.heading
-                return HelpPage.Section(heading: heading, entries: section.entries.filter(isAdvanced))
-            }
+        let rest: [HelpPage.Section] = sections.map { section in
+            HelpPage.Section(heading: section.heading, entries: section.entries.filter(isAdvanced))
+        }
+        return common + rest.flatMap { $0.heading == "OPTIONS:" ? Self.byTopic($0.entries) : [$0] }
+    }
+
+    private static func byTopic(_ entries: [String]) -> [HelpPage.Section] {
+        let other: String = "OTHER OPTIONS:"
+        let groups: [String: [String]] = Dictionary(grouping: entries) { entry in
+            let flag: String = HelpPage.flag(of: entry) ?? ""
+            return topics.first { $0.words.contains { flag.contains($0) } }?.heading ?? other
+        }
+        return (topics.map(\.heading) + [other]).map { HelpPage.Section(heading: $0, entries: groups[$0] ?? []) }
     }
 
     private static let serverFlags: Set<String> = {

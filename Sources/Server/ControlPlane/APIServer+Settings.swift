@@ -114,7 +114,7 @@ extension Registry {
         [
             Metrics.Gauge(
                 "martlet_unreadable_objects",
-                "Stored objects that cannot be decoded, and are left out of lists and watches.",
+                "Stored objects that cannot be decoded. Lists that include them fail.",
                 Int64(unreadableCount)),
             Metrics.Gauge(
                 "martlet_store_cut_off", "Whether this server has confirmed no linearizable read lately.",
@@ -133,23 +133,23 @@ extension Store {
                 "etcd_mvcc_db_total_size_in_bytes", "Bytes of the log's files.", Int64(logBytes)),
             Metrics.Gauge(
                 "etcd_mvcc_db_total_size_in_use_in_bytes",
-                "Bytes of the objects that are there now.", Int64(dataBytes)),
+                "Bytes of all objects, without history.", Int64(dataBytes)),
             Metrics.Gauge(
                 "martlet_store_full",
-                "Whether the disk or the quota keeps the store from taking what makes it larger.",
+                "Whether the store rejects writes that add data, because of its quota or a full disk.",
                 [.diskFull, .quotaExceeded].contains(writability) ? 1 : 0),
             Metrics.Gauge(
                 "martlet_store_keys_examined_total",
-                "Keys that lists and other reads of ranges have looked at.", Int64(keysExamined)),
+                "Keys scanned by lists and other range reads.", Int64(keysExamined)),
             Metrics.Gauge(
                 "martlet_store_damage_found_total",
-                "Places at which the log is not what was written to it.", Int64(damageFound)),
+                "Corrupt log records found.", Int64(damageFound)),
             Metrics.Gauge(
                 "martlet_store_scrubbed_bytes_total",
-                "Bytes of the log's files read through in search of damage.", Int64(scrubbedBytes)),
+                "Bytes of the log that were checked for corruption.", Int64(scrubbedBytes)),
             Metrics.Gauge(
                 "martlet_store_differences_found_total",
-                "How often this member found that members hold different things at one revision.",
+                "Consistency checks in which members had different data at one revision.",
                 Int64(differencesFound)),
             Metrics.Gauge("martlet_store_on_etcd", "Whether the store is a copy of an etcd.", isCopy ? 1 : 0),
             Metrics.Gauge("martlet_store_history_bytes", "Bytes of earlier versions of objects.", Int64(historyBytes)),
@@ -161,14 +161,14 @@ extension Store {
                 Metrics.Gauge(
                     "martlet_store_disk_size_bytes", "Size of the log's file system.", Int64(disk.totalBytes)),
                 Metrics.Gauge(
-                    "martlet_store_disk_free_bytes", "Free space on that file system.", Int64(disk.freeBytes)),
+                    "martlet_store_disk_free_bytes", "Free space on the log's file system.", Int64(disk.freeBytes)),
             ]
         }
         if let quotaBytes {
             gauges.append(
                 Metrics.Gauge(
                     "etcd_server_quota_backend_bytes",
-                    "Bytes of objects above which the store only takes what does not add to them.",
+                    "Bytes of objects above which the store rejects writes that add data.",
                     Int64(quotaBytes)))
         }
         guard let status = memberStatus else { return gauges }
@@ -177,26 +177,26 @@ extension Store {
                 "etcd_server_has_leader", "Whether a leader is known.",
                 status.leader == nil ? 0 : 1),
             Metrics.Gauge(
-                "etcd_server_is_leader", "Whether this member leads.",
+                "etcd_server_is_leader", "Whether this member is the leader.",
                 status.leader == status.me ? 1 : 0),
             Metrics.Gauge(
                 "etcd_server_leader_changes_seen_total",
-                "Terms of the cluster so far, each of which has had one leader at most.",
+                "The Raft term, which is an upper bound on leader changes.",
                 Int64(clamping: status.term)),
             Metrics.Gauge(
-                "etcd_server_proposals_committed_total", "The newest entry that is committed.",
+                "etcd_server_proposals_committed_total", "The Raft commit index.",
                 Int64(clamping: status.committedIndex)),
             Metrics.Gauge(
                 "martlet_store_compared_revision",
-                "The newest revision at which this member, leading, found a majority to hold the same.",
+                "On the leader, the newest revision at which a majority was verified to have the same data.",
                 status.comparedRevision.number),
             Metrics.Gauge(
                 "martlet_store_members_silent",
-                "Members that this one, leading, has not heard of within an election timeout.",
+                "On the leader, the members that have not responded within an election timeout.",
                 Int64(status.members.count { $0.progress?.isHeard == false })),
             Metrics.Gauge(
                 "martlet_store_peer_faults_total",
-                "Frames from other members that no correct member sends.",
+                "Protocol violations by other members.",
                 Int64(status.faultCount)),
         ]
         return gauges

@@ -95,9 +95,11 @@ final class Component: Sendable {
     private var leaderFamilies: [MetricFamily] {
         guard let lease else { return [] }
         let sample = MetricFamily.Sample([("name", lease.name)], .integer(isLeader.load(ordering: .relaxed) ? 1 : 0))
-        return [
-            MetricFamily("leader_election_master_status", .gauge, "Whether this process holds the Lease.", [sample])
-        ]
+        return [Self.leaderFamily([sample])]
+    }
+
+    static func leaderFamily(_ samples: [MetricFamily.Sample]) -> MetricFamily {
+        MetricFamily("leader_election_master_status", .gauge, "Whether this process holds the Lease.", samples)
     }
 
     private func serve(_ families: @escaping @Sendable () -> [MetricFamily]) async throws -> HTTPServer? {

@@ -87,8 +87,7 @@ public final class AuthorizerChain: Sendable {
         return [
             MetricFamily(
                 "apiserver_authorization_decisions_total", .counter,
-                "[ALPHA] Total number of terminal decisions made by an authorizer split by authorizer type, name, and "
-                    + "decision.", samples)
+                "[ALPHA] Requests that each authorizer allowed or denied.", samples)
         ]
     }
 }

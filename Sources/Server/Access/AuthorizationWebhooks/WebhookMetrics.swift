@@ -44,24 +44,27 @@ public final class WebhookMetrics: Sendable {
         return [
             MetricFamily(
                 prefix + "match_condition_evaluation_errors_total", .counter,
-                "[ALPHA] Total number of errors when an authorization webhook encounters a match condition error split by "
-                    + "authorizer type and name.", conditionErrors.samples(labels)),
+                "[ALPHA] Requests for which a webhook's match conditions could not be evaluated.",
+                conditionErrors.samples(labels)),
             MetricFamily(
                 prefix + "match_condition_evaluation_seconds", .histogram,
-                "[ALPHA] Authorization match condition evaluation time in seconds, split by authorizer type and name.",
+                "[ALPHA] Time spent on a webhook's match conditions.",
                 conditions.durations(labels)),
             MetricFamily(
                 prefix + "match_condition_exclusions_total", .counter,
-                "[ALPHA] Total number of exclusions when an authorization webhook is skipped because match conditions "
-                    + "exclude it.", exclusions.samples(labels)),
+                "[ALPHA] Requests that were not sent to a webhook because a match condition was false.",
+                exclusions.samples(labels)),
             MetricFamily(
-                prefix + "webhook_duration_seconds", .histogram, "[ALPHA] Request latency in seconds.",
+                prefix + "webhook_duration_seconds", .histogram,
+                "[ALPHA] Duration of calls to an authorization webhook.",
                 evaluations.durations(labels)),
             MetricFamily(
                 prefix + "webhook_evaluations_fail_open_total", .counter,
-                "[ALPHA] NoOpinion results due to webhook timeout or error.", ignoredFailures.samples(labels)),
+                "[ALPHA] Failed webhook calls after which the next authorizer decided.", ignoredFailures.samples(labels)
+            ),
             MetricFamily(
-                prefix + "webhook_evaluations_total", .counter, "[ALPHA] Round-trips to authorization webhooks.",
+                prefix + "webhook_evaluations_total", .counter,
+                "[ALPHA] Calls to each authorization webhook, by result.",
                 evaluations.counts(labels)),
         ]
     }

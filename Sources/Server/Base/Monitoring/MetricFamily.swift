@@ -35,10 +35,13 @@ public struct MetricFamily: Sendable {
 // MARK: Text
 
 extension MetricFamily {
+    /// The family's HELP and TYPE lines.
+    public var header: String { "# HELP \(name) \(help)\n# TYPE \(name) \(kind.rawValue)\n" }
+
     /// Appends the family in Prometheus' text format, version 0.0.4, or nothing if it has no samples.
     public func write(to text: inout String) {
         guard !samples.isEmpty else { return }
-        text += "# HELP \(name) \(help)\n# TYPE \(name) \(kind.rawValue)\n"
+        text += header
         for sample in samples {
             let labels = sample.labels.map { "\($0.name)=\"\(Self.escaped($0.value))\"" }
             switch sample.value {

@@ -85,6 +85,11 @@ extension ControllerSet {
     /// All controllers.
     public static let all: [any Controller.Type] = named.flatMap { $0.controllers }
 
+    /// The names that `--controllers` accepts. A name has no effect if Martlet does not serve its controller's API.
+    package static var choices: [(name: String, alias: String, isOnByDefault: Bool, hasEffect: Bool)] {
+        named.map { ($0.name, $0.alias, $0.isOnByDefault, !$0.controllers.isEmpty) }
+    }
+
     /// Returns the names of the controllers to run.
     ///
     /// - Parameter choice: As kube-controller-manager takes it: `*` for those that are on by default, `job-controller`,

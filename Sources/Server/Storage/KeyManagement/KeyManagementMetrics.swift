@@ -93,14 +93,13 @@ final class KeyManagementMetrics: Sendable {
         return [
             MetricFamily(
                 prefix + "dek_source_cache_size", .gauge,
-                "[ALPHA] Number of records in data encryption key (DEK) source cache. On a restart, this value is an "
-                    + "approximation of the number of decrypt RPC calls the server will make to the KMS plugin.",
+                "[ALPHA] Decrypted data keys in memory. After a restart, each costs one call to the KMS plugin.",
                 keysKnown.withLock { $0 }.sorted { $0.key < $1.key }.map {
                     MetricFamily.Sample([(name: "provider_name", value: $0.key)], .integer(Int64($0.value)))
                 }),
             MetricFamily(
                 prefix + "invalid_key_id_from_status_total", .counter,
-                "[ALPHA] Number of times an invalid keyID is returned by the Status RPC call split by error.",
+                "[ALPHA] Status responses of a KMS plugin whose key ID was empty or too long.",
                 invalid.samples {
                     [
                         (name: "error", value: $0.isEmpty ? "empty" : "too_long"),
@@ -109,21 +108,21 @@ final class KeyManagementMetrics: Sendable {
                 }),
             MetricFamily(
                 prefix + "key_id_hash_last_timestamp_seconds", .gauge,
-                "[ALPHA] The last time in seconds when a keyID was used.",
+                "[ALPHA] Unix time of the latest encryption or decryption with a KMS key.",
                 ofValues.map { MetricFamily.Sample(labels($0.key), .integer($0.value.lastSeconds)) }),
             MetricFamily(
                 prefix + "key_id_hash_status_last_timestamp_seconds", .gauge,
-                "[ALPHA] The last time in seconds when a keyID was returned by the Status RPC call.",
+                "[ALPHA] Unix time at which a KMS plugin last reported a key as current.",
                 uses.filter { $0.key.direction == nil }.map {
                     MetricFamily.Sample(labels($0.key), .integer($0.value.lastSeconds))
                 }),
             MetricFamily(
                 prefix + "key_id_hash_total", .counter,
-                "[ALPHA] Number of times a keyID is used split by transformation type, provider, and apiserver identity.",
+                "[ALPHA] Encryptions and decryptions with each KMS key.",
                 ofValues.map { MetricFamily.Sample(labels($0.key), .integer($0.value.uses)) }),
             MetricFamily(
                 prefix + "kms_operations_latency_seconds", .histogram,
-                "[ALPHA] KMS operation duration with gRPC error code status total.",
+                "[ALPHA] Duration of calls to a KMS plugin, by method and gRPC status.",
                 calls.durations {
                     [
                         (name: "grpc_status_code", value: $0.code.name), (name: "method_name", value: $0.method.path),

@@ -171,10 +171,10 @@ final class HealthStatistics: Sendable {
         return [
             MetricFamily(
                 "kubernetes_healthcheck", .gauge,
-                "[STABLE] This metric records the result of a single healthcheck.", last),
+                "[STABLE] Whether a health check passed when it last ran.", last),
             MetricFamily(
                 "kubernetes_healthchecks_total", .counter,
-                "[STABLE] This metric records the results of all healthcheck.", total),
+                "[STABLE] Runs of each health check, by result.", total),
         ]
     }
 }

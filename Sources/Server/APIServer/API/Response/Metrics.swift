@@ -139,10 +139,15 @@ public final class Metrics: Sendable {
     /// The text exposition format, version 0.0.4.
     func text(version: VersionInfo = VersionInfo()) -> String {
         var text = ""
-        let all =
-            [MetricFamily.build(version)] + requestFamilies + process().families + gauges().map(\.family) + families()
-        for family in all { family.write(to: &text) }
+        for family in all(version) { family.write(to: &text) }
         return text
+    }
+
+    /// The HELP and TYPE lines of every metric, including the metrics that have no samples yet.
+    var descriptions: String { all(VersionInfo()).map(\.header).joined() }
+
+    private func all(_ version: VersionInfo) -> [MetricFamily] {
+        [MetricFamily.build(version)] + requestFamilies + process().families + gauges().map(\.family) + families()
     }
 
     private typealias Sample = MetricFamily.Sample
@@ -185,20 +190,20 @@ public final class Metrics: Sendable {
         return [
             MetricFamily(
                 "apiserver_request_total", .counter,
-                "Requests answered, by verb, group, version, resource, scope and code.", totals),
+                "Completed requests, by verb, resource and status code.", totals),
             MetricFamily(
                 "apiserver_request_duration_seconds", .histogram,
-                "Time from a request to the last byte of its answer.", durations),
+                "Time from a request to the last byte of its response.", durations),
             MetricFamily(
                 "apiserver_request_sli_duration_seconds", .histogram,
-                "The same, without dry runs and the time that webhooks take.", indicators),
+                "Request latency, excluding dry runs. Includes the time spent in webhooks and queues.", indicators),
             MetricFamily(
                 "apiserver_current_inflight_requests", .gauge,
-                "The most requests that were answered at a time in the last second, watches excepted.",
+                "Peak number of concurrent requests in the last second, excluding watches.",
                 inFlight),
             MetricFamily(
                 "apiserver_request_terminations_total", .counter,
-                "Requests refused because too many were in flight, or ended after their time.", terminated),
+                "Requests that timed out, or were rejected because too many were in flight.", terminated),
             MetricFamily(
                 "apiserver_longrunning_requests", .gauge, "Watches that are open.", watches),
             MetricFamily(
@@ -245,7 +250,7 @@ extension Metrics.ProcessUsage {
             MetricFamily(
                 "process_open_fds", .gauge, "Open file descriptors.", Int64(openFiles)),
             MetricFamily(
-                "process_max_fds", .gauge, "The most file descriptors that may be open.",
+                "process_max_fds", .gauge, "Limit on open file descriptors.",
                 Int64(openFilesMax)),
             MetricFamily(
                 "process_start_time_seconds", .gauge, "Start of the process, in seconds since 1970.",

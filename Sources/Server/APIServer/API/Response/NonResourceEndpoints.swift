@@ -50,6 +50,8 @@ public struct NonResourceEndpoints: Sendable {
         case "metrics" where parts.count == 1:
             return Self.text(
                 metrics.text(version: version), type: "text/plain; version=0.0.4; charset=utf-8")
+        case "metrics" where target.path == "/metrics/descriptions":
+            return Self.text(metrics.descriptions, type: "text/plain; version=0.0.4; charset=utf-8")
         case "openapi":
             let api = hashes.api(of: catalog)
             return try openAPI(parts.dropFirst(), request, query, api, remote: catalog.remote)

@@ -9,10 +9,10 @@ extension FlowController {
         let reports = levels.map { LevelReport($0) }
         return LevelReport.families(reports) + SchemaReport.families(reports.flatMap(\.schemas)) + [
             Self.family(
-                "seat_fair_frac", "The part of its target that each level gets which no limit keeps from it.",
+                "seat_fair_frac", "Fraction of its target seats that a priority level gets, within its limits.",
                 [MetricFamily.Sample([], .number(fairFraction))]),
             Self.family(
-                "read_vs_write_current_requests", "Requests as a part of their limit, by the nanosecond.",
+                "read_vs_write_current_requests", "Reads and writes as a fraction of their limit, weighted by time.",
                 [("executing", gauges.executing), ("waiting", gauges.waiting)].flatMap { phase, pair in
                     [("mutating", pair.changing), ("readOnly", pair.reading)].map { kind, gauge in
                         MetricFamily.Sample(
@@ -22,12 +22,15 @@ extension FlowController {
         ]
     }
 
+    private static let histograms: Set<String> = [
+        "demand_seats", "priority_level_request_utilization", "priority_level_seat_utilization",
+        "read_vs_write_current_requests", "request_execution_seconds", "request_queue_length_after_enqueue",
+        "request_wait_duration_seconds", "watch_count_samples", "work_estimated_seats",
+    ]
+
     fileprivate static func family(_ name: String, _ help: String, _ samples: [MetricFamily.Sample]) -> MetricFamily {
-        let kind: MetricFamily.Kind =
-            switch samples.first?.value {
-            case .histogram: .histogram
-            default: name.hasSuffix("_total") ? .counter : .gauge
-            }
+        let scalar: MetricFamily.Kind = name.hasSuffix("_total") ? .counter : .gauge
+        let kind: MetricFamily.Kind = histograms.contains(name) ? .histogram : scalar
         return MetricFamily("apiserver_flowcontrol_\(name)", kind, help, samples)
     }
 }
@@ -48,32 +51,32 @@ private struct LevelReport {
     }
 
     private static let numbers: [(name: String, help: String, value: @Sendable (LevelReport) -> MetricFamily.Value)] = [
-        ("nominal_limit_seats", "Seats of a level by its share.", { .integer(Int64($0.level.bounds.nominal)) }),
-        ("lower_limit_seats", "Seats that a level keeps.", { .integer(Int64($0.level.bounds.lower)) }),
+        ("nominal_limit_seats", "Seats of a level without borrowing.", { .integer(Int64($0.level.bounds.nominal)) }),
+        ("lower_limit_seats", "Seats that a level never lends.", { .integer(Int64($0.level.bounds.lower)) }),
         ("upper_limit_seats", "Seats that a level can have.", { .integer(Int64($0.level.bounds.upper)) }),
         ("current_limit_seats", "Seats that a level has now.", { .integer(Int64($0.level.share.seats)) }),
         ("target_seats", "Seats that a level should have.", { .number($0.level.share.target) }),
         (
-            "demand_seats_high_watermark", "The most seats that a level could use in the last period.",
+            "demand_seats_high_watermark", "Peak seat demand of a priority level in the last period.",
             { .integer(Int64($0.level.demand.highest)) }
         ),
         (
-            "demand_seats_average", "Seats that a level could use in the last period.",
+            "demand_seats_average", "Mean seat demand of a priority level in the last period.",
             { .number($0.level.demand.average) }
         ),
         (
-            "demand_seats_stdev", "Standard deviation of the seats that a level could use in the last period.",
+            "demand_seats_stdev", "Standard deviation of a priority level's seat demand in the last period.",
             { .number($0.level.demand.deviation) }
         ),
         (
-            "demand_seats_smoothed", "Seats that a level could use, over several periods.",
+            "demand_seats_smoothed", "Seat demand of a priority level, smoothed over several periods.",
             { .number($0.level.demand.smoothed) }
         ),
-        ("current_r", "Seconds of a seat that each busy queue could have had.", { .number($0.queues.progress) }),
-        ("dispatch_r", "current_r when a request last left its queue.", { .number($0.queues.dispatch.progress) }),
-        ("latest_s", "What the queue had been given of which that was.", { .number($0.queues.dispatch.latest) }),
+        ("current_r", "Virtual time of fair queuing, in seat-seconds.", { .number($0.queues.progress) }),
+        ("dispatch_r", "Virtual time of the latest dispatch.", { .number($0.queues.dispatch.progress) }),
+        ("latest_s", "Virtual start time of the latest dispatch.", { .number($0.queues.dispatch.latest) }),
         (
-            "demand_seats", "Seats that a level could use, as a part of those it has, by the nanosecond.",
+            "demand_seats", "Seat demand as a fraction of a priority level's seats, weighted by time.",
             { .histogram($0.queues.gauges.demandedSeats.histogram) }
         ),
     ]
@@ -100,16 +103,16 @@ private struct LevelReport {
             FlowController.family(
                 name, help, reports.map { MetricFamily.Sample([(name: "priority_level", value: $0.name)], value($0)) })
         } + [
-            family("next_s_bounds", "The least and the most of latest_s among queues.") {
+            family("next_s_bounds", "Earliest and latest virtual start time among the queues.") {
                 bounds($0.queues.dispatch.bounds)
             },
-            family("next_discounted_s_bounds", "The same, less the work in progress.") {
+            family("next_discounted_s_bounds", "Range of the queues' virtual start times, without work in progress.") {
                 bounds($0.queues.dispatch.discountedBounds)
             },
-            family("priority_level_seat_utilization", "Seats in use as a part of their limit, by the nanosecond.") {
+            family("priority_level_seat_utilization", "Seats in use as a fraction of their limit, weighted by time.") {
                 [(("phase", "executing"), .histogram($0.queues.gauges.executingSeats.histogram))]
             },
-            family("priority_level_request_utilization", "Requests as a part of their limit, by the nanosecond.") {
+            family("priority_level_request_utilization", "Requests as a fraction of their limit, weighted by time.") {
                 [
                     (("phase", "executing"), .histogram($0.queues.gauges.executingRequests.histogram)),
                     (("phase", "waiting"), .histogram($0.queues.gauges.waitingRequests.histogram)),
@@ -132,7 +135,7 @@ private struct SchemaReport {
     private static let rows: [Row] = [
         ("dispatched_requests_total", "Requests executed.", { [(nil, .integer($0.statistics.dispatchedCount))] }),
         (
-            "rejected_requests_total", "Requests refused.",
+            "rejected_requests_total", "Requests rejected, by reason.",
             { report in
                 report.statistics.refusedCounts.sorted { $0.key.rawValue < $1.key.rawValue }.map { refusal, count in
                     (("reason", refusal.rawValue), .integer(count))
@@ -144,7 +147,7 @@ private struct SchemaReport {
             { $0.statistics.delayedCount > 0 ? [(nil, .integer($0.statistics.delayedCount))] : [] }
         ),
         (
-            "current_inqueue_requests", "Requests that wait.",
+            "current_inqueue_requests", "Queued requests.",
             { [(nil, .integer(Int64($0.statistics.waitingRequests)))] }
         ),
         (
@@ -152,15 +155,15 @@ private struct SchemaReport {
             { [(nil, .integer(Int64($0.statistics.waitingSeats)))] }
         ),
         (
-            "current_executing_requests", "Requests that are executed, watches while they begin.",
+            "current_executing_requests", "Executing requests, including watches that are starting.",
             { [(nil, .integer(Int64($0.statistics.executingRequests)))] }
         ),
         (
-            "current_executing_seats", "Seats of requests that are executed, watches while they begin.",
+            "current_executing_seats", "Seats of executing requests, including watches that are starting.",
             { [(nil, .integer(Int64($0.statistics.executingSeats)))] }
         ),
         (
-            "request_queue_length_after_enqueue", "Length of its queue when a request has come.",
+            "request_queue_length_after_enqueue", "Queue length after a request was added.",
             { [(nil, .histogram($0.statistics.allLengths(isExempt: $0.isExempt)))] }
         ),
         (
@@ -173,7 +176,7 @@ private struct SchemaReport {
             }
         ),
         (
-            "request_execution_seconds", "Time for which a request was executed, or a watch began.",
+            "request_execution_seconds", "Time to execute a request, or to start a watch.",
             {
                 [
                     (("type", "regular"), .histogram($0.statistics.durations)),

@@ -70,5 +70,12 @@ public struct AdmissionSettings: Sendable {
         }
     }
 
+    /// All plugins, in the order in which they run.
+    package static var plugins: [(name: String, isOnByDefault: Bool, isMutating: Bool, isConfigurable: Bool)] {
+        Admission.plugins.map {
+            ($0.name, !($0 is any OptionalPlugin), $0 is any MutatingPlugin, $0 is any ConfigurablePlugin)
+        }
+    }
+
     private static let knownPlugins: Set<String> = Set(Admission.plugins.map(\.name))
 }

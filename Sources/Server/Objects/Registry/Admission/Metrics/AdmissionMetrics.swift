@@ -74,17 +74,18 @@ final class AdmissionMetrics: Sendable {
                 "Time of the mutating (admit) and the validating phase of writes.", phases.durations { $0.labels }),
             MetricFamily(
                 "apiserver_validating_admission_policy_check_total", .counter,
-                "Validations of policies that refused a request or failed, by what followed.",
+                "Policy validations that were violated or failed, by enforcement action.",
                 validatingPolicies.counts { $0.labels }),
             MetricFamily(
                 "apiserver_validating_admission_policy_check_duration_seconds", .histogram,
-                "Time of these validations.", validatingPolicies.durations { $0.labels }),
+                "Duration of policy validations that were violated or failed.",
+                validatingPolicies.durations { $0.labels }),
             MetricFamily(
                 "apiserver_mutating_admission_policy_check_total", .counter,
                 "Mutations of policies that were applied or failed.", mutatingPolicies.counts { $0.labels }),
             MetricFamily(
                 "apiserver_mutating_admission_policy_check_duration_seconds", .histogram,
-                "Time of these mutations.", mutatingPolicies.durations { $0.labels }),
+                "Duration of policy mutations.", mutatingPolicies.durations { $0.labels }),
         ]
     }
 
