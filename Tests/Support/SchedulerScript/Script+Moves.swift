@@ -11,7 +11,7 @@ import StrategyHost
 //         [surge=UID unsettled=UID template=UID:CPU uses=NAMESPACE/NAME:CPU risks obstacles losses]
 //     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME]
 //     resume NAMESPACE/NAME from=NODE to=NODE owner=UID [replacement=NAME]
-//     release all, moves all
+//     release all, moves all, nominations
 
 extension Script {
     mutating func playMove(_ line: [String]) throws {

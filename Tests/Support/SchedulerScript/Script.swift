@@ -36,6 +36,8 @@ public struct Script: ~Copyable {
     var now = Duration.seconds(1000)
     var answers: [String] = []
     private(set) var services: [PodName: Labels] = [:]
+    /// By pod: status.nominatedNodeName, as rejections have set it.
+    private var nominations: [String: String] = [:]
     private var placements: [String: Placement] = [:]
 
     private init(_ host: PluginHost?) {
@@ -57,6 +59,7 @@ public struct Script: ~Copyable {
         case "node": engine.upsert(try Words(words).node())
         case "pod": engine.upsert(try Words(words).pod(), now: now)
         case "remove" where words[1] == "node": engine.remove(node: words[2])
+        case "nominations": answers += nominations.sorted(by: <).map { "\($0.key) is nominated to '\($0.value)'" }
         case "volumes": engine.update(try Words(words).nodeVolumes(), ofNode: words[1])
         case "service":
             services[podName(words[1])] = Words(words).labels
@@ -129,6 +132,7 @@ extension Script {
 
     private mutating func record(_ rejection: Rejection) {
         answers.append("reject \(rejection.pod): \(rejection.message)")
+        if let node = rejection.nominatedNode { nominations["\(rejection.pod)"] = node }
         if let claim = rejection.idleClaim { answers.append("deallocate \(claim)") }
         record(rejection.preemption)
     }

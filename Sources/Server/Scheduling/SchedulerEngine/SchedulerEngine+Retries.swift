@@ -9,6 +9,9 @@ extension SchedulerEngine {
             adoptStrategy()
             for podClass in queue.waitingClasses { queue.retry(podClass, now: now, because: .forceActivate) }
         }
+        while let name = reservations.changedRooms.popLast() {
+            if let pod = pods[name] { queue.retry(pod, now: now) }
+        }
         let areNodesChanged: Bool = table.descriptionChanges.position != nodesPosition
         nodesPosition = table.descriptionChanges.position
         if !table.improved.isEmpty {

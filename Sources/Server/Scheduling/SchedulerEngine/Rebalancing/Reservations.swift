@@ -49,11 +49,15 @@ struct Reservations {
     var places: [String: Place] = [:]
     /// Placeholders of waiting pods, by their names.
     var rooms: [PodName: PodEntry] = [:]
+    /// Waiting pods that have got or lost their room. Their next attempt publishes that as a nomination.
+    var changedRooms: [PodName] = []
 
     var isEmpty: Bool { places.isEmpty && rooms.isEmpty }
 
     /// Whether a placeholder already counts for this pod, so that its own nomination must not.
     func hasPlaceholder(for pod: PodEntry) -> Bool {
-        pod.description.owner.flatMap { places[$0] }.map { $0.replacement === pod && $0.placeholder != nil } ?? false
+        if rooms[pod.description.name] != nil { return true }
+        return pod.description.owner.flatMap { places[$0] }.map { $0.replacement === pod && $0.placeholder != nil }
+            ?? false
     }
 }

@@ -61,6 +61,10 @@ extension SchedulerEngine {
             reservations.places[owner] = nil
         }
         for (name, placeholder) in reservations.rooms where !waiting.contains(name) || pods[name]?.isWaiting != true {
+            if let pod = pods[name], pod.isWaiting, pod.nominatedNode == nil {
+                nominate(pod, to: placeholder.nominatedNode)
+                reservations.changedRooms.append(name)
+            }
             nominate(placeholder, to: nil)
             reservations.rooms[name] = nil
         }
@@ -115,6 +119,8 @@ extension SchedulerEngine {
         else { return }
         let room: PodEntry = placeholder(like: waiting, on: place.move.from)
         reservations.rooms[name] = room
+        reservations.changedRooms.append(name)
+        if waiting.nominatedNode == place.move.from { nominate(waiting, to: nil) }
     }
 
     private mutating func placeholder(like pod: PodEntry, on node: String) -> PodEntry {
@@ -161,6 +167,15 @@ extension SchedulerEngine {
         place.placeholder = placeholder(like: pod, on: move.to)
         let message = "waiting for pod \(move.pod.name) to terminate, to take its place on \(move.to)"
         return postpone(pod, message, move, now: now)
+    }
+
+    /// The new nomination of a pod that fits nowhere and preempts nothing; nil if rebalancing does not change it.
+    mutating func roomNomination(of pod: PodEntry) -> String? {
+        if pod.nominatedNode == nil { return reservations.rooms[pod.description.name]?.nominatedNode }
+        // Other pods lose the nomination to a former room when they find no victims.
+        guard !pod.description.mayPreempt else { return nil }
+        nominate(pod, to: nil)
+        return ""
     }
 
     /// The nomination tells autoscalers that the pod needs no new node.
