@@ -15,6 +15,7 @@ struct ControllerSetTests {
 
     init() { api = FakeAPI(time: time) }
 
+    /// Watches of different kinds are not ordered. Create objects beforehand if the controllers must know them first.
     func running(_ body: () async throws -> Void) async throws {
         var settings = ControllerSettings()
         settings.rootCertificates = "PEM"
@@ -182,9 +183,9 @@ struct ControllerSetTests {
 
     @Test("delete what is owned before its owner, if asked to wait")
     func foreground() async throws {
+        let owner = try await owner()
+        _ = try await api.create(owned("a", by: owner, blocks: true))
         try await running {
-            let owner = try await owner()
-            _ = try await api.create(owned("a", by: owner, blocks: true))
             try await api.delete(
                 CoreV1.ConfigMap.self, namespace: "default", name: "owner",
                 DeleteOptions(propagation: .foreground))
@@ -201,24 +202,24 @@ struct ControllerSetTests {
 
     @Test("delete objects that own each other in a circle")
     func circle() async throws {
+        var first = try await owner()
+        let second = try await api.create(owned("second", by: first, blocks: true))
+        var third = owned("third", by: first, blocks: true)
+        third.metadata.ownerReferences[0].kind = "Secret"
+        third.metadata.ownerReferences[0].name = "second"
+        third.metadata.ownerReferences[0].uid = second.metadata.uid
+        third = try await api.create(third)
+        first.metadata.ownerReferences = [
+            MetaV1.OwnerReference {
+                $0.apiVersion = "v1"
+                $0.kind = "Secret"
+                $0.name = "third"
+                $0.uid = third.metadata.uid
+                $0.blockOwnerDeletion = true
+            }
+        ]
+        _ = try await api.update(first)
         try await running {
-            var first = try await owner()
-            let second = try await api.create(owned("second", by: first, blocks: true))
-            var third = owned("third", by: first, blocks: true)
-            third.metadata.ownerReferences[0].kind = "Secret"
-            third.metadata.ownerReferences[0].name = "second"
-            third.metadata.ownerReferences[0].uid = second.metadata.uid
-            third = try await api.create(third)
-            first.metadata.ownerReferences = [
-                MetaV1.OwnerReference {
-                    $0.apiVersion = "v1"
-                    $0.kind = "Secret"
-                    $0.name = "third"
-                    $0.uid = third.metadata.uid
-                    $0.blockOwnerDeletion = true
-                }
-            ]
-            _ = try await api.update(first)
             try await api.delete(
                 CoreV1.ConfigMap.self, namespace: "default", name: "owner",
                 DeleteOptions(propagation: .foreground))
@@ -232,9 +233,9 @@ struct ControllerSetTests {
 
     @Test("leave orphans, if asked to")
     func orphans() async throws {
+        let owner = try await owner()
+        _ = try await api.create(owned("a", by: owner))
         try await running {
-            let owner = try await owner()
-            _ = try await api.create(owned("a", by: owner))
             try await api.delete(
                 CoreV1.ConfigMap.self, namespace: "default", name: "owner",
                 DeleteOptions(propagation: .orphan))
@@ -259,13 +260,13 @@ struct ControllerSetTests {
 
     @Test("adopt a pod that a replica set selects")
     func adoption() async throws {
+        _ = try await api.create(
+            CoreV1.Pod {
+                $0.metadata.name = "lonely"
+                $0.metadata.namespace = "default"
+                $0.metadata.labels = ["app": "web"]
+            })
         try await running {
-            _ = try await api.create(
-                CoreV1.Pod {
-                    $0.metadata.name = "lonely"
-                    $0.metadata.namespace = "default"
-                    $0.metadata.labels = ["app": "web"]
-                })
             _ = try await api.create(
                 AppsV1.ReplicaSet {
                     $0.metadata.name = "web"

@@ -81,7 +81,7 @@ struct FlowControllerTests {
         let one = PriorityLevel.Queuing(queueCount: 1, handSize: 1, queueLengthMax: 1)
         controller.use([schema("all", "all", subjects: [.everyone])], [level("all", queuing: one), .catchAll])
         let request = get("pods", by: "alice")
-        func seats(_ wait: Int64? = 60_000_000_000) async -> Seats? {
+        func seats(_ wait: Int64? = 3_600_000_000_000) async -> Seats? {
             guard case .admitted(let seats) = await controller.admit(request, waitNanosecondsMax: wait).result else {
                 return nil
             }

@@ -29,6 +29,10 @@ struct JoinNetworkTests {
         joinServer.acceptBootstrapToken(Self.token)
     }
 
+    private func join(at address: PeerAddress, token: String, request: JoinRequest) async throws -> JoinGrant {
+        try await JoinClient.join(at: address, token: token, request: request, timeout: TestMember.timeout)
+    }
+
     private func member(joinServer: JoinServer?) async throws -> TestMember {
         try await TestMember.start(authority.member("n1"), believes: authority, joinServer: joinServer)
     }
@@ -36,7 +40,7 @@ struct JoinNetworkTests {
     @Test("A new member gets the cluster's secrets and what the store has to tell")
     func joins() async throws {
         let one = try await member(joinServer: joinServer)
-        let grant = try await JoinClient.join(
+        let grant = try await join(
             at: one.address, token: Self.token, request: Self.request)
         #expect(grant.secrets == Self.secrets)
         #expect(grant.details.prefix(3) == [UInt8(ascii: "n"), UInt8(ascii: "2"), 7])
@@ -49,9 +53,9 @@ struct JoinNetworkTests {
     func once() async throws {
         let one = try await member(joinServer: joinServer)
         let token = try await joinServer.issueToken(for: "n2")
-        _ = try await JoinClient.join(at: one.address, token: token, request: Self.request)
+        _ = try await join(at: one.address, token: token, request: Self.request)
         await #expect(throws: JoinClient.Failure.failed(.refused(.unknownToken))) {
-            try await JoinClient.join(at: one.address, token: token, request: Self.request)
+            try await join(at: one.address, token: token, request: Self.request)
         }
         await [one].stop()
     }
@@ -64,7 +68,7 @@ struct JoinNetworkTests {
         for _ in 0..<2 {
             let reason = JoinRefusal.never("there is a member named taken")
             await #expect(throws: JoinClient.Failure.failed(.refused(reason))) {
-                try await JoinClient.join(at: one.address, token: token, request: request)
+                try await join(at: one.address, token: token, request: request)
             }
         }
         await [one].stop()
@@ -78,11 +82,11 @@ struct JoinNetworkTests {
                 _, _ throws(JoinRefusal) in [2]
             })
         let token = try await joinServer.issueToken(for: "n2")
-        let grant = try await JoinClient.join(
+        let grant = try await join(
             at: two.address, token: token, request: Self.request)
         #expect(grant.details == [2])
         await #expect(throws: JoinClient.Failure.failed(.refused(.unknownToken))) {
-            try await JoinClient.join(at: one.address, token: token, request: Self.request)
+            try await join(at: one.address, token: token, request: Self.request)
         }
         await [one, two].stop()
     }
@@ -94,7 +98,7 @@ struct JoinNetworkTests {
         let address = PeerAddress(host: "127.0.0.1", port: closed.number)
         let waits = Mailbox<String>()
         async let grant = JoinClient.joinWithRetries(
-            at: address, token: Self.token, request: Self.request, patience: .seconds(50),
+            at: address, token: Self.token, request: Self.request, patience: TestMember.timeout,
             onWait: { waits.put($0) })
         #expect(try await waits.first() == "Connection refused")
         let one = try await TestMember.start(
@@ -125,7 +129,7 @@ struct JoinNetworkTests {
     func wrongToken() async throws {
         let one = try await member(joinServer: joinServer)
         await #expect(throws: JoinClient.Failure.failed(.refused(.unknownToken))) {
-            try await JoinClient.join(
+            try await join(
                 at: one.address, token: "some-other-token", request: Self.request)
         }
         #expect(
@@ -139,7 +143,7 @@ struct JoinNetworkTests {
         let one = try await member(joinServer: joinServer)
         let reason = JoinRefusal.never("there is a member named taken")
         await #expect(throws: JoinClient.Failure.failed(.refused(reason))) {
-            try await JoinClient.join(
+            try await join(
                 at: one.address, token: Self.token,
                 request: JoinRequest(name: "taken", address: ""))
         }
@@ -150,7 +154,7 @@ struct JoinNetworkTests {
     func noDesk() async throws {
         let one = try await member(joinServer: nil)
         await #expect(throws: JoinClient.Failure.unreachable("the other side closed it")) {
-            try await JoinClient.join(at: one.address, token: Self.token, request: Self.request)
+            try await join(at: one.address, token: Self.token, request: Self.request)
         }
         #expect(try await one.refusal() == "no new members are let in here")
         await [one].stop()
@@ -169,7 +173,7 @@ struct JoinNetworkTests {
             between: one.address,
             TLSConfiguration(certificateChainPEM: certificate.pem(), privateKeyPEM: key.pem()))
         await #expect(throws: JoinClient.Failure.failed(.refused(.unknownToken))) {
-            try await JoinClient.join(
+            try await join(
                 at: middle.address, token: Self.token, request: Self.request)
         }
         #expect(middle.overheard == 4)
@@ -191,7 +195,7 @@ struct JoinNetworkTests {
         let address = try await server.start()
         let reason = "it does not speak the members' protocol"
         await #expect(throws: JoinClient.Failure.unreachable(reason)) {
-            try await JoinClient.join(
+            try await join(
                 at: PeerAddress(host: address.host, port: address.port), token: Self.token,
                 request: Self.request)
         }

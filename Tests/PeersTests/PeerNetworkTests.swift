@@ -287,16 +287,24 @@ struct PeerNetworkTests {
             authority.member("n2"), believes: authority,
             limits: { $0.signInterval = .milliseconds(20) })
         let wire = try await Wire.start(to: two.address)
-        one.network.send([1], to: 2, at: wire.address.description)
-        #expect(try await two.frames.first() == [1])
+        // A busy machine can cause a silence too, which loses frames.
+        func deliver(_ frame: [UInt8]) async throws {
+            let sending = Task {
+                while true {
+                    one.network.send(frame, to: 2, at: wire.address.description)
+                    try await Task.sleep(for: .milliseconds(100))
+                }
+            }
+            defer { sending.cancel() }
+            _ = try await two.frames.first { $0 == frame }
+        }
+        try await deliver([1])
         await wire.hang()
         // Nothing says that the frame does not arrive, but the silence.
         one.network.send([2], to: 2, at: wire.address.description)
         #expect(try await one.complaint() == "it was silent for 0.5 seconds")
         try await one.isConnected()
-        one.network.send([3], to: 2, at: wire.address.description)
-        // The one before may come late, as it is in the wire.
-        #expect(try await two.frames.first { $0 == [3] } == [3])
+        try await deliver([3])
         await [one, two].stop()
         await wire.stop()
     }

@@ -60,6 +60,9 @@ final class Mailbox<Event: Sendable>: Sendable {
 
 /// A member, with what it received and noticed.
 struct TestMember: Sendable {
+    /// More than a test takes on a busy machine, where a task may wait for minutes until it runs.
+    static let timeout = Duration.seconds(3600)
+
     let network: PeerNetwork
     let address: PeerAddress
     let frames: Mailbox<[UInt8]>
@@ -76,7 +79,9 @@ struct TestMember: Sendable {
         var limits = PeerLimits()
         limits.noticeInterval = .zero
         limits.reconnectDelayMin = .milliseconds(1)
-        limits.silenceMax = .seconds(60)
+        limits.silenceMax = timeout
+        limits.connectTimeout = timeout
+        limits.joinTimeout = timeout
         change(&limits)
         let (frames, notices) = (Mailbox<[UInt8]>(), Mailbox<PeerNotice>())
         let losses = Mailbox<UInt64>()

@@ -71,7 +71,12 @@ import Testing
         #expect(host.active.id == "released-1-1" && host.failure == nil)
     }
 
-    @Test func countsAndLogsForAStrategy() throws {
+    /// In a process of its own, because each scheduler that another test creates replaces the log.
+    @Test func countsAndLogsForAStrategy() async {
+        await #expect(processExitsWith: .success) { try TheHostOfAStrategy().checkCountersAndLog() }
+    }
+
+    func checkCountersAndLog() throws {
         let lines = Mutex<[String]>([])
         HostServices.shared.setLog { level, line, strategy in
             lines.withLock { $0.append("\(strategy) \(level): \(line)") }

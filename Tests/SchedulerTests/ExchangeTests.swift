@@ -73,10 +73,10 @@ struct ExchangeTests {
             do throws(APIError) { _ = try await api.update(policy) } catch { #expect(error.isConflict) }
         }
         #expect(await eventually { api.all(CoreV1.Pod.self).allSatisfy { !$0.spec.nodeName.isEmpty } })
-        #expect(counter.bindings.withLock { $0.count } == 300)
-        #expect(counter.bindings.withLock { $0.values.allSatisfy { $0 == 1 } })
         task.cancel()
         await task.value
+        #expect(counter.bindings.withLock { $0.count } == 300)
+        #expect(counter.bindings.withLock { $0.values.allSatisfy { $0 == 1 } })
     }
 
     @Test("waits for a strategy that is loaded, and decisions do not")

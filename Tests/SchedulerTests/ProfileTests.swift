@@ -49,13 +49,17 @@ struct ProfileTests {
         #expect(
             await eventually { isShown(#"scheduler_unschedulable_pods{plugin="NodeResourcesFit",profile="tight"} 1"#) })
         #expect(
-            isShown(
-                "scheduler_plugin_evaluation_total"
-                    + #"{plugin="NodeResourcesFit",extension_point="PreFilter",profile="tight"} 2"#))
+            await eventually {
+                isShown(
+                    "scheduler_plugin_evaluation_total"
+                        + #"{plugin="NodeResourcesFit",extension_point="PreFilter",profile="tight"} 2"#)
+            })
         #expect(
-            isShown(
-                "scheduler_plugin_execution_duration_seconds_count"
-                    + #"{plugin="DefaultBinder",extension_point="Bind",status="Success"} 1"#))
+            await eventually {
+                isShown(
+                    "scheduler_plugin_execution_duration_seconds_count"
+                        + #"{plugin="DefaultBinder",extension_point="Bind",status="Success"} 1"#)
+            })
         task.cancel()
         await task.value
     }

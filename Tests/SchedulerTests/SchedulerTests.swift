@@ -167,14 +167,14 @@ struct SchedulerTests {
                     time.advance(by: .seconds(1))
                     return count { $0.metadata.name == "high" && $0.spec.nodeName == "n1" } == 1
                 })
+            #expect(
+                await eventually {
+                    api.all(CoreV1.Event.self).contains {
+                        $0.reason == "Preempted" && $0.involvedObject.name == "low"
+                            && $0.message.hasPrefix("Preempted by pod ") && $0.message.hasSuffix(" on node n1")
+                    }
+                })
         }
-        #expect(
-            await eventually {
-                api.all(CoreV1.Event.self).contains {
-                    $0.reason == "Preempted" && $0.involvedObject.name == "low"
-                        && $0.message.hasPrefix("Preempted by pod ") && $0.message.hasSuffix(" on node n1")
-                }
-            })
     }
 
     @Test("tells a pod where it will go while it waits for its volume")

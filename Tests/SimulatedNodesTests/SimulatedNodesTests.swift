@@ -44,12 +44,10 @@ struct SimulatedNodesTests {
             let zones = nodes.map { $0.metadata.labels["topology.kubernetes.io/zone"] }
             #expect(zones == ["zone-1", "zone-2", "zone-3"])
             let first = api.all(CoordinationV1.Lease.self)[0].spec.renewTime
-            #expect(await eventually { time.sleeperCount > 0 })
-            time.advance(by: .seconds(10))
             #expect(
-                await eventually {
+                await time.advance(until: {
                     api.all(CoordinationV1.Lease.self).allSatisfy { $0.spec.renewTime != first }
-                })
+                }))
         }
     }
 

@@ -187,14 +187,18 @@ final class Cluster: Sendable {
     /// Repeats a write at whoever leads, until it is acknowledged: on a busy machine, leaders change.
     @discardableResult
     func write<Answer>(_ body: (Store) async throws(StoreError) -> Answer) async throws -> Answer {
-        while true {
-            let store = try await leader()
-            do throws(StoreError) {
-                return try await body(store)
-            } catch {
-                guard [.outcomeUnknown, .noLeader].contains(error) else { throw error }
-            }
-        }
+        try await patiently { try await body(try await leader()) }
+    }
+
+    /// Returns when the removal of a member is committed. A request may fail and take effect, or be lost with its leader.
+    func remove(_ number: UInt64) async throws {
+        try await wait(while: {
+            let leader = try await leader()
+            guard let status = leader.memberStatus else { return true }
+            guard status.members.contains(where: { $0.number == number }) else { return false }
+            do throws(MemberChangeRefusal) { try await leader.change(.remove(number)) } catch {}
+            return true
+        })
     }
 
     /// The member that leads among those that are not cut off.

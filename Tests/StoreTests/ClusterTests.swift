@@ -1,15 +1,22 @@
 import Store
 import StoreCore
 import Testing
+import Waiting
 
 @Suite("A store of three members", .serialized)
 struct ClusterTests {
+    /// For writes that must take effect exactly once. If an election leaves the outcome of one unknown, there is nothing
+    /// to check, and `body` gets a new cluster.
+    private func withKnownOutcomes(_ body: (Cluster) async throws -> Void) async throws {
+        try await patiently { try await body(try Cluster(3, adjusting: { $0.merge = addUpToTen })) }
+    }
+
     @Test func takesWritesAtEachMemberAndReadsThemAtEach() async throws {
         let cluster = try Cluster(3)
         for (number, store) in cluster.stores.enumerated() {
-            let revision = try await store.put("key-\(number)", "from \(number)")
+            let revision = try await store.putPatiently("key-\(number)", "from \(number)")
             for other in cluster.stores {
-                try await other.confirmNewest()
+                try await other.confirmPatiently()
                 #expect(other.revision >= revision)
                 #expect(try other.text("key-\(number)") == "from \(number)")
             }
@@ -21,33 +28,34 @@ struct ClusterTests {
         let cluster = try Cluster(1)
         let store = cluster.stores[0]
         for number in 0..<100 {
-            let revision = try await store.put("key", "\(number)")
-            try await store.confirmNewest()
+            let revision = try await store.putPatiently("key", "\(number)")
+            try await store.confirmPatiently()
             #expect(store.revision >= revision)
         }
     }
 
     @Test func mergesWhatAllMembersAddAtOnce() async throws {
-        let cluster = try Cluster(3, adjusting: { $0.merge = addUpToTen })
-        try await cluster.put("sum", "0")
-        for store in cluster.stores { try await store.confirmNewest() }
-        let added = try await withThrowingTaskGroup(of: Bool.self) { group in
-            for number in 0..<30 {
-                group.addTask {
-                    try await cluster.stores[number % 3].propose(
-                        Transaction(
-                            then: [.put(key: .text("k\(number)"), value: .text("1"))],
-                            merging: [Merge(.text("sum"), .text("1"))])
-                    ).succeeded
+        try await withKnownOutcomes { cluster in
+            try await cluster.put("sum", "0")
+            for store in cluster.stores { try await store.confirmPatiently() }
+            let added = try await withThrowingTaskGroup(of: Bool.self) { group in
+                for number in 0..<30 {
+                    group.addTask {
+                        try await cluster.stores[number % 3].propose(
+                            Transaction(
+                                then: [.put(key: .text("k\(number)"), value: .text("1"))],
+                                merging: [Merge(.text("sum"), .text("1"))])
+                        ).succeeded
+                    }
                 }
+                return try await group.reduce(0) { $0 + ($1 ? 1 : 0) }
             }
-            return try await group.reduce(0) { $0 + ($1 ? 1 : 0) }
-        }
-        #expect(added == 10)
-        for store in cluster.stores {
-            try await store.confirmNewest()
-            #expect(try store.text("sum") == "10")
-            #expect(try store.range(RangeQuery(.prefix(.text("k")), countOnly: true)).count == 10)
+            #expect(added == 10)
+            for store in cluster.stores {
+                try await store.confirmPatiently()
+                #expect(try store.text("sum") == "10")
+                #expect(try store.range(RangeQuery(.prefix(.text("k")), countOnly: true)).count == 10)
+            }
         }
     }
 
@@ -58,7 +66,7 @@ struct ClusterTests {
         for store in cluster.stores {
             var refusal = ""
             // On a busy machine, leaders change.
-            while refusal.isEmpty || refusal.hasSuffix("try again") {
+            while refusal.isEmpty || refusal.hasSuffix("try again") || refusal.contains("has not answered") {
                 do throws(MemberChangeRefusal) {
                     try await store.change(.addLearner(77, .init(name: "n1", peerAddress: "x:1")))
                     refusal = "none"
@@ -72,80 +80,75 @@ struct ClusterTests {
     @Test(arguments: [true, false])
     func endsAMemberThatIsRemovedForGood(isLeader: Bool) async throws {
         let cluster = try Cluster(3)
-        var removed: Store?
-        while removed == nil {
-            let leader = try await cluster.leader()
-            let store = isLeader ? leader : cluster.stores.first { $0 !== leader }
-            // On a busy machine, leaders change.
-            guard let store, let number = store.memberStatus?.me,
-                (try? await leader.change(.remove(number))) != nil
-            else { continue }
-            removed = store
-        }
+        let leader = try await cluster.leader()
+        let removed = try #require(cluster.stores.first { ($0 === leader) == isLeader })
+        try await cluster.remove(try #require(removed.memberStatus?.me))
         let place = try await cluster.placeOfTheRemoved()
         let store = try #require(cluster.store(place))
         #expect(store === removed)
         // Nobody waits for it.
-        await #expect(throws: StoreError.closed) { try await store.put("late", "1") }
+        await #expect(throws: StoreError.closed) { try await store.putPatiently("late", "1") }
         cluster.stop(store)
         #expect(throws: StoreError.removed) { try cluster.start(place) }
         try await cluster.put("a", "1")
         for other in cluster.stores {
-            try await other.confirmNewest()
+            try await other.confirmPatiently()
             #expect(try other.text("a") == "1" && other.memberStatus?.members.count == 2)
         }
     }
 
     @Test func tellsTheMemberThatAskedWhatWasThereBefore() async throws {
-        let cluster = try Cluster(3)
-        let leader = try await cluster.leader()
-        let other = try #require(cluster.stores.first { $0 !== leader })
-        try await other.put("a", "1")
-        let result = try await other.propose(
-            Transaction(
-                if: [Compare(.text("a"), .equal, .value(.text("1")))],
-                then: [
-                    .put(key: .text("a"), value: .text("2"), previous: true),
-                    .range(RangeQuery(.key(.text("a")))),
-                ]))
-        #expect(result.succeeded)
-        guard case .put(let previous) = result.results[0], case .range(let now) = result.results[1]
-        else { return #expect(Bool(false), "other results: \(result.results)") }
-        #expect(previous?.text == "1")
-        #expect(now.entries.map(\.text) == ["2"])
-        await #expect(throws: StoreError.conflict(current: result.revision)) {
-            try await other.put("a", "3", expecting: .start)
+        try await withKnownOutcomes { cluster in
+            let leader = try await cluster.leader()
+            let other = try #require(cluster.stores.first { $0 !== leader })
+            try await other.put("a", "1")
+            let result = try await other.propose(
+                Transaction(
+                    if: [Compare(.text("a"), .equal, .value(.text("1")))],
+                    then: [
+                        .put(key: .text("a"), value: .text("2"), previous: true),
+                        .range(RangeQuery(.key(.text("a")))),
+                    ]))
+            #expect(result.succeeded)
+            guard case .put(let previous) = result.results[0], case .range(let now) = result.results[1]
+            else { return #expect(Bool(false), "other results: \(result.results)") }
+            #expect(previous?.text == "1")
+            #expect(now.entries.map(\.text) == ["2"])
+            await #expect(throws: StoreError.conflict(current: result.revision)) {
+                try await patiently { try await other.put("a", "3", expecting: .start) }
+            }
+            let deleted = try await other.delete("a", expecting: result.revision)
+            #expect(deleted > result.revision)
         }
-        let deleted = try await other.delete("a", expecting: result.revision)
-        #expect(deleted > result.revision)
     }
 
     @Test func tellsTheMemberThatAskedTheRevisionOfEachChange() async throws {
-        let cluster = try Cluster(3, adjusting: { $0.merge = addUpToTen })
-        let leader = try await cluster.leader()
-        let other = try #require(cluster.stores.first { $0 !== leader })
-        let start = try await other.put("sum", "1").number
-        var transaction = Transaction(
-            then: [
-                .put(key: .text("a"), value: .text("1")), .delete(.key(.text("none"))),
-                .put(key: .text("a"), value: .text("2"), previous: true), .delete(.key(.text("a"))),
-            ],
-            merging: [Merge(.text("sum"), .text("2"))])
-        transaction.separatesRevisions = true
-        let result = try await other.propose(transaction)
-        #expect(result.revisions.map { $0.number - start } == [1, 1, 2, 3])
-        #expect(result.revision.number == start + 4 && result.results.count == 4)
-        guard case .put(let previous) = result.results[2], case .deleted(let count, _) = result.results[3]
-        else { return #expect(Bool(false), "other results: \(result.results)") }
-        #expect(previous?.text == "1" && count == 1)
-        #expect(try other.contents() == "leader= sum=3")
-        #expect(try other.events(in: .all, after: Revision(start)).events.count == 4)
+        try await withKnownOutcomes { cluster in
+            let leader = try await cluster.leader()
+            let other = try #require(cluster.stores.first { $0 !== leader })
+            let start = try await other.put("sum", "1").number
+            var transaction = Transaction(
+                then: [
+                    .put(key: .text("a"), value: .text("1")), .delete(.key(.text("none"))),
+                    .put(key: .text("a"), value: .text("2"), previous: true), .delete(.key(.text("a"))),
+                ],
+                merging: [Merge(.text("sum"), .text("2"))])
+            transaction.separatesRevisions = true
+            let result = try await other.propose(transaction)
+            #expect(result.revisions.map { $0.number - start } == [1, 1, 2, 3])
+            #expect(result.revision.number == start + 4 && result.results.count == 4)
+            guard case .put(let previous) = result.results[2], case .deleted(let count, _) = result.results[3]
+            else { return #expect(Bool(false), "other results: \(result.results)") }
+            #expect(previous?.text == "1" && count == 1)
+            #expect(try other.contents() == "leader= sum=3")
+            #expect(try other.events(in: .all, after: Revision(start)).events.count == 4)
+        }
     }
 
     @Test func electsAnotherLeaderAndLosesNothingWhenItsLeaderIsCutOff() async throws {
         let cluster = try Cluster(3)
         let first = try await cluster.leader()
-        for number in 0..<100 { try await first.put("k\(number)", "1") }
+        for number in 0..<100 { try await first.putPatiently("k\(number)", "1") }
         let firstNumber = try #require(first.memberStatus?.me)
         cluster.cutOff([firstNumber])
         // It does not know yet that it is cut off: what it decides now is void later.
@@ -153,10 +156,10 @@ struct ClusterTests {
         let second = try await cluster.leader()
         #expect(second !== first)
         for number in 0..<100 { #expect(try second.text("k\(number)") == "1") }
-        let revision = try await second.put("k0", "2")
+        let revision = try await second.putPatiently("k0", "2")
         await #expect(throws: StoreError.self) { try await lost.value }
         cluster.cutOff([])
-        try await first.confirmNewest()
+        try await first.confirmPatiently()
         #expect(first.revision >= revision)
         #expect(try first.text("k0") == "2")
         #expect(try first.text("void") == nil)
@@ -166,7 +169,7 @@ struct ClusterTests {
     @Test func refusesWritesWithoutAMajorityWithinFiveSeconds() async throws {
         let cluster = try Cluster(3)
         let leader = try await cluster.leader()
-        try await leader.put("a", "1")
+        try await leader.putPatiently("a", "1")
         let others = cluster.stores.filter { $0 !== leader }
         cluster.cutOff(others.compactMap { $0.memberStatus?.me })
         await #expect(throws: StoreError.self) { try await leader.put("b", "1") }
@@ -175,7 +178,7 @@ struct ClusterTests {
         #expect(try leader.text("a") == "1")
         cluster.cutOff([])
         let revision = try await cluster.put("c", "1")
-        try await leader.confirmNewest()
+        try await leader.confirmPatiently()
         #expect(leader.revision >= revision)
     }
 
@@ -195,7 +198,7 @@ struct ClusterTests {
         #expect(!results.contains(true))
         cluster.cutOff([])
         let revision = try await cluster.put("small", "x")
-        try await leader.confirmNewest()
+        try await leader.confirmPatiently()
         #expect(leader.revision >= revision)
     }
 
@@ -203,22 +206,24 @@ struct ClusterTests {
         let cluster = try Cluster(3)
         _ = try await cluster.leader()
         let late = try #require(cluster.store(2))
-        try await late.confirmNewest()
+        try await late.confirmPatiently()
         cluster.stop(late)
         let leader = try await cluster.leader()
         let value = String(repeating: "v", count: 1000)
         for number in 0..<600 { try await cluster.put("k\(number % 7)", "\(number) \(value)") }
-        let full = leader.logBytes
-        try await leader.compact(at: leader.revision)
-        // Segments are given back in the background, and the entries in them are gone then.
-        while leader.logBytes >= full { try await cluster.put("more", value) }
+        for store in cluster.stores { try await store.confirmPatiently() }
+        let full = cluster.stores.map { (store: $0, bytes: $0.logBytes) }
+        try await cluster.write { store throws(StoreError) in try await store.compact(at: store.revision) }
+        // Segments are given back in the background, and the entries in them are gone then. Either member may lead.
+        for (store, bytes) in full { try await wait(while: { store.logBytes >= bytes }) }
+        try await leader.confirmPatiently()
         try cluster.start(2)
         let restarted = try await cluster.reopenWithSnapshot(2)
-        try await restarted.confirmNewest()
+        try await restarted.confirmPatiently()
         #expect(try restarted.contents() == leader.contents())
         #expect(restarted.compactedRevision == leader.compactedRevision)
-        let revision = try await restarted.put("after", "x")
-        try await leader.confirmNewest()
+        let revision = try await restarted.putPatiently("after", "x")
+        try await leader.confirmPatiently()
         #expect(leader.revision >= revision)
     }
 
@@ -229,13 +234,13 @@ struct ClusterTests {
             for place in 0..<3 {
                 cluster.stop(try #require(cluster.store(place)))
                 let restarted = try cluster.start(place)
-                let revision = try await restarted.put("n", "\(round)-\(place)")
+                let revision = try await restarted.putPatiently("n", "\(round)-\(place)")
                 #expect(revision > expected)
                 expected = revision
             }
         }
         for store in cluster.stores {
-            try await store.confirmNewest()
+            try await store.confirmPatiently()
             #expect(try store.text("n") == "3-2")
         }
     }

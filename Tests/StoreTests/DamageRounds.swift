@@ -117,7 +117,7 @@ private struct DiskDamage {
             try cluster.start(place)
         }
         try await write()
-        guard cluster.damage.count > told else { return noteUnseen(target, place, number) }
+        guard cluster.damage.count > told else { return try noteUnseen(target, place, number) }
         if runs { figures.foundRunning += 1 } else { figures.foundAtStart += 1 }
         while cluster.store(place)?.memberStatus?.me == number {
             try cluster.reopenIfWanted(place)
@@ -128,10 +128,12 @@ private struct DiskDamage {
         try await compare()
     }
 
-    private mutating func noteUnseen(_ target: Target, _ place: Int, _ number: UInt64?) {
+    private mutating func noteUnseen(_ target: Target, _ place: Int, _ number: UInt64?) throws {
+        // Compaction removes segments in the background.
+        let isRemoved = try !cluster.scratches[place].names().contains(target.file)
         if target.isIdentity, cluster.store(place)?.memberStatus?.me == number {
             figures.mended += 1
-        } else if target.isMeaningless {
+        } else if target.isMeaningless || isRemoved {
             figures.harmless += 1
         } else {
             figures.missed.append("\(target)")
@@ -156,7 +158,7 @@ private struct DiskDamage {
     /// All members have all that was acknowledged.
     private mutating func compare() async throws {
         for store in cluster.stores {
-            try await store.confirmNewest()
+            try await store.confirmPatiently()
             for (key, value) in known {
                 figures.reads += 1
                 let found = try store.text(key, at: revision)

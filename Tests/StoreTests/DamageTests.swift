@@ -47,7 +47,7 @@ struct DamageTests {
             let repaired = try #require(cluster.store(place))
             #expect(repaired.memberStatus?.me != number)
             let leader = try await cluster.leader()
-            try await repaired.confirmNewest()
+            try await repaired.confirmPatiently()
             #expect(try repaired.fingerprint() == leader.fingerprint())
             #expect(try cluster.scratches[place].names().contains("damaged-\(record.file)"))
         }
@@ -74,7 +74,7 @@ struct DamageTests {
             let repaired = try #require(cluster.store(1))
             #expect(repaired.memberStatus?.me != number)
             let leader = try await cluster.leader()
-            try await repaired.confirmNewest()
+            try await repaired.confirmPatiently()
             #expect(try repaired.fingerprint() == leader.fingerprint())
         }
     }
@@ -96,7 +96,7 @@ struct DamageTests {
         let leader = try await cluster.leader()
         let late = try cluster.start(last)
         // Its log knows none of those that are there now.
-        try await late.confirmNewest()
+        try await late.confirmPatiently()
         #expect(try late.fingerprint() == leader.fingerprint())
     }
 
@@ -125,7 +125,7 @@ struct DamageTests {
         try await cluster.becomeWhole()
         let repaired = try #require(cluster.store(1))
         let leader = try await cluster.leader()
-        try await repaired.confirmNewest()
+        try await repaired.confirmPatiently()
         #expect(try repaired.fingerprint() == leader.fingerprint())
     }
 
@@ -239,7 +239,7 @@ struct DamageTests {
         try await cluster.becomeWhole()
         let leader = try await cluster.leader()
         for store in cluster.stores {
-            try await store.confirmNewest()
+            try await store.confirmPatiently()
             #expect(try store.fingerprint() == leader.fingerprint())
         }
     }
@@ -275,7 +275,7 @@ struct DamageTests {
         #expect(answers.isSubset(of: [wanted]))
         let repaired = try #require(cluster.store(place))
         let newest = try await cluster.leader()
-        try await repaired.confirmNewest()
+        try await repaired.confirmPatiently()
         #expect(try repaired.text("late5") == wanted)
         #expect(try repaired.fingerprint() == newest.fingerprint())
     }

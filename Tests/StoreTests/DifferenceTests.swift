@@ -67,7 +67,7 @@ struct DifferenceTests {
         let repaired = try #require(cluster.store(place))
         #expect(repaired.memberStatus?.me != number)
         let whole = try await cluster.leader()
-        try await repaired.confirmNewest()
+        try await repaired.confirmPatiently()
         #expect(try repaired.fingerprint() == whole.fingerprint())
         #expect(cluster.damage.isEmpty)
         // Nobody else has been put out; the leader has told of the one that was.
@@ -98,7 +98,7 @@ struct DifferenceTests {
         #expect(cluster.store(0)?.memberStatus?.me != number)
         let leader = try await cluster.leader()
         for store in cluster.stores {
-            try await store.confirmNewest()
+            try await store.confirmPatiently()
             #expect(try store.fingerprint() == leader.fingerprint())
         }
         #expect(cluster.differences.filter(\.isOfThisMember).count == 1)

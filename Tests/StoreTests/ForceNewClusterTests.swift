@@ -3,26 +3,6 @@ import StoreCore
 import Testing
 import Waiting
 
-extension Store {
-    /// Puts a key, however often the cluster changes its leader: the machine may be busy.
-    @discardableResult
-    func putPatiently(_ key: String, _ value: String) async throws -> Revision {
-        while true {
-            do throws(StoreError) { return try await put(key, value) } catch {
-                guard error == .outcomeUnknown || error == .noLeader else { throw error }
-            }
-        }
-    }
-
-    func confirmPatiently() async throws {
-        while true {
-            do throws(StoreError) { return try await confirmNewest() } catch {
-                guard error == .noLeader else { throw error }
-            }
-        }
-    }
-}
-
 @Suite("The only member that is left")
 struct ForceNewClusterTests {
     private func directory(_ cluster: Cluster, _ place: Int) -> String {
@@ -120,7 +100,7 @@ struct ForceNewClusterTests {
         // An entry that names the members of the old cluster is in the log from here on.
         let removed = try #require(cluster.stores.first { $0 !== leader })
         let removedNumber = try #require(removed.memberStatus?.me)
-        try await leader.change(.remove(removedNumber))
+        try await cluster.remove(removedNumber)
         try await wait(while: { leader.memberStatus?.members.count != 2 })
         cluster.stop(removed)
         for number in 0..<100 { try await leader.putPatiently("k\(number)", "\(number)") }
@@ -139,7 +119,7 @@ struct ForceNewClusterTests {
         let directory = directory(cluster, other)
         for file in try Scratch.names(in: directory) { Scratch.remove(directory + "/" + file) }
         let newcomer = cluster.initialMembers[other]
-        try await survivor.change(.addLearner(77, newcomer))
+        try await wait(while: { (try? await survivor.change(.addLearner(77, newcomer))) == nil })
         try cluster.start(
             other,
             beginning: .joining(

@@ -115,7 +115,7 @@ struct FailingMemberTests {
         await #expect(throws: StoreError.noLeader) { try await first.confirmNewest() }
         disk.endStall()
         try await wait(while: { first.revision < after })
-        try await first.confirmNewest()
+        try await first.confirmPatiently()
     }
 
     @Test(arguments: [FailingDisk.Fault.sync, .write], [true, false])
@@ -128,7 +128,7 @@ struct FailingMemberTests {
         disks[try place(of: failing, in: cluster)].fail(fault)
         let (second, revision) = try await fill(cluster, "after", count: 5)
         #expect(second !== failing)
-        await #expect(throws: StoreError.closed) { try await failing.put("a", "1") }
+        await #expect(throws: StoreError.closed) { try await failing.putPatiently("a", "1") }
         cluster.stop(failing)
         for store in cluster.stores {
             try await wait(while: { store.revision < revision })

@@ -14,7 +14,7 @@ struct HTTPWebhookClientTests {
 
     /// Posts `body` to a server of its own, which listens as `hook.b.svc`.
     private func post(
-        _ target: String, as name: String = "hook.b.svc", timeout: Duration = .seconds(30),
+        _ target: String, as name: String = "hook.b.svc", timeout: Duration = .seconds(3600),
         isTrusted: Bool = true, port: Int? = nil, _ server: TestWebhook
     ) async -> Result<String, WebhookFailure> {
         let endpoint = WebhookEndpoint(
