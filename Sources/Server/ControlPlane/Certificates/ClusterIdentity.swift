@@ -247,6 +247,10 @@ struct ClusterIdentity: Sendable {
         guard try certificate.isSigned(by: authorityCertificate),
             certificate.notAfterSeconds > nowSeconds
         else { throw unusable }
-        return (certificate, tls.privateKeyPEM)
+        // Earlier versions wrote PKCS#8. A key of a kind that Martlet does not create stays as it is.
+        do throws(PKIError) { return (certificate, try PrivateKey(pem: tls.privateKeyPEM).pem()) } catch {
+            if case .failed = error { throw error }
+            return (certificate, tls.privateKeyPEM)
+        }
     }
 }
