@@ -15,8 +15,10 @@ struct SimulatedNodesTests {
     init() { api = FakeAPI(time: time) }
 
     func running(_ count: Int, _ body: () async throws -> Void) async throws {
+        var shape = NodeTemplate()
+        shape.adoptsCreatedNodes = true
         let nodes = SimulatedNodes(
-            count: count, clients: { [api] _ in api }, time: time, logger: Logger(label: "test"))
+            count: count, shape: shape, clients: { [api] _ in api }, time: time, logger: Logger(label: "test"))
         let task = Task { await nodes.run() }
         try await body()
         task.cancel()
@@ -159,6 +161,64 @@ struct SimulatedNodesTests {
             #expect(pods[2].status.podIP.hasPrefix("10.128.1."))
             #expect(pods[3].status.phase == "Pending")
         }
+    }
+
+    @Test("write nothing while they are unreachable, even after a restart, and then catch up")
+    func unreachable() async throws {
+        func phases() -> [String] { api.all(CoreV1.Pod.self).map(\.status.phase) }
+        func leases() -> [String] { api.all(CoordinationV1.Lease.self).map(\.metadata.name) }
+        var node = CoreV1.Node { $0.metadata.name = "node-1" }
+        node.metadata.annotations["simulated.martlet.dev/unreachable"] = "true"
+        node = try await api.create(node)
+        for name in ["node-1", "node-2"] { _ = try await api.create(pod(name, on: name)) }
+        try await running(2) {
+            #expect(await eventually { phases() == ["Pending", "Running"] && leases() == ["node-2"] })
+            node.metadata.annotations = [:]
+            // Conflicts if the node has reported its status.
+            _ = try await api.update(node)
+            #expect(await eventually { phases() == ["Running", "Running"] && leases().count == 2 })
+        }
+    }
+
+    @Test(
+        "adopt the created nodes that ask for it, until these are deleted",
+        arguments: [
+            (["simulated.martlet.dev/node": "true"], "", true),
+            (["simulated.martlet.dev/node": "true"], "simulated://node-1", true),
+            (["simulated.martlet.dev/node": "true"], "simulated://added", false),
+            (["kwok.x-k8s.io/node": "fake"], "kwok://added", true),
+            (["kwok.x-k8s.io/node": "fake", "simulated.martlet.dev/node": "false"], "", false),
+            ([:], "", false),
+        ] as [([String: String], String, Bool)])
+    func adoption(annotations: [String: String], providerID: String, isAdopted: Bool) {
+        let node = CoreV1.Node {
+            $0.metadata.name = "added"
+            $0.metadata.annotations = annotations
+            $0.spec.providerID = providerID
+        }
+        for adopts in [false, true] {
+            var shape = NodeTemplate()
+            shape.adoptsCreatedNodes = adopts
+            let table = NodeTable(count: 1, shape) { [api] _ in api }
+            _ = table.update("added") { node }
+            #expect((table["added"] != nil) == (adopts && isAdopted))
+            _ = table.update("added") { nil }
+            #expect(table["added"] == nil)
+        }
+    }
+
+    @Test("give each created node its own pod network")
+    func createdNetworks() {
+        var shape = NodeTemplate()
+        shape.adoptsCreatedNodes = true
+        let table = NodeTable(count: 1_000, shape) { [api] _ in api }
+        let names: [String] = (1...2_000).map { "node-\($0)" }
+        for name in names {
+            var node = CoreV1.Node { $0.metadata.name = name }
+            node.metadata.annotations["kwok.x-k8s.io/node"] = "fake"
+            _ = table.update(name) { node }
+        }
+        #expect(Set(names.compactMap { table[$0]?.place.network }).count == names.count)
     }
 
     @Test("take deleted pods away")

@@ -46,12 +46,15 @@ struct Components: Sendable {
                 }.run()
             }.guarded(as: "apiservice-controller"),
         ]
+        if settings.runsControllers, settings.readsKubeletMetrics {
+            services.append(
+                Service(on: .everyMember) {
+                    await server.followKubeletMetrics { Logger(label: "metrics").info("\($0)") }
+                })
+        }
         // Without controllers, objects stay as they are.
         if settings.runsControllers {
             services += [
-                Service(on: .everyMember) {
-                    await server.followKubeletMetrics { Logger(label: "metrics").info("\($0)") }
-                },
                 Service(on: .leader) {
                     await FlowSchemaController(
                         client: clients(.server), time: time, logger: Logger(label: "priority and fairness")
@@ -71,14 +74,16 @@ struct Components: Sendable {
     private func simulatedNodes(informers: InformerSet?) -> [Service] {
         let logger = Logger(label: "nodes")
         let run: @Sendable (Int) async -> Void = { count in
+            var shape = settings.nodeTemplate
+            shape.adoptsCreatedNodes = true
             // Nodes may not read namespaces, and authorizing a node's read of a Secret decodes all its pods.
             await SimulatedNodes(
-                count: count, shape: settings.nodeTemplate, clients: clients, reader: clients(.server),
+                count: count, shape: shape, clients: clients, reader: clients(.server),
                 watching: informers.map { .through($0) } ?? .together, time: time, logger: logger
             ).run()
         }
         let ownCount = settings.simulatedNodes
-        let hasNodes: Bool = ownCount > 0 || !settings.nodeTemplate.copied.isEmpty
+        let hasNodes: Bool = ownCount > 0 || settings.simulatesWithoutNodes || !settings.nodeTemplate.copied.isEmpty
         guard backend.isShared else { return hasNodes ? [Service(on: .everyMember) { await run(ownCount) }] : [] }
         let client = clients(.server)
         let count = ClusterNodeCount(member: settings.name, count: ownCount, client: client, time: time, logger: logger)

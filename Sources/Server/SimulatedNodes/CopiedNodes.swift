@@ -9,6 +9,13 @@ public struct CopiedNodes: Sendable {
         let system: String?
         let allocatable: [String: Quantity]
         let conditions: [CoreV1.NodeCondition]
+
+        init(_ node: CoreV1.Node) {
+            hostIP = node.status.addresses.first { $0.type == "InternalIP" && IPAddress($0.address) != nil }?.address
+            system = node.metadata.labels["kubernetes.io/os"]
+            allocatable = node.status.allocatable
+            conditions = node.status.conditions
+        }
     }
 
     /// The state of a pod when it was copied.
@@ -38,10 +45,7 @@ public struct CopiedNodes: Sendable {
     }
 
     public mutating func add(_ node: CoreV1.Node) {
-        originals[node.metadata.name] = Original(
-            hostIP: node.status.addresses.first { $0.type == "InternalIP" }?.address,
-            system: node.metadata.labels["kubernetes.io/os"], allocatable: node.status.allocatable,
-            conditions: node.status.conditions)
+        originals[node.metadata.name] = Original(node)
     }
 
     /// Has a pod keep its status, if a real kubelet has started it.

@@ -8,25 +8,27 @@ import Wire
 /// It registers the node once, as a kubelet does. A deleted node stays deleted until the simulated node restarts, or
 /// until a client creates the object.
 struct Heartbeat: Sendable {
-    private let place: NodeLocation
     /// The part of a period after which the node begins it, so that not all nodes write at the same time.
     private let share: Double
     private var isRegistered = false
-    /// The uid of the node; nil until it is known to exist.
+    /// The uid of the node; nil unless it is known to exist and to be reachable.
     private var node: String?
     private var lease: CoordinationV1.Lease?
     private var reportedAt: Timestamp?
     private var renewedAt: Timestamp?
 
-    init(place: NodeLocation, share: Double) { (self.place, self.share) = (place, share) }
+    init(share: Double) { self.share = share }
+
+    /// Makes the next heartbeat read the node, and correct its status.
+    mutating func forgetNode() { node = nil }
 
     mutating func perform(
-        _ client: any APIClient, _ shape: NodeTemplate, now: Timestamp
+        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, now: Timestamp
     ) async throws(APIError) {
         // After a long silence, the cluster may no longer take the node for ready.
         let wasSilent = renewedAt.map { now - $0 > shape.leasePeriod * 1.5 } ?? true
-        if node == nil || wasSilent || isReportDue(shape, now) { try await report(client, shape, now) }
-        try await renew(client, shape, now)
+        if node == nil || wasSilent || isReportDue(shape, now) { try await report(place, client, shape, now) }
+        try await renew(place, client, shape, now)
         renewedAt = now
     }
 
@@ -38,15 +40,23 @@ struct Heartbeat: Sendable {
 
     /// Reports the status, unless the node has it already and no report is due.
     private mutating func report(
-        _ client: any APIClient, _ shape: NodeTemplate, _ now: Timestamp
+        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, _ now: Timestamp
     ) async throws(APIError) {
         do throws(APIError) {
             var current = try await client.get(CoreV1.Node.self, name: place.name)
             isRegistered = true
-            if !isReportDue(shape, now), place.has(current.status, shape) {
+            if place.isCreated, current.asksForAdoption,
+                current.metadata.annotation(CoreV1.Node.simulatedAnnotation) == nil
+            {
+                current.metadata.annotations[CoreV1.Node.simulatedAnnotation] = "true"
+                current = try await client.update(current)
+            }
+            let failure = NodeFailure(current)
+            guard failure != .unreachable, !place.isCreated || current.asksForAdoption else { return forgetNode() }
+            if !isReportDue(shape, now), place.has(current.status, shape, isFailing: failure != nil) {
                 if reportedAt == nil { reportedAt = now - shape.statusPeriod * (1 - share) }
             } else {
-                current.status = place.status(shape, before: current.status, now: now)
+                current.status = place.status(shape, before: current.status, isFailing: failure != nil, now: now)
                 current = try await client.updateStatus(current)
                 reportedAt = now
             }
@@ -54,7 +64,7 @@ struct Heartbeat: Sendable {
         } catch {
             (node, lease) = (nil, nil)
             guard error.isNotFound else { throw error }
-            guard !isRegistered else { return }
+            guard !isRegistered, !place.isCreated else { return }
             node = try await client.create(place.node(shape, now: now)).metadata.uid
             (isRegistered, reportedAt) = (true, now)
         }
@@ -63,10 +73,10 @@ struct Heartbeat: Sendable {
     // MARK: Lease
 
     private mutating func renew(
-        _ client: any APIClient, _ shape: NodeTemplate, _ now: Timestamp
+        _ place: NodeLocation, _ client: any APIClient, _ shape: NodeTemplate, _ now: Timestamp
     ) async throws(APIError) {
         guard let node else { return }
-        if lease == nil { lease = try await found(client) }
+        if lease == nil { lease = try await found(place, client) }
         guard var renewed = lease else {
             lease = try await client.create(place.lease(ofNode: node, seconds: shape.leaseSeconds, now: now))
             return
@@ -80,7 +90,7 @@ struct Heartbeat: Sendable {
             renewed.metadata = written.objectMeta
             lease = renewed
         } catch {
-            lease = try await found(client)
+            lease = try await found(place, client)
             // Another client's concurrent write takes precedence.
             guard lease == nil else { throw error }
             // The lease was deleted with its node. The next step checks whether the node exists.
@@ -88,7 +98,7 @@ struct Heartbeat: Sendable {
         }
     }
 
-    private func found(_ client: any APIClient) async throws(APIError) -> CoordinationV1.Lease? {
+    private func found(_ place: NodeLocation, _ client: any APIClient) async throws(APIError) -> CoordinationV1.Lease? {
         do throws(APIError) {
             return try await client.get(
                 CoordinationV1.Lease.self, namespace: NodeLocation.leaseNamespace, name: place.name)

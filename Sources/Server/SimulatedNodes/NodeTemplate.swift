@@ -23,6 +23,8 @@ public struct NodeTemplate: Sendable {
     public var leaseSeconds = Self.leaseSecondsUsual
     /// Nodes that exist already, and are simulated in addition.
     public var copied = CopiedNodes()
+    /// Whether Nodes that clients create are simulated if they ask for it. Only one process of a cluster may do so.
+    public var adoptsCreatedNodes = false
 
     public static let leaseSecondsUsual = 40
     public static let leaseSecondsRange = 1...86_400
@@ -36,6 +38,13 @@ public struct NodeTemplate: Sendable {
 
     /// The number of pods for which every one of this many nodes has addresses.
     public static func podsMax(nodeCount: Int) -> Int { PodNetwork(max(0, nodeCount - 1)).podsMax }
+
+    var capacity: [String: Quantity] {
+        [
+            "cpu": cpu, "memory": memory, "pods": Quantity(pods),
+            "ephemeral-storage": Quantity(100 << 30, format: .binarySI),
+        ]
+    }
 
     /// Interval between renewals of a node's lease.
     var leasePeriod: Duration { .seconds(leaseSeconds) / 4 }
@@ -51,14 +60,28 @@ struct NodeLocation: Hashable, Sendable {
     let index: Int
     let name: String
     let zone: String?
-    /// Nil unless the node is copied from another cluster.
+    /// Nil unless the node is copied from another cluster, or created by a client.
     let original: CopiedNodes.Original?
+    /// Whether a client has created the node.
+    let isCreated: Bool
 
     init(_ index: Int, _ shape: NodeTemplate, name: String? = nil) {
         self.index = index
         self.name = name ?? "\(shape.namePrefix)\(index + 1)"
         original = shape.copied.originals[self.name]
         zone = shape.zones > 0 ? "zone-\(index % shape.zones + 1)" : nil
+        isCreated = false
+    }
+
+    init(_ index: Int, _ shape: NodeTemplate, created node: CoreV1.Node) {
+        var node = node
+        node.status.addMissingResources(shape)
+        node.status.conditions = []
+        self.index = index
+        name = node.metadata.name
+        original = CopiedNodes.Original(node)
+        zone = nil
+        isCreated = true
     }
 
     /// Address of the node itself, in 172.16.0.0/12.
@@ -71,6 +94,14 @@ struct NodeLocation: Hashable, Sendable {
     var network: PodNetwork { PodNetwork(index) }
 }
 
+extension CoreV1.NodeStatus {
+    /// A resource that is only in the capacity, or only allocatable, is both. Others come from the template.
+    fileprivate mutating func addMissingResources(_ shape: NodeTemplate) {
+        capacity = capacity.merging(allocatable) { own, _ in own }.merging(shape.capacity) { own, _ in own }
+        allocatable = allocatable.merging(capacity) { own, _ in own }
+    }
+}
+
 // MARK: As objects
 
 extension NodeLocation {
@@ -79,11 +110,11 @@ extension NodeLocation {
         CoreV1.Node {
             $0.metadata.name = name
             $0.metadata.labels = labels(shape)
-            $0.metadata.annotations["simulated.martlet.dev/node"] = "true"
+            $0.metadata.annotations[CoreV1.Node.simulatedAnnotation] = "true"
             $0.metadata.annotations[CoreV1.Node.attachmentAnnotation] = "true"
             $0.spec.podCIDR = network.cidr
             $0.spec.podCIDRs = [network.cidr]
-            $0.spec.providerID = "simulated://\(name)"
+            $0.spec.providerID = CoreV1.Node.simulatedProviderID(name)
             $0.status = status(shape, before: CoreV1.NodeStatus(), now: now)
         }
     }
@@ -101,20 +132,24 @@ extension NodeLocation {
         return labels.merging(shape.labels) { _, own in own }
     }
 
-    /// The status of a healthy node with the properties of the template. A copied node keeps its properties and health.
+    /// The status of a healthy node with the properties of the template. A copied node keeps its properties and health,
+    /// and a created node the properties that it has.
+    ///
+    /// - Parameter isFailing: Makes the node NotReady.
     func status(
-        _ shape: NodeTemplate, before: CoreV1.NodeStatus, now: Timestamp
+        _ shape: NodeTemplate, before: CoreV1.NodeStatus, isFailing: Bool = false, now: Timestamp
     ) -> CoreV1.NodeStatus {
         var status = before
         if original == nil { setProperties(shape, &status) }
+        if isCreated { addMissingProperties(shape, &status) }
         for (type, value, reason, message) in Self.health {
             let old = before.conditions.first { $0.type == type }
-            let copied = original?.conditions.first { $0.type == type }
+            let given = isFailing && type == "Ready" ? Self.notReady : original?.conditions.first { $0.type == type }
             let condition = CoreV1.NodeCondition {
                 $0.type = type
-                $0.status = copied?.status ?? value
-                $0.reason = copied?.reason ?? reason
-                $0.message = copied?.message ?? message
+                $0.status = given?.status ?? value
+                $0.reason = given?.reason ?? reason
+                $0.message = given?.message ?? message
                 $0.lastHeartbeatTime = now.wholeSeconds
                 $0.lastTransitionTime =
                     old?.status == $0.status ? old?.lastTransitionTime : now.wholeSeconds
@@ -126,10 +161,7 @@ extension NodeLocation {
     }
 
     private func setProperties(_ shape: NodeTemplate, _ status: inout CoreV1.NodeStatus) {
-        status.capacity = [
-            "cpu": shape.cpu, "memory": shape.memory, "pods": Quantity(shape.pods),
-            "ephemeral-storage": Quantity(100 << 30, format: .binarySI),
-        ]
+        status.capacity = shape.capacity
         status.allocatable = status.capacity
         status.addresses = [address("InternalIP", hostIP), address("Hostname", name)]
         status.daemonEndpoints.kubeletEndpoint.port = 10250
@@ -138,12 +170,22 @@ extension NodeLocation {
         status.features = CoreV1.NodeFeatures { $0.supplementalGroupsPolicy = true }
     }
 
-    /// Whether the node is ready and has the properties of the template.
-    func has(_ status: CoreV1.NodeStatus, _ shape: NodeTemplate) -> Bool {
+    private func addMissingProperties(_ shape: NodeTemplate, _ status: inout CoreV1.NodeStatus) {
+        status.addMissingResources(shape)
+        for own in [address("InternalIP", hostIP), address("Hostname", name)]
+        where !status.addresses.contains(where: { $0.type == own.type }) {
+            status.addresses.append(own)
+        }
+        if status.nodeInfo.kubeletVersion.isEmpty { status.nodeInfo.kubeletVersion = shape.kubeletVersion }
+        if status.declaredFeatures.isEmpty { status.declaredFeatures = Self.features }
+    }
+
+    /// Whether a report would change nothing but the time of the heartbeat.
+    func has(_ status: CoreV1.NodeStatus, _ shape: NodeTemplate, isFailing: Bool) -> Bool {
         guard let heard = status.conditions.first(where: { $0.type == "Ready" })?.lastHeartbeatTime else {
             return false
         }
-        return self.status(shape, before: status, now: heard) == status
+        return self.status(shape, before: status, isFailing: isFailing, now: heard) == status
     }
 
     /// What simulated pods can do of the features that a kubelet of v1.36 declares.
@@ -151,6 +193,12 @@ extension NodeLocation {
         "InPlacePodLevelResourcesVerticalScaling", "InPlacePodVerticalScalingInitContainers",
         "RestartAllContainersOnContainerExits",
     ]
+
+    private static let notReady = CoreV1.NodeCondition {
+        $0.status = "False"
+        $0.reason = "KubeletNotReady"
+        $0.message = "the annotation simulated.martlet.dev/ready is false"
+    }
 
     private static let health = [
         (

@@ -52,12 +52,13 @@ struct SimulatedContainer {
 
     /// Sets the results of the probes, which succeed after their initial delays. Returns the time until the next one.
     private mutating func probe() -> Duration? {
+        if pod.isHeldUnready { status.ready = false }
         if status.ready { return nil }
         status.started = false
         if let pause = timeUntilSuccess(container.startupProbe, unless: .failsStartupProbe) { return pause }
         status.started = true
         if let pause = timeUntilSuccess(container.readinessProbe, unless: .failsReadinessProbe) { return pause }
-        status.ready = true
+        status.ready = !pod.isHeldUnready
         return nil
     }
 

@@ -19,28 +19,23 @@ struct SimulatedDevices: Sendable {
     private let logger: Logger
 
     /// - Parameters:
-    ///   - watcher: Watches the nodes that have the label.
+    ///   - nodes: The caller runs it, and passes its changes to ``notice(_:)``.
     ///   - client: Returns the client of a simulated node by its name; nil for other nodes.
     init(
-        watcher: any APIClient, time: any TimeSource, failures: FailureLog, logger: Logger,
+        nodes: Informer, time: any TimeSource, failures: FailureLog, logger: Logger,
         client: @escaping @Sendable (String) -> (any APIClient)?
     ) {
-        nodes = Informer(
-            CoreV1.Node.messageType, selection: Selection(labels: Self.label), client: watcher, time: time,
-            logger: logger)
+        self.nodes = nodes
         work = Workers(time: time)
         (self.client, self.failures, self.logger) = (client, failures, logger)
     }
 
     /// Publishes devices until the task is cancelled.
-    func run() async {
-        let handler = nodes.onChange { [work] in work.add($0.key) }
-        await withDiscardingTaskGroup { group in
-            group.addTask { [nodes] in await nodes.run() }
-            await work.run(count: Self.workers) { await self.publish($0) }
-            group.cancelAll()
-        }
-        nodes.remove(handler)
+    func run() async { await work.run(count: Self.workers) { await self.publish($0) } }
+
+    func notice(_ change: ObjectChange) {
+        let label: String? = change.new?.objectMeta.label(Self.label) ?? change.old?.objectMeta.label(Self.label)
+        if label != nil { work.add(change.key) }
     }
 
     private func publish(_ key: ObjectKey) async -> Workers<ObjectKey>.Outcome {

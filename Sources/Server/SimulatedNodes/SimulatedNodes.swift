@@ -25,10 +25,9 @@ public final class SimulatedNodes: Sendable {
     static let workers = 256
 
     private let shape: NodeTemplate
-    private let places: [NodeLocation]
-    private let indexByName: [String: Int]
-    private let clients: [any APIClient]
-    /// One for all nodes, or one for each.
+    private let table: NodeTable
+    private let nodes: Informer
+    /// The pods: one informer for all nodes, or one for each.
     private let informers: [Informer]
     private let watching: Watching
     private let time: any TimeSource
@@ -40,30 +39,22 @@ public final class SimulatedNodes: Sendable {
     /// Pods with the indices of their nodes.
     private let podWork: Workers<IndexedKey>
     private let heartbeats: Workers<Int>
-    private let state: Mutex<State>
-
-    private struct State {
-        var pools: [AddressPool]
-        var beats: [Heartbeat?]
-        /// Each entry lasts until the pod is processed again, which the node's own write causes.
-        var settled: [IndexedKey: SettledPod] = [:]
-    }
+    /// Each entry lasts until the pod is processed again, which the node's own write causes.
+    private let settledPods = Mutex<[IndexedKey: SettledPod]>([:])
 
     /// - Parameters:
     ///   - count: At most ``NodeTemplate/countMax``.
     ///   - clients: Returns a client for each node (`system:node:NAME`) and for ``watcher``.
     ///   - reader: Reads the namespaces of pods, and the ConfigMaps and Secrets that pods name. By default, the watcher.
     public init(
-        count: Int, shape: NodeTemplate = NodeTemplate(), clients: ClientFactory, reader: (any APIClient)? = nil,
-        watching: Watching = .together, time: any TimeSource = SystemTime(), logger: Logger
+        count: Int, shape: NodeTemplate = NodeTemplate(), clients: @escaping ClientFactory,
+        reader: (any APIClient)? = nil, watching: Watching = .together, time: any TimeSource = SystemTime(),
+        logger: Logger
     ) {
         precondition((0...NodeTemplate.countMax - shape.copied.count).contains(count), "as many nodes have addresses")
         self.shape = shape
-        let places = NodeLocation.all(count: count, shape)
-        self.places = places
-        indexByName = Dictionary(uniqueKeysWithValues: places.map { ($0.name, $0.index) })
-        let nodeClients: [any APIClient] = places.map { clients(.node($0.name)) }
-        self.clients = nodeClients
+        let table = NodeTable(count: count, shape, clients: clients)
+        self.table = table
         self.watching = watching
         let watcher = clients(Self.watcher)
         func pods(_ fields: String, _ client: any APIClient) -> Informer {
@@ -74,32 +65,32 @@ public final class SimulatedNodes: Sendable {
         switch watching {
         case .together: informers = [pods("spec.nodeName!=", watcher)]
         case .through(let set): informers = [set.informer(CoreV1.Pod.messageType)]
-        case .likeKubelets: informers = places.map { pods("spec.nodeName=\($0.name)", nodeClients[$0.index]) }
+        case .likeKubelets:
+            precondition(!shape.adoptsCreatedNodes, "only the initial nodes have watches")
+            informers = table.initial.map { pods("spec.nodeName=\($0.place.name)", $0.client) }
+        }
+        if case .through(let set) = watching {
+            nodes = set.informer(CoreV1.Node.messageType)
+        } else {
+            nodes = Informer(CoreV1.Node.messageType, client: watcher, time: time, logger: logger)
         }
         for informer in informers { informer.addIndex(.node) }
         self.time = time
         self.logger = logger
         failures = FailureLog(time: time)
         events = EventRecorder(client: watcher, component: "kubelet", time: time, logger: logger, failures: failures)
-        devices = SimulatedDevices(watcher: watcher, time: time, failures: failures, logger: logger) {
-            [indexByName] in indexByName[$0].map { nodeClients[$0] }
-        }
+        devices = SimulatedDevices(nodes: nodes, time: time, failures: failures, logger: logger) { table[$0]?.client }
         examiner = PodExaminer(
             shape: shape, reader: reader ?? watcher, watcher: watcher, time: time, failures: failures, logger: logger)
         podWork = Workers(time: time)
         heartbeats = Workers(time: time)
-        let blank = State(
-            pools: places.map { AddressPool(numberMax: $0.network.podsMax) },
-            beats: Array(repeating: nil, count: places.count))
-        state = Mutex(blank)
     }
 
     /// Runs the nodes until the task is cancelled. They remain registered.
     public func run() async {
         let handlers = informers.map { $0.onChange { [self] in notice($0) } }
-        for place in places {
-            heartbeats.add(place.index)
-        }
+        let nodeHandler = nodes.onChange { [self] in noticeNode($0) }
+        for index in 0..<table.initialCount { heartbeats.add(index) }
         await withDiscardingTaskGroup { group in
             group.addTask { [self] in await watch() }
             group.addTask { [events] in await events.run() }
@@ -107,24 +98,25 @@ public final class SimulatedNodes: Sendable {
             group.addTask { [devices] in await devices.run() }
             // At the priority of all other work: nodes that wait for it are lost, which makes more of that work.
             group.addTask { [self] in await heartbeats.run(count: Self.workers) { await self.beat($0) } }
-            // New pods must not get the addresses of pods that are not listed yet.
-            for informer in informers { await informer.waitUntilSynced() }
+            // New pods must not get the addresses of pods that are not listed yet, or start on failed nodes.
+            for informer in informers + [nodes] { await informer.waitUntilSynced() }
             await podWork.run(count: Self.workers, object: { [self] in pods(of: $0.index).object($0.subject) }) {
                 await self.work(on: $0)
             }
             group.cancelAll()
         }
         for (informer, handler) in zip(informers, handlers) { informer.remove(handler) }
+        nodes.remove(nodeHandler)
     }
 
     private func watch() async {
         if case .through = watching { return }
         await withDiscardingTaskGroup { group in
-            for informer in informers { group.addTask { await informer.run() } }
+            for informer in informers + [nodes] { group.addTask { await informer.run() } }
             guard case .likeKubelets = watching else { return }
-            for place in places {
+            for node in table.initial {
                 let watches = KubeletWatches(
-                    node: place.name, pods: pods(of: place.index), client: clients[place.index], time: time,
+                    node: node.place.name, pods: pods(of: node.place.index), client: node.client, time: time,
                     logger: logger)
                 group.addTask { await watches.run() }
             }
@@ -136,41 +128,49 @@ public final class SimulatedNodes: Sendable {
     // MARK: Pods
 
     private func notice(_ change: ObjectChange) {
-        guard let pod = CoreV1.Pod(change.object), let index = indexByName[pod.spec.nodeName] else {
-            return
-        }
-        if change.new == nil || pod.hasEnded {
-            state.withLock { $0.pools[index].release(pod.metadata.uid) }
-            examiner.forget(pod.metadata.uid)
-        } else if let number = places[index].network.number(of: pod.status.podIP) {
-            state.withLock { $0.pools[index].record(number, of: pod.metadata.uid) }
-        }
-        if change.new != nil, !shape.copied.leavesAlone(pod) {
-            podWork.add(IndexedKey(index: index, subject: change.key))
-        }
+        guard let pod = CoreV1.Pod(change.object) else { return }
+        let isOver: Bool = change.new == nil || pod.hasEnded
+        if isOver { examiner.forget(pod.metadata.uid) }
+        guard let node = table[pod.spec.nodeName] else { return }
+        if isOver { node.state.withLock { $0.pool.release(pod.metadata.uid) } } else { recordAddress(of: pod, node) }
+        if change.new != nil { enqueue(pod, node) }
+    }
+
+    private func recordAddress(of pod: CoreV1.Pod, _ node: SimulatedNode) {
+        guard let number = node.place.network.number(of: pod.status.podIP) else { return }
+        node.state.withLock { $0.pool.record(number, of: pod.metadata.uid) }
+    }
+
+    private func enqueue(_ pod: CoreV1.Pod, _ node: SimulatedNode) {
+        guard !shape.copied.leavesAlone(pod) else { return }
+        podWork.add(IndexedKey(index: node.place.index, subject: ObjectKey(pod.metadata)))
     }
 
     private func work(on podKey: IndexedKey) async -> Workers<IndexedKey>.Outcome {
         let index = podKey.index
         let key = podKey.subject
-        let settled: SettledPod? = state.withLock { $0.settled.removeValue(forKey: podKey) }
-        guard let pod = pods(of: index).view(CoreV1.Pod.self, key), pod.spec.nodeName == places[index].name
+        let settled: SettledPod? = settledPods.withLock { $0.removeValue(forKey: podKey) }
+        guard let node = table[index] else { return .done }
+        let place: NodeLocation = node.place
+        let failure: NodeFailure? = node.state.withLock { $0.failure }
+        guard failure != .unreachable, let pod = pods(of: index).view(CoreV1.Pod.self, key),
+            pod.spec.nodeName == place.name
         else { return .done }
-        if case .rest(let pause)? = settled?.step(of: pod, now: time.now) {
+        if failure == nil, case .rest(let pause)? = settled?.step(of: pod, now: time.now) {
             return pause.map { .requeue(after: $0) } ?? .done
         }
-        guard let address = address(of: pod, index) else {
-            logger.warning("\(key): no address left on \(places[index].name)")
+        guard let address = address(of: pod, node) else {
+            logger.warning("\(key): no address left on \(place.name)")
             return .failed
         }
-        var simulated = SimulatedPod(
-            pod: pod, place: places[index], podIP: address, now: time.now)
-        if simulated.mayBeResized || simulated.needsAdmission { simulated.load = load(besides: pod, index) }
+        var simulated = SimulatedPod(pod: pod, place: place, podIP: address, now: time.now)
+        if failure == .notReady { simulated.isHeldUnready = true }
+        if simulated.mayBeResized || simulated.needsAdmission { simulated.load = load(besides: pod, place) }
         do throws(APIError) {
-            let result = try await examiner.examine(pod, client: clients[index], pods: pods(of: index))
+            let result = try await examiner.examine(pod, on: node, pods: pods(of: index))
             simulated.lacksVolumes = result.lacksVolumes
             simulated.problems = result.problems
-            return try await performStep(of: simulated, podKey)
+            return try await performStep(of: simulated, podKey, node)
         } catch {
             if error.isNotFound { return .done }
             if error.isOverLimit {
@@ -183,63 +183,67 @@ public final class SimulatedNodes: Sendable {
     }
 
     /// What the node has, and what its other pods use.
-    private func load(besides pod: CoreV1.Pod, _ index: Int) -> NodeLoad {
+    private func load(besides pod: CoreV1.Pod, _ place: NodeLocation) -> NodeLoad {
         var used: [String: Quantity] = [:]
-        for other in pods(of: index).views(CoreV1.Pod.self, .node, pod.spec.nodeName)
+        for other in pods(of: place.index).views(CoreV1.Pod.self, .node, pod.spec.nodeName)
         where other.metadata.uid != pod.metadata.uid && !other.hasEnded {
             let allocated = other.status.allocatedResources
             used["pods", default: .zero] += Quantity(1)
             used.merge(allocated.isEmpty ? PodAmounts(other).requests : allocated, uniquingKeysWith: +)
         }
         let allocatable = ["cpu": shape.cpu, "memory": shape.memory, "pods": Quantity(shape.pods)]
-        return NodeLoad(allocatable: places[index].original?.allocatable ?? allocatable, used: used)
+        return NodeLoad(allocatable: place.original?.allocatable ?? allocatable, used: used)
     }
 
-    private func address(of pod: CoreV1.Pod, _ index: Int) -> String? {
-        let place = places[index]
+    private func address(of pod: CoreV1.Pod, _ node: SimulatedNode) -> String? {
+        let place = node.place
         if pod.spec.hostNetwork { return place.hostIP }
         if pod.hasEnded || pod.metadata.deletionTimestamp != nil, !pod.status.podIP.isEmpty {
             return pod.status.podIP
         }
         // A pod keeps its address, whoever assigned it, so that two processes never overwrite each other's.
         if place.network.number(of: pod.status.podIP) != nil { return pod.status.podIP }
-        if place.original != nil, !pod.status.podIP.isEmpty { return pod.status.podIP }
+        if place.original != nil, !place.isCreated, !pod.status.podIP.isEmpty { return pod.status.podIP }
         let uid = pod.metadata.uid
-        let number = state.withLock { $0.pools[index].allocate(uid) }
-        // The pod's deletion may have been noticed since it was read.
-        if pods(of: index).view(CoreV1.Pod.self, ObjectKey(pod.metadata))?.metadata.uid != uid {
-            state.withLock { $0.pools[index].release(uid) }
-        }
+        let number = node.state.withLock { $0.pool.allocate(uid) }
+        releaseAddressIfGone(of: pod, node)
         return number.map(place.network.address)
     }
 
+    /// The pod's deletion may have been noticed since it was read.
+    private func releaseAddressIfGone(of pod: CoreV1.Pod, _ node: SimulatedNode) {
+        let uid = pod.metadata.uid
+        if pods(of: node.place.index).view(CoreV1.Pod.self, ObjectKey(pod.metadata))?.metadata.uid != uid {
+            node.state.withLock { $0.pool.release(uid) }
+        }
+    }
+
     private func performStep(
-        of simulated: SimulatedPod, _ podKey: IndexedKey
+        of simulated: SimulatedPod, _ podKey: IndexedKey, _ node: SimulatedNode
     ) async throws(APIError) -> Workers<IndexedKey>.Outcome {
         let pod = simulated.pod
-        let index = podKey.index
         switch simulated.step() {
         case .rest(let pause):
             return pause.map { .requeue(after: $0) } ?? .done
         case .report(let status, let pause):
-            let written = try await report(status, of: pod, index)
+            let written = try await report(status, of: pod, node)
             let next = SimulatedPod(
                 pod: written.pod, place: simulated.place, podIP: simulated.podIP, now: simulated.now)
             if written.resourceVersion != pod.metadata.resourceVersion,
                 let settled = SettledPod(next, resourceVersion: written.resourceVersion, pause: pause)
             {
-                state.withLock { $0.settled[podKey] = settled }
+                settledPods.withLock { $0[podKey] = settled }
             }
             return pause.map { .requeue(after: $0) } ?? .done
         case .remove(let status):
             do throws(APIError) {
-                if status != pod.status { _ = try await report(status, of: pod, index) }
+                if status != pod.status { _ = try await report(status, of: pod, node) }
             } catch {
                 // A pod whose last status cannot be stored must still go away.
                 guard error.isOverLimit else { throw error }
             }
             let options = DeleteOptions(uid: pod.metadata.uid, gracePeriodSeconds: 0)
-            try await clients[index].delete(
+            try await node.client.delete(
                 CoreV1.Pod.self, namespace: pod.metadata.namespace, name: pod.metadata.name,
                 options)
             return .done
@@ -248,40 +252,81 @@ public final class SimulatedNodes: Sendable {
 
     /// Returns the pod as it was written, when the informer has it.
     private func report(
-        _ status: CoreV1.PodStatus, of pod: CoreV1.Pod, _ index: Int
+        _ status: CoreV1.PodStatus, of pod: CoreV1.Pod, _ node: SimulatedNode
     ) async throws(APIError) -> (pod: CoreV1.Pod, resourceVersion: String) {
         var changed = pod
         changed.status = status
-        let written = try await clients[index].update(
+        let written = try await node.client.update(
             changed.tree, at: ResourceAddress(of: changed.tree, subresource: "status"),
             WriteOptions(returnsMetadata: true))
         if shape.recordsEvents {
             for note in PodEvents(before: pod, after: changed).notes { events.record(note) }
         }
         let resourceVersion: String = written.objectMeta.resourceVersion
-        if let revision = ResourceVersion(resourceVersion) { await pods(of: index).waitUntil(revision) }
+        if let revision = ResourceVersion(resourceVersion) { await pods(of: node.place.index).waitUntil(revision) }
         return (changed, resourceVersion)
     }
 
     // MARK: Nodes
 
+    private func noticeNode(_ change: ObjectChange) {
+        let old: CoreV1.Node? = change.old.flatMap { CoreV1.Node($0) }
+        let new: CoreV1.Node? = change.new.flatMap { CoreV1.Node($0) }
+        if old?.isOrdinary == false || new?.isOrdinary == false { update(change.key) }
+        devices.notice(change)
+        guard let new, table[change.key.name] != nil else { return }
+        let problems: [PodProblem] = AnnotationChecks.problems(of: new)
+        guard !problems.isEmpty, problems != old.map({ AnnotationChecks.problems(of: $0) }) else { return }
+        for problem in problems {
+            events.record(EventNote(.warning, about: .init(to: new.tree), problem.reason, problem.message))
+        }
+    }
+
+    private func update(_ key: ObjectKey) {
+        switch table.update(key.name, newest: { nodes.view(CoreV1.Node.self, key) }) {
+        case .unchanged: break
+        case .full:
+            logger.warning(
+                "\(key.name) is not simulated: create it when there are fewer than \(NodeTable.createdIndexEnd) nodes")
+        case .changed(let node):
+            heartbeats.add(node.place.index)
+            let bound: [CoreV1.Pod] = pods(of: node.place.index).views(CoreV1.Pod.self, .node, key.name)
+            for pod in bound where !pod.hasEnded {
+                recordAddress(of: pod, node)
+                releaseAddressIfGone(of: pod, node)
+            }
+            for pod in bound { enqueue(pod, node) }
+        }
+    }
+
     /// Renews a node's lease, and reports its status when that is due.
     private func beat(_ index: Int) async -> Workers<Int>.Outcome {
-        let known = state.withLock { $0.beats[index] }
+        guard let node = table[index] else { return .done }
+        let known: Heartbeat? = node.state.withLock { state in
+            if state.isStale { state.beat?.forgetNode() }
+            state.isStale = false
+            return state.beat
+        }
+        let place: NodeLocation = node.place
         // The first delays differ between nodes, so that they do not all renew at the same time.
-        let share = Double(index + 1) / Double(places.count)
-        var beat = known ?? Heartbeat(place: places[index], share: share)
-        defer { state.withLock { $0.beats[index] = beat } }
+        let share = Double(index + 1) / Double(place.isCreated ? NodeTable.createdIndexEnd : table.initialCount)
+        var beat = known ?? Heartbeat(share: share)
+        defer { node.state.withLock { $0.beat = beat } }
         do throws(APIError) {
-            try await beat.perform(clients[index], shape, now: time.now)
+            try await beat.perform(place, node.client, shape, now: time.now)
         } catch {
             if !Task.isCancelled, !error.isConflict {
-                failures.warn(places[index].name, error, logger)
+                failures.warn(place.name, error, logger)
             }
             return .failed
         }
         return .requeue(after: shape.leasePeriod * (known == nil ? share : 1))
     }
+}
+
+extension CoreV1.Node {
+    /// Whether nothing about the node concerns the ``NodeTable``.
+    fileprivate var isOrdinary: Bool { !asksForAdoption && NodeFailure(self) == nil && !isMarkedLost }
 }
 
 extension CoreV1.Pod {

@@ -5,13 +5,14 @@ import Wire
 /// A pod on a simulated node. Its next step depends only on the object and the time, so that a node can restart at any
 /// moment.
 ///
-/// Pods of Jobs, of Helm's hooks and of `kubectl run -i`, and those that empty volumes, succeed after a second. The
-/// containers of all others run for ever, unless annotations specify something else:
+/// Pods of Jobs, of Helm's and Argo CD's hooks and of `kubectl run -i`, and those that empty volumes, succeed
+/// after a second. The containers of all others run for ever, unless annotations specify something else:
 ///
 ///     simulated.martlet.dev/run-duration: 5s       how long each container runs
 ///     simulated.martlet.dev/exit-code: "1"         with what code it ends then
 ///     simulated.martlet.dev/start-delay: 2s        how long it takes until containers start
 ///     simulated.martlet.dev/termination-delay: 3s  how long it takes to end when deleted
+///     simulated.martlet.dev/ready: "false"         its containers are not ready
 ///
 /// Init containers end immediately with code 0. Sidecars and ephemeral containers run as long as the pod. A container
 /// is ready when it runs, or, with startup and readiness probes, after their initial delays.
@@ -23,6 +24,8 @@ struct SimulatedPod: Sendable {
     let now: Timestamp
     /// Whether its containers wait for the volumes of its claims.
     var lacksVolumes = false
+    /// Whether its containers are not ready, because of its own annotation or its node's.
+    var isHeldUnready = false
     /// What a kubelet would find. The pod behaves as it would on a real node.
     var problems: [PodProblem] = [] {
         didSet { problemsByContainer = Dictionary(grouping: problems, by: \.container) }
@@ -41,6 +44,7 @@ struct SimulatedPod: Sendable {
         self.podIP = podIP
         self.now = now
         restartPolicy = pod.spec.restartPolicy
+        isHeldUnready = annotation("ready") == "false"
         runDuration = duration("run-duration") ?? (isTask ? Self.taskDuration : nil)
         if runDuration != nil { exitCode = annotation("exit-code").flatMap { Int32($0) }.map(Int.init) ?? 0 }
     }
@@ -226,7 +230,8 @@ struct SimulatedPod: Sendable {
             new.containerID = containerID(old.name, restarts: new.restartCount)
             new.state = CoreV1.ContainerState()
             new.state.running = CoreV1.ContainerStateRunning { $0.startedAt = now.wholeSeconds }
-            (new.started, new.ready) = (true, true)
+            new.started = true
+            new.ready = !isHeldUnready
             return new
         }
         status.containerStatuses = status.containerStatuses.map(restarted)
@@ -366,7 +371,7 @@ struct SimulatedPod: Sendable {
         let metadata = pod.metadata
         return metadata.ownerReferences.contains { $0.controller == true && $0.kind == "Job" }
             || metadata.annotation("helm.sh/hook") != nil || metadata.name.hasPrefix("recycler-for-")
-            || pod.spec.containers.contains(where: \.stdinOnce)
+            || metadata.annotation("argocd.argoproj.io/hook") != nil || pod.spec.containers.contains(where: \.stdinOnce)
     }
 
     // MARK: What the annotations ask for

@@ -18,13 +18,14 @@ public struct MartletNodes: AsyncParsableCommand {
 
                 martlet-nodes --kubeconfig admin.kubeconfig --count 100
 
-            Annotations set how long pods run. Without them, the pods of Jobs and Helm hooks succeed after a second, and \
+            Annotations set how long pods run. Without them, the pods of Jobs and hooks succeed after a second, and \
             other pods run until they are deleted.
 
                 simulated.martlet.dev/run-duration: 5s       run time of the containers
                 simulated.martlet.dev/exit-code: "1"         their exit code
                 simulated.martlet.dev/start-delay: 2s        time until they run
                 simulated.martlet.dev/termination-delay: 3s  time until a deleted pod stops
+                simulated.martlet.dev/ready: "false"         the pod, or the node, is not ready
                 simulated.martlet.dev/strict: "true"         as --simulated-strict
             """)
 

@@ -129,6 +129,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         }
         var settings = try Settings(serve)
         settings.log.isQuiet = true
+        settings.simulatesWithoutNodes = source.from.isEmpty
         return settings
     }
 

@@ -51,6 +51,10 @@ package struct Settings: Sendable {
     /// False if the member's name is the host name by default.
     package var isNameGiven: Bool = false
     package var simulatedNodes = 0
+    /// Whether a single server simulates the Nodes that clients create, although it starts with none.
+    package var simulatesWithoutNodes = false
+    /// Whether a server with controllers connects to the nodes' addresses for their resource usage.
+    package var readsKubeletMetrics = true
     package var nodeTemplate = NodeTemplate()
     package var pluginDirectory = Self.pluginDirectory(ofProgramIn: Files.programDirectory)
     package var runsControllers = true

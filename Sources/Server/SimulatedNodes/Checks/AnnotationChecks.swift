@@ -28,7 +28,7 @@ enum AnnotationChecks {
     /// The API server reads `cpu`, `memory`, `logs` and `exec`.
     private static let podFormats: [String: Format] = [
         "run-duration": .duration, "start-delay": .duration, "termination-delay": .duration, "exit-code": .exitCode,
-        "cpu": .quantity, "memory": .quantity, "strict": .flag, "logs": .text, "exec": .text,
+        "cpu": .quantity, "memory": .quantity, "strict": .flag, "ready": .flag, "logs": .text, "exec": .text,
     ]
 
     static func problems(of pod: CoreV1.Pod) -> [PodProblem] {
@@ -41,6 +41,14 @@ enum AnnotationChecks {
 
     static func problems(of namespace: CoreV1.Namespace) -> [PodProblem] {
         problems(simulated(namespace.metadata), ["strict": .flag], of: "namespace \(namespace.metadata.name)")
+    }
+
+    private static let nodeFormats: [String: Format] = ["node": .flag, "ready": .flag, "unreachable": .flag]
+
+    static func problems(of node: CoreV1.Node) -> [PodProblem] {
+        // Nearly all nodes have only the annotation that they register with.
+        let annotations = simulated(node.metadata).filter { $0.key != CoreV1.Node.simulatedAnnotation }
+        return annotations.isEmpty ? [] : problems(annotations, nodeFormats, of: "the node")
     }
 
     /// The annotations whose prefix is that of simulated nodes, or resembles it.

@@ -42,15 +42,13 @@ final class PodExaminer: Sendable {
     /// Call when a pod has ended or is gone.
     func forget(_ uid: String) { reported.withLock { $0[uid] = nil } }
 
-    /// - Parameters:
-    ///   - client: Of the pod's node.
-    ///   - pods: Has the pods of that node.
-    func examine(_ pod: CoreV1.Pod, client: any APIClient, pods: Informer) async throws(APIError) -> Result {
+    /// - Parameter pods: Has the pods of the node.
+    func examine(_ pod: CoreV1.Pod, on node: SimulatedNode, pods: Informer) async throws(APIError) -> Result {
         guard pod.metadata.deletionTimestamp == nil, !pod.status.hasEnded else { return Result() }
-        let claims = try await ClaimStates(of: pod, client)
+        let claims = try await ClaimStates(of: pod, node.client)
         let budget = Budget()
         var problems = try await budget.run { () async throws(APIError) -> [PodProblem] in
-            let rejection = pod.status.startTime == nil ? try await admissionProblem(pod, client, pods) : nil
+            let rejection = pod.status.startTime == nil ? try await admissionProblem(pod, node, pods) : nil
             let ofStart = try await startProblems(pod)
             return (rejection.map { [$0] } ?? []) + claims.problems + ofStart
         }
@@ -77,16 +75,16 @@ final class PodExaminer: Sendable {
     }
 
     private func admissionProblem(
-        _ pod: CoreV1.Pod, _ client: any APIClient, _ pods: Informer
+        _ pod: CoreV1.Pod, _ host: SimulatedNode, _ pods: Informer
     ) async throws(APIError) -> PodProblem? {
         let checks = AdmissionChecks(pod: pod)
-        let copied: String? = shape.copied.originals[pod.spec.nodeName]?.system
+        let copied: String? = host.place.original?.system
         if let problem = checks.problem(onSystem: copied ?? shape.labels[AdmissionChecks.systemLabel] ?? "linux") {
             return problem
         }
         guard !pod.status.isScheduled else { return nil }
         let name = pod.spec.nodeName
-        if checks.selectsNodes, case .found(let node) = try await read(CoreV1.Node.self, nil, name, client),
+        if checks.selectsNodes, case .found(let node) = try await read(CoreV1.Node.self, nil, name, host.client),
             let problem = checks.problem(on: node)
         {
             return problem
