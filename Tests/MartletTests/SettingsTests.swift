@@ -266,10 +266,8 @@ struct SettingsTests {
             ("--feature-gates=wardle:BanFlunder=true", "--feature-gates component not registered: wardle"),
             (
                 "--runtime-config=batch/v2alpha1=true",
-                "--runtime-config knows scheduling.k8s.io/v1alpha2, storagemigration.k8s.io/v1beta1, "
-                    + #"not "batch/v2alpha1""#
+                #"--runtime-config takes API versions of Kubernetes v1.36, not "batch/v2alpha1""#
             ),
-            ("--runtime-config=apps/v1=false", "--runtime-config cannot switch off apps/v1"),
             (
                 "--runtime-config=scheduling.k8s.io/v1alpha2=perhaps",
                 #"--runtime-config takes true or false for scheduling.k8s.io/v1alpha2, not "perhaps""#

@@ -10,7 +10,7 @@ struct ControllerFlags: ParsableArguments {
         help: ArgumentHelp(
             "Controllers to enable: * enables those that are on by default in Kubernetes, foo enables the"
                 + " controller named foo, and -foo disables it."))
-    var controllerNames = "*,bootstrap-signer-controller,token-cleaner-controller"
+    var controllerNames = Self.defaultNames
     @Option(help: "Maximum validity of issued certificates, and the default if a request has no expirationSeconds.")
     var clusterSigningDuration = "8760h"
     @Option(help: "Number of terminated pods above which the oldest are deleted; 0 disables the deletion.")
@@ -54,6 +54,7 @@ struct ControllerFlags: ParsableArguments {
                 + " \(Self.simulatedLoadBalancers)."))
     var loadBalancerCidr: String?
 
+    static let defaultNames = "*,bootstrap-signer-controller,token-cleaner-controller"
     /// Part of the network of simulated nodes that none of them uses.
     static let simulatedLoadBalancers = "172.31.255.0/24"
 

@@ -115,8 +115,8 @@ struct ServerFlags: ParsableArguments {
     var featureGates = ""
     @Option(
         help: ArgumentHelp(
-            "API versions to enable, such as scheduling.k8s.io/v1alpha2=true, which also requires the feature gate"
-                + " GenericWorkload."))
+            "API versions and resources to enable or disable, such as batch/v1/cronjobs=false. Alpha and beta"
+                + " versions also require their feature gate."))
     var runtimeConfig = ""
     @Option(
         help: ArgumentHelp(

@@ -111,6 +111,7 @@ extension Settings {
         let runtimeConfig = try RuntimeConfig(serve.runtimeConfig)
         features = gates.features
         optionalAPIs = OptionalAPIs(features: runtimeConfig.effective(features))
+        optionalAPIs.disabled = runtimeConfig.disabled
         guard !placesGangs || !scheduler.hasExtenders else {
             throw SettingError("--config", "has extenders, which gang scheduling does not ask: disable one of them")
         }

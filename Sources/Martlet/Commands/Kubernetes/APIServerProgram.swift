@@ -1,20 +1,26 @@
 import ArgumentParser
 import ControlPlane
+import Discovery
+import Glibc
 import Posix
 
 /// The program `kube-apiserver`: the API without controllers, scheduler and nodes. It takes the flags of kubeadm's
 /// manifest, and those of Kubernetes' envtest.
 struct APIServerProgram: AsyncParsableCommand, ServingCommand {
     static let name = "kube-apiserver"
+    /// In the form that Kubernetes' components print, and scripts parse.
+    static let version = "Kubernetes \(VersionInfo().gitVersion)"
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace kube-apiserver.",
         discussion: """
             Runs only the API server of martlet serve, on a cluster's etcd. Under envtest, it uses the data
-            directory of the etcd binary in the same directory.
+            directory of the etcd binary in the same directory. With MARTLET_ENVTEST_CONTROLLERS, it also runs
+            controllers: a list such as garbagecollector,namespace, or all, which adds the scheduler and three
+            simulated nodes.
 
             With --client-ca-file, --requestheader-client-ca-file or a serving certificate, it trusts only the given
             CAs, and creates no CA and no admin.kubeconfig.
-            """, shouldDisplay: false)
+            """, version: version, shouldDisplay: false)
 
     @Option(help: "IP address to listen on. Default: all interfaces, or 127.0.0.1 under envtest.")
     var bindAddress: String?
@@ -38,7 +44,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             let host = bindAddress ?? (location == nil ? "0.0.0.0" : "127.0.0.1")
             serve.listen = "\(host.contains(":") ? "[\(host)]" : host):\(securePort)"
             serve.flags = flags
-            serve.flags.disable = "controllers,scheduler"
+            try controllers(isUnderEnvtest: location != nil).apply(to: &serve)
             serve.dataDir = certDir + "/martlet"
             if let location {
                 serve.dataDir = location.directory
@@ -52,6 +58,22 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
         } catch { throw ExitReason(error) }
         let authorities = [flags.clientCaFile, flags.frontProxy.requestheaderClientCaFile, serve.flags.tlsCertFile]
         let isGiven = authorities.contains { $0 != nil }
-        try await serve.run(trusting: isGiven ? .givenOnly(certificateDirectory: certDir) : .ownAuthority)
+        try await serve.run { settings in
+            settings.trust = isGiven ? .givenOnly(certificateDirectory: certDir) : .ownAuthority
+            // The addresses of a test's Nodes are made up.
+            settings.readsKubeletMetrics = false
+        }
+    }
+
+    /// The flag takes precedence over the variable.
+    private func controllers(isUnderEnvtest: Bool) throws(SettingError) -> TestControllers {
+        let hasFlag: Bool = flags.controllers.controllerNames != ControllerFlags.defaultNames
+        let variable: String? = unsafe getenv(TestControllers.variable).map { unsafe String(cString: $0) }
+        let text: String = hasFlag ? flags.controllers.controllerNames : variable ?? ""
+        let source: String = hasFlag ? "--controllers" : TestControllers.variable
+        guard isUnderEnvtest || text.isEmpty else {
+            throw SettingError(source, "needs Martlet's etcd binary: with a real etcd, run kube-controller-manager")
+        }
+        return try TestControllers(text, source: source)
     }
 }

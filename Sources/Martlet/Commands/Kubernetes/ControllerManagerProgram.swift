@@ -15,7 +15,7 @@ struct ControllerManagerProgram: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace kube-controller-manager.",
         discussion: "Runs the controllers of martlet serve against a separate API server.",
-        shouldDisplay: false)
+        version: APIServerProgram.version, shouldDisplay: false)
 
     @OptionGroup var component: ComponentFlags
     @Option(help: "HTTPS port of health checks and metrics; 0 for none.") var securePort = 10257

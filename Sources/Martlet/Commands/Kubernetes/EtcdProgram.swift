@@ -13,17 +13,14 @@ struct EtcdProgram: AsyncParsableCommand {
         commandName: name, abstract: "Replace etcd in Kubernetes' envtest.",
         discussion: """
             Provides the data directory for the kube-apiserver binary in the same directory, and responds to health
-            checks. It does not implement the etcd API.
+            checks. It does not implement the etcd API. etcd's flags for members, tuning and logs are accepted, and
+            have no effect.
             """, shouldDisplay: false)
 
     @Option(help: "Directory for the store's data.")
     var dataDir = "default.etcd"
     @Option(help: "URL for health checks and for kube-apiserver.")
     var listenClientUrls = "http://localhost:2379"
-    @Option(help: "Has no effect: accepted for compatibility with etcd.")
-    var advertiseClientUrls: String?
-    @Option(help: "Has no effect, as there are no other members: accepted for compatibility with etcd.")
-    var listenPeerUrls: String?
     @Option(help: "Disables fsync in the store. For tests only.")
     var unsafeNoFsync = false
 
@@ -38,6 +35,7 @@ struct EtcdProgram: AsyncParsableCommand {
             do throws(ListenError) { _ = try await server.start() } catch {
                 throw SettingError("--listen-client-urls", "\(listenClientUrls) cannot be had: \(error.reason)")
             }
+            GoCommandLine.logIgnored()
             await signals.wait()
             await server.shutdown(grace: .seconds(1))
         } catch { throw ExitReason(error) }
@@ -47,8 +45,9 @@ struct EtcdProgram: AsyncParsableCommand {
         let location: StoreLocation
 
         func respond(to request: HTTPRequest) async -> HTTPResponse {
-            switch request.target {
+            switch String(request.target.prefix { $0 != "?" }) {
             case "/health": Self.json(#"{"health":"true","reason":""}"#)
+            case "/livez", "/readyz": HTTPResponse(status: 200, body: .bytes(Array("ok\n".utf8)))
             case StoreLocation.path: Self.json(location.json)
             default: HTTPResponse(status: 404)
             }

@@ -13,7 +13,7 @@ struct SchedulerProgram: AsyncParsableCommand {
             Runs the scheduler of martlet serve for any API server. For a second scheduler, give it a profile with
             another schedulerName in --config, and another Lease.
             """,
-        shouldDisplay: false)
+        version: APIServerProgram.version, shouldDisplay: false)
 
     @OptionGroup var component: ComponentFlags
     @Option(help: "HTTPS port of health checks and metrics; 0 for none.") var securePort = 10259

@@ -29,7 +29,7 @@ struct StoreLocation {
         let client = try HTTPClient(HTTPClientConfiguration(host: url.host, port: url.port, tls: nil))
         let answer: Value
         do {
-            let response = try await client.send(HTTPClientRequest(.get, Self.path))
+            let response = try await Self.ask(client)
             let body = try await response.body.collect(upTo: Self.bytesMax)
             guard response.status == 200 else {
                 client.retire()
@@ -47,5 +47,17 @@ struct StoreLocation {
         self.init(directory: directory, isDurable: isDurable)
     }
 
+    /// Waits for the program to listen: fabric8's JUnit extension starts both programs at the same time.
+    private static func ask(_ client: HTTPClient) async throws -> HTTPClientResponse {
+        let deadline = ContinuousClock.now + patience
+        while true {
+            do { return try await client.send(HTTPClientRequest(.get, path)) } catch {
+                guard ContinuousClock.now < deadline else { throw error }
+            }
+            try await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    private static let patience = Duration.seconds(10)
     private static let bytesMax = 65_536
 }

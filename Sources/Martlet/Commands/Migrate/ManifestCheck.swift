@@ -38,7 +38,7 @@ struct ManifestCheck {
     /// Returns whether the container runs a component, directly or through a wrapper such as go-runner.
     private mutating func check(_ container: CoreV1.Container) throws -> Bool {
         let words: [String] = container.command + container.args
-        for component in KubernetesFlag.Component.allCases {
+        for component in KubernetesFlag.Component.migrated {
             guard let index = words.firstIndex(where: { $0.split(separator: "/").last == component.name[...] }) else {
                 continue
             }
@@ -59,6 +59,7 @@ struct ManifestCheck {
                 guard let program = accepted(SchedulerProgram.self, line.words, component) else { break }
                 checkClient(program.component, component)
                 attempt(component) { _ = try program.config.map(ConfigFile.scheduler(path:)) }
+            case .etcd: break
             }
             return true
         }
@@ -101,7 +102,7 @@ struct ManifestCheck {
         serve.flags = program.flags
         // These are checked on their own, since the settings stop at their first error.
         attempt(.apiServer) { _ = try FeatureGates(program.flags.featureGates) }
-        attempt(.apiServer) { _ = try RuntimeConfig(program.flags.runtimeConfig) }
+        attempt(.apiServer) { try RuntimeConfig(program.flags.runtimeConfig).checkAllServed() }
         attempt(.apiServer) { _ = try program.flags.installer.clusterEgress() }
         serve.flags.featureGates = ""
         serve.flags.runtimeConfig = ""

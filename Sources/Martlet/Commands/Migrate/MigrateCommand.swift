@@ -81,7 +81,7 @@ struct MigrateCommand: ParsableCommand {
 
         func run() {
             var rows: [[String]] = []
-            for component in KubernetesFlag.Component.allCases {
+            for component in KubernetesFlag.Component.migrated {
                 for (name, flag) in (KubernetesFlag.all[component] ?? [:]).sorted(by: { $0.key < $1.key }) {
                     let treatment: [String] =
                         switch flag.treatment {

@@ -45,15 +45,16 @@ struct Serve: AsyncParsableCommand, ServingCommand {
     @OptionGroup var snapshots: SnapshotFlags
     @OptionGroup var flags: ServerFlags
 
-    mutating func run() async throws { try await run(trusting: .ownAuthority) }
+    mutating func run() async throws { try await run { $0.trust = .ownAuthority } }
 
-    func run(trusting trust: Settings.Trust) async throws {
+    /// - Parameter adjust: Sets what no flag sets.
+    func run(_ adjust: (inout Settings) -> Void) async throws {
         let started = ContinuousClock.now
         let signals = Signals()
         do {
             var settings = try Settings(self)
             try flags.nodes.checkUse(count: simulatedNodes)
-            settings.trust = trust
+            adjust(&settings)
             settings.startLogging()
             GoCommandLine.logIgnored()
             let readiness = Readiness()

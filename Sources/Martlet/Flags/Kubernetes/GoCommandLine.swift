@@ -22,9 +22,10 @@ struct GoCommandLine {
                 return
             }
             let parts: [Substring] = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-            let name: String =
-                parts[0] == "-v"
-                ? "v" : parts[0].hasPrefix("--") ? parts[0].dropFirst(2).replacing("_", with: "-").description : ""
+            // etcd's flags may have one dash.
+            let dashCount: Int = parts[0].prefix { $0 == "-" }.count
+            let isFlag: Bool = dashCount == 2 || dashCount == 1 && (parts[0] == "-v" || components == [.etcd])
+            let name: String = isFlag ? String(parts[0].dropFirst(dashCount).replacing("_", with: "-")) : ""
             guard let flag = components.lazy.compactMap({ KubernetesFlag.all[$0]?[name] }).first else {
                 words.append(word)
                 continue

@@ -6,12 +6,17 @@ struct KubernetesFlag: Sendable {
         case apiServer = "A"
         case controllerManager = "C"
         case scheduler = "S"
+        case etcd = "E"
+
+        /// Those that Martlet replaces in a running cluster.
+        static let migrated: [Component] = [.apiServer, .controllerManager, .scheduler]
 
         var name: String {
             switch self {
             case .apiServer: APIServerProgram.name
             case .controllerManager: ControllerManagerProgram.name
             case .scheduler: SchedulerProgram.name
+            case .etcd: EtcdProgram.name
             }
         }
     }
@@ -43,7 +48,7 @@ struct KubernetesFlag: Sendable {
     /// By component and name.
     static let all: [Component: [String: KubernetesFlag]] = {
         var all: [Component: [String: KubernetesFlag]] = [:]
-        for entry in table.replacing("\n    ", with: " ").split(separator: "\n") {
+        for entry in "\(table)\n\(etcdTable)".replacing("\n    ", with: " ").split(separator: "\n") {
             let halves: [Substring] = entry.split(separator: ":", maxSplits: 1)
             let head: [Substring] = halves[0].split(separator: " ", maxSplits: 2)
             let treatment: Treatment =

@@ -47,9 +47,10 @@ extension BuiltInObject {
 
     /// The names of the APIServices for versions that are switched off.
     static func namesOfOtherAPIServices(_ optionalAPIs: OptionalAPIs) -> [String] {
-        OptionalAPIs.versions.filter { !optionalAPIs.features.has($0.value) }.map { version, _ in
-            version.split(separator: "/").reversed().joined(separator: ".")
+        func names(_ types: [MessageType]) -> Set<String> {
+            Set(types.map { GroupVersion(group: $0.group, version: $0.version).name })
         }
+        return names(Schema.resourceTypes).subtracting(names(optionalAPIs.resourceTypes)).sorted()
     }
 
     private static let unregistered = [

@@ -1,5 +1,6 @@
 import APIErrors
 import Authorization
+import Kubernetes
 import Wire
 
 /// Looks up the target of a request in a catalog.
@@ -38,7 +39,7 @@ package struct Router: Sendable {
     package func route(_ target: RequestTarget) throws(APIError) -> Route {
         let found = catalog.definition(
             group: target.group, version: target.version, resource: target.resource)
-        guard let found else { throw .unknownPath }
+        guard let found, !catalog.optionalAPIs.disabled.contains(found.type) else { throw .unknownPath }
         let resource = found.resource
         // Authorization goes by the target's namespace, so it must be the object's. A Namespace is in itself.
         let ownNamespace = found.type === Registry.namespaceType ? target.name : nil
