@@ -231,6 +231,8 @@ struct SettingsTests {
                 "--join-token goes with --join or --initial-cluster"
             ),
             ("--peer-listen=x", #"--peer-listen takes ADDRESS:PORT, not "x""#),
+            ("--election-timeout=149", "--election-timeout takes 150 to 2500 milliseconds"),
+            ("--election-timeout=2501", "--election-timeout takes 150 to 2500 milliseconds"),
             ("--nonsense=x", "martlet: Unknown option '--nonsense'"),
             ("--feature-gates=WatchList", "--feature-gates missing bool value for WatchList"),
             ("--feature-gates=Nonsense=true", "--feature-gates unrecognized feature gate: Nonsense"),

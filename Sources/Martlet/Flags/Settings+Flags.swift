@@ -156,7 +156,8 @@ extension Settings {
 
     private static func etcd(_ serve: Serve) throws(SettingError) -> EtcdSettings? {
         guard let servers = serve.etcdServers else { return nil }
-        guard serve.peerListen == nil, serve.join == nil, serve.initialCluster == nil else {
+        guard serve.peerListen == nil, serve.join == nil, serve.initialCluster == nil, serve.electionTimeout == nil
+        else {
             throw SettingError("--etcd-servers", "replaces the store, which then has no members: leave out their flags")
         }
         return EtcdSettings(
@@ -187,6 +188,7 @@ extension Settings {
         var flags = ClusterPlan.Flags(name: name)
         (flags.peerListen, flags.initialCluster) = (serve.peerListen, serve.initialCluster)
         (flags.join, flags.joinToken) = (serve.join, serve.joinToken)
+        flags.electionMilliseconds = serve.electionTimeout
         if let token = unsafe getenv("MARTLET_JOIN_TOKEN") {
             flags.joinTokenFromEnvironment = unsafe String(cString: token)
         }

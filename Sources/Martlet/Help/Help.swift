@@ -21,7 +21,10 @@ struct Help {
 
     /// The commands' own flags that only `--help-all` shows.
     private static let advancedOwnFlags: [String: Set<String>] = [
-        "serve": ["--snapshot-dir", "--snapshot-retention", "--snapshot-hook", "--snapshot-hook-timeout"]
+        "serve": [
+            "--election-timeout", "--snapshot-dir", "--snapshot-retention", "--snapshot-hook",
+            "--snapshot-hook-timeout",
+        ]
     ]
 
     /// Headings for the flags whose option group has no title. A flag belongs to the first topic with a word of its name.

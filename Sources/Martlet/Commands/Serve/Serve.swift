@@ -42,6 +42,10 @@ struct Serve: AsyncParsableCommand, ServingCommand {
     var join: String?
     @Option(help: ArgumentHelp("Join token. Default: $MARTLET_JOIN_TOKEN.", valueName: "token"))
     var joinToken: String?
+    @Option(
+        help: ArgumentHelp(
+            "Milliseconds without a heartbeat before members elect a leader. Default: 480.", valueName: "ms"))
+    var electionTimeout: Int?
     @OptionGroup var snapshots: SnapshotFlags
     @OptionGroup var flags: ServerFlags
 

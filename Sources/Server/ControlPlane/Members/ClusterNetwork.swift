@@ -92,6 +92,9 @@ struct ClusterNetwork: Sendable {
         var options = ClusterOptions(me: me, beginning: beginning) { frame, member, address in
             network.send(frame, to: member, at: address)
         }
+        if let timeout = plan.electionTimeout {
+            options.electionTicks = Int((timeout / options.tickInterval).rounded())
+        }
         options.onLeadership = onLeadership
         options.onLeaderChange = { Logger(label: "store").notice("\($0)") }
         options.onRefusedFrame = { Logger(label: "store").warning("\($0)") }

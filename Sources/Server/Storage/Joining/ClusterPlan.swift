@@ -18,11 +18,14 @@ public struct ClusterPlan: Equatable, Sendable {
         public var joinToken: String?
         /// Used if the flag is absent. Ignored where no token is needed.
         public var joinTokenFromEnvironment: String?
+        public var electionMilliseconds: Int?
 
         public init(name: String) { self.name = name }
     }
 
     public static let listenDefault = "127.0.0.1:6480"
+    /// An election begins within two timeouts, and a request waits five seconds for a leader.
+    private static let electionMillisecondsRange = 150...2500
 
     public let name: String
     public let start: Start
@@ -33,11 +36,14 @@ public struct ClusterPlan: Equatable, Sendable {
     public let token: String?
     /// Whether other members are expected. A single member listens for others only if an address was given.
     public let opensPeerPort: Bool
+    /// Nil for the store's default.
+    public let electionTimeout: Duration?
 
     /// - Throws: ``ClusterPlanError``, which names the flag.
     public init(_ flags: Flags) throws(ClusterPlanError) {
         name = flags.name
         start = try Self.start(flags)
+        electionTimeout = try Self.electionTimeout(flags)
         let isAlone = start == .alone
         opensPeerPort = !isAlone || flags.peerListen != nil
         guard !opensPeerPort || InitialCluster.isName(name) else {
@@ -67,6 +73,16 @@ public struct ClusterPlan: Equatable, Sendable {
                 "takes one word of \(JoinTokens.tokenBytesMin) to "
                     + "\(JoinTokens.tokenBytesMax) letters, digits and signs")
         }
+    }
+
+    private static func electionTimeout(_ flags: Flags) throws(ClusterPlanError) -> Duration? {
+        guard let milliseconds = flags.electionMilliseconds else { return nil }
+        let range = electionMillisecondsRange
+        guard range.contains(milliseconds) else {
+            throw ClusterPlanError(
+                "--election-timeout", "takes \(range.lowerBound) to \(range.upperBound) milliseconds")
+        }
+        return .milliseconds(milliseconds)
     }
 
     private static func start(_ flags: Flags) throws(ClusterPlanError) -> Start {

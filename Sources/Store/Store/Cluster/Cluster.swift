@@ -57,8 +57,11 @@ public struct ClusterOptions: Sendable {
     public var onDifference: @Sendable (StoreDifference) -> Void = { _ in }
     /// Called when a frame is refused: once for each reason and sender.
     public var onRefusedFrame: @Sendable (FrameRefusal) -> Void = { _ in }
-    /// Time between two ticks; elections take 16 to 32, or a few if the leader's connection broke.
+    /// Time between two ticks, and between two heartbeats.
     public var tickInterval = Duration.milliseconds(30)
+    /// An election begins after one to two times as many ticks without a heartbeat, or after a few if the leader's
+    /// connection broke. At least 2. With the default, a sync of half a second does not cost a member the leadership.
+    public var electionTicks = 16
 
     public init(
         me: InitialMember, beginning: Beginning,

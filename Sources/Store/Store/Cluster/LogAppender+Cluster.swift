@@ -24,13 +24,11 @@ struct ClusterState {
     private var refusalsReported: Set<String> = []
 
     static let readersMax = 65_536
-    /// Occasional syncs of half a second do not cost a member the leadership.
-    static let electionTicks = 16
     /// Ticks that a thread which was late catches up with.
-    static let ticksAtOnceMax = electionTicks / 2
+    var ticksAtOnceMax: Int { options.electionTicks / 2 }
     private static let refusalsReportedMax = 64
     /// After a pause of so many ticks, knowledge about the other members is discarded.
-    static let pauseTicks = 2 * electionTicks
+    var pauseTicks: Int { 2 * options.electionTicks }
 
     init(_ options: ClusterOptions) { self.options = options }
 
@@ -59,7 +57,7 @@ extension LogAppender {
         let (now, interval) = (ContinuousClock.now, work.options.tickInterval)
         guard now - work.lastTick >= interval else { return }
         cluster?.bytesWithoutSpace = .max
-        if now - work.lastTick > interval * ClusterState.pauseTicks {
+        if now - work.lastTick > interval * work.pauseTicks {
             cluster?.lastTick = now
             guard try reserveMessageSpace() else { return }
             call { replica, core, effects in replica.recordPause(&core, &effects) }
@@ -68,7 +66,7 @@ extension LogAppender {
         // time against the others.
         let due = Int((now - (cluster?.lastTick ?? now)) / interval)
         cluster?.lastTick += interval * due
-        for _ in 0..<min(due, ClusterState.ticksAtOnceMax) where !loop.isEnding { try tick() }
+        for _ in 0..<min(due, work.ticksAtOnceMax) where !loop.isEnding { try tick() }
         answers += cluster?.forwarding.removeExpired(now: now) ?? []
         for answer in cluster?.adminRequests.removeExpired(now: now) ?? [] { answer(.missing) }
         for reader in work.readers where reader.deadline <= now {

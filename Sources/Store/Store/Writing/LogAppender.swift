@@ -42,7 +42,7 @@ struct LogAppender: ~Copyable {
         (self.shared, self.maintenance, self.watchDispatcher) = (shared, maintenance, watchDispatcher)
         (self.directory, self.options) = (directory, options)
         var configuration = RaftConfiguration(id: recovered.id)
-        configuration.electionTicks = ClusterState.electionTicks
+        if let ticks = options.cluster?.electionTicks { configuration.electionTicks = ticks }
         replica = Replica(
             configuration: configuration, recovered: recovered.log,
             seed: .random(in: .min ... .max))
