@@ -140,10 +140,10 @@ public struct HTTPHeaders: Sendable {
         let start = bytes.count
         unsafe name.withUnsafeBufferPointer { unsafe bytes.append(contentsOf: $0) }
         unsafe value.withUnsafeBufferPointer { unsafe bytes.append(contentsOf: $0) }
-        if mayHave(name, between: UInt8(ascii: "A"), and: UInt8(ascii: "Z")) {
+        if has(name, { marks($0, from: UInt8(ascii: "A"), through: UInt8(ascii: "Z")) }) {
             for index in name.indices { bytes[start + index] = lowercased(name[index]) }
         }
-        if mayHave(value, between: 0, and: 0x1f) || mayHave(value, between: 0x7f, and: 0x7f) {
+        if has(value, { marks($0, from: 0, through: 0x1f) | marks($0, from: 0x7f, through: 0x7f) }) {
             for index in value.indices where !isFieldByte(value[index]) {
                 bytes[start + name.count + index] = UInt8(ascii: " ")
             }
@@ -198,20 +198,31 @@ extension HTTPHeaders: Sequence {
     }
 }
 
-/// Whether a byte may be within bounds below 128. Looks at eight at a time, and says yes for fewer.
+/// Whether `mark`, which gets eight bytes at a time, sets the highest bit of one. Short texts are padded with spaces.
 @inline(__always)
-private func mayHave(_ bytes: Span<UInt8>, between low: UInt8, and high: UInt8) -> Bool {
-    guard bytes.count >= 8 else { return true }
-    let ones: UInt64 = 0x0101_0101_0101_0101
+private func has(_ bytes: Span<UInt8>, _ mark: (UInt64) -> UInt64) -> Bool {
     let raw: RawSpan = unsafe bytes.bytes
+    var last: UInt64 = 0x2020_2020_2020_2020
     var found: UInt64 = 0
-    for offset in stride(from: 0, to: bytes.count, by: 8) {
-        let word: UInt64 = unsafe raw.unsafeLoadUnaligned(fromByteOffset: min(offset, bytes.count - 8), as: UInt64.self)
-        let small: UInt64 = word & (ones &* 0x7f)
-        // The highest bit of each byte says whether it is at least `low`, and whether it is above `high`.
-        found |= (small &+ ones &* UInt64(0x80 - low)) & ~(small &+ ones &* UInt64(0x7f - high)) & ~word
+    if bytes.count < 8 {
+        for index in bytes.indices { last = last << 8 | UInt64(bytes[index]) }
+    } else {
+        last = unsafe raw.unsafeLoadUnaligned(fromByteOffset: bytes.count - 8, as: UInt64.self)
+        var offset: Int = 0
+        while offset < bytes.count - 8 {
+            found |= mark(unsafe raw.unsafeLoadUnaligned(fromUncheckedByteOffset: offset, as: UInt64.self))
+            offset &+= 8
+        }
     }
-    return found & ones << 7 != 0
+    return (found | mark(last)) & 0x8080_8080_8080_8080 != 0
+}
+
+/// The highest bit of each byte of the result says whether that byte of `word` is within bounds below 128.
+@inline(__always)
+private func marks(_ word: UInt64, from low: UInt8, through high: UInt8) -> UInt64 {
+    let ones: UInt64 = 0x0101_0101_0101_0101
+    let small: UInt64 = word & (ones &* 0x7f)
+    return (small &+ ones &* UInt64(0x80 - low)) & ~(small &+ ones &* UInt64(0x7f - high)) & ~word
 }
 
 package func haveSameBytes(_ one: Span<UInt8>, _ other: Span<UInt8>) -> Bool {
