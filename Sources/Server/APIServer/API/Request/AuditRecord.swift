@@ -110,7 +110,7 @@ final class AuditRecord: OperationAudit {
                 }
                 await complete()
             }
-        // Its encoder has the operation, which has the record.
+        // Its session has the record.
         case .watch: break
         }
     }

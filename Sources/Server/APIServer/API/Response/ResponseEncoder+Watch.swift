@@ -24,7 +24,7 @@ extension ResponseEncoder {
     ) throws(APIError) -> [UInt8] {
         switch item {
         case .initial(let object):
-            return try frame(.added) { writer throws(APIError) in
+            return try frame(.added, storedBytes: object.bytes.count) { writer throws(APIError) in
                 try append(object, isFirst: isFirst, to: &writer)
             }
         case .event(let type, let event):
@@ -35,8 +35,9 @@ extension ResponseEncoder {
             }
             let key = ObjectEvent.Form(event: type, answer: form)
             return try event.rendered(key) { () throws(APIError) in
-                try frame(type) { writer throws(APIError) in
-                    try append(event.shown(as: type), to: &writer)
+                let object: EncodedObject = event.shown(as: type)
+                return try frame(type, storedBytes: object.bytes.count) { writer throws(APIError) in
+                    try append(object, to: &writer)
                 }
             }
         case .bookmark(let revision, let endsInitialEvents):
@@ -64,9 +65,9 @@ extension ResponseEncoder {
     private var eventEncoding: MediaType { form.encoding == .protobuf ? .protobuf : .json }
 
     private func frame(
-        _ type: EventType, _ body: (inout ByteWriter) throws(APIError) -> Void
+        _ type: EventType, storedBytes: Int = 0, _ body: (inout ByteWriter) throws(APIError) -> Void
     ) throws(APIError) -> [UInt8] {
-        var writer = ByteWriter(capacity: 2048)
+        var writer = ByteWriter(capacity: max(2048, 2 * storedBytes))
         if form.encoding == .protobuf {
             try WatchFrames.appendProtobuf(type, into: &writer, object: body)
         } else {

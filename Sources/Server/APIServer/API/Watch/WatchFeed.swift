@@ -85,16 +85,24 @@ public final class WatchFeed: Sendable {
 
     /// Encodes items. A single event is not copied, since all watches share its bytes.
     private func write(_ state: inout State) throws(APIError) -> [UInt8] {
-        var chunk: [UInt8] = state.deferred.take() ?? []
-        while chunk.count < ResponseEncoder.chunkBytes, let item = state.items.popFirst() {
+        var first: [UInt8] = state.deferred.take() ?? []
+        var others: [[UInt8]] = []
+        var count: Int = first.count
+        while count < ResponseEncoder.chunkBytes, let item = state.items.popFirst() {
             let bytes = try writer.rendered(item, isFirst: !state.hasBegun)
             state.hasBegun = true
-            guard chunk.isEmpty || bytes.count < ResponseEncoder.chunkBytes else {
+            guard count == 0 || bytes.count < ResponseEncoder.chunkBytes else {
                 state.deferred = bytes
                 break
             }
-            if chunk.isEmpty { chunk = bytes } else { chunk += bytes }
+            if count == 0 { first = bytes } else { others.append(bytes) }
+            count += bytes.count
         }
+        guard !others.isEmpty else { return first }
+        var chunk: [UInt8] = []
+        chunk.reserveCapacity(count)
+        chunk += first
+        for bytes in others { chunk += bytes }
         return chunk
     }
 }
