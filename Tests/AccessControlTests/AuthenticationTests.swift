@@ -153,6 +153,17 @@ struct AuthenticationTests {
         #expect(error?.description == message)
     }
 
+    @Test("a token of any length is found, and no similar one", arguments: [1, 15, 16, 512, 513, 4000])
+    func lengths(count: Int) {
+        let token = String(repeating: "a", count: count)
+        var tokens = StaticTokens()
+        tokens.add(token, UserInfo(name: "u"))
+        tokens.add("other", UserInfo(name: "v"))
+        #expect(tokens.user(of: token)?.name == "u")
+        #expect(tokens.user(of: token + "a") == nil)
+        #expect(tokens.user(of: String(token.dropLast()) + "b") == nil)
+    }
+
     @Test("quotes are doubled within quotes")
     func quotes() throws {
         let tokens = try StaticTokens(csv: Array("\"a\"\"b\",\"u,v\",1\r\n".utf8))

@@ -75,13 +75,13 @@ public struct Authenticator: Sendable {
         of token: String, for wanted: [String], now: Timestamp
     ) async -> Result<Bearer, Refusal> {
         // Only service accounts' tokens have audiences of this server. Others are valid for all of them.
-        let shared = audiences.filter(wanted.contains)
+        let shared = wanted == audiences ? wanted : audiences.filter(wanted.contains)
         let isForThisServer = audiences.isEmpty || !shared.isEmpty
         if isForThisServer {
             do throws(Refusal) {
                 var user = tokens.user(of: token)
-                if user == nil { user = try await bootstrapUser(of: token, now: now) }
-                if let user { return .success(Bearer(user: user.authenticated, audiences: shared)) }
+                if user == nil { user = try await bootstrapUser(of: token, now: now)?.authenticated }
+                if let user { return .success(Bearer(user: user, audiences: shared)) }
             } catch { return .failure(error) }
         }
         do throws(Refusal) {

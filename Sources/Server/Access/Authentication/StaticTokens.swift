@@ -34,6 +34,8 @@ public struct StaticTokens: Sendable {
 
     /// By the token's hash, which is seeded at random for each process.
     private var entries: [Int: [Entry]] = [:]
+    /// Longer tokens, such as those of service accounts, are not hashed. The minimum hides the length of usual tokens.
+    private var tokenBytesMax: Int = 512
 
     public init() {}
 
@@ -59,15 +61,17 @@ public struct StaticTokens: Sendable {
     /// Adds a token of `user`. An empty token is ignored.
     public mutating func add(_ token: String, _ user: UserInfo) {
         guard !token.isEmpty else { return }
+        tokenBytesMax = max(tokenBytesMax, token.utf8.count)
         var bucket = entries[token.hashValue] ?? []
         bucket.removeAll { $0.token == token }
         bucket.append(Entry(token: token, user: user.authenticated))
         entries[token.hashValue] = bucket
     }
 
-    /// Returns the user of a token. The duration does not depend on the stored tokens.
+    /// Returns the user of a token. The duration does not depend on the content of the stored tokens.
     public func user(of token: String) -> UserInfo? {
-        entries[token.hashValue]?.first { $0.token.equalsInConstantTime(token) }?.user
+        guard token.utf8.count <= tokenBytesMax else { return nil }
+        return entries[token.hashValue]?.first { $0.token.equalsInConstantTime(token) }?.user
     }
 }
 
@@ -75,8 +79,14 @@ extension String {
     /// Compares all bytes, so that the duration does not depend on the position of the first difference.
     func equalsInConstantTime(_ other: String) -> Bool {
         guard utf8.count == other.utf8.count else { return false }
+        var mine: String = self
+        var other: String = other
         var difference: UInt8 = 0
-        for (a, b) in zip(utf8, other.utf8) { difference |= a ^ b }
+        mine.withUTF8 { mine in
+            other.withUTF8 { other in
+                for index in 0..<mine.count { difference |= unsafe mine[index] ^ other[index] }
+            }
+        }
         return difference == 0
     }
 }

@@ -175,5 +175,5 @@ extension Attributes {
 
 extension UserInfo {
     /// Whether the user is in `system:masters`, which no rule restricts.
-    var isMaster: Bool { groups.contains(Group.masters) }
+    package var isMaster: Bool { groups.contains(Group.masters) }
 }

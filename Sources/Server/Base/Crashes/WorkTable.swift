@@ -68,10 +68,10 @@ import Synchronization
     private static let slotsForComponents: Int = 256
     private static let slotBytes: Int = 512
     private static let textsOffset: Int = 9
-    private static let installed: AtomicLazyReference<WorkTable> = AtomicLazyReference()
+    private static let installed: Mutex<WorkTable?> = Mutex(nil)
 
     /// The table in which activities are recorded; nil if the process has none.
-    package static var shared: WorkTable? { installed.load() }
+    package static var shared: WorkTable? { installed.withLock { $0 } }
 
     private let memory: UnsafeMutableRawPointer
     private let state: Mutex<State> = Mutex(State())
@@ -80,7 +80,7 @@ import Synchronization
     package init(memory: UnsafeMutableRawPointer) { unsafe self.memory = memory }
 
     /// Makes this the ``shared`` table, unless there is one.
-    package func install() { _ = Self.installed.storeIfNil(self) }
+    package func install() { Self.installed.withLock { $0 = $0 ?? self } }
 
     /// Returns nil if the table is full, and for a component as a whole, which runs all the time.
     package func begin(_ activity: Activity) -> Slot? {

@@ -85,6 +85,8 @@ extension APIServer {
 
     /// - Throws: 403; 500 if that could not be decided.
     func permit(_ target: RequestTarget, _ caller: UserInfo, _ slot: (any RequestSlot)?) async throws(APIError) {
+        // Building the attributes costs more than the decision.
+        guard !caller.isMaster else { return }
         try await permit(Attributes(of: target, by: caller), slot)
     }
 
