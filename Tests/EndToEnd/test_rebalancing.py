@@ -296,6 +296,45 @@ def test_it_makes_room_for_a_large_pod(cluster: Cluster) -> None:
     assert (move["name"][0], move["to"]) in cluster.places()
 
 
+def test_a_replacement_that_waits_for_its_predecessor_is_nominated(cluster: Cluster) -> None:
+    Kubectl(KUBECTLS["new"], cluster.plane)("label", "nodes", "--all", "rack=a")
+    cluster.create("web", "500m", 0, annotations={TERMINATION_DELAY: "1h"})
+    term = {"topologyKey": "rack", "labelSelector": {"matchLabels": {"app": "web"}}}
+    affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    template = {"spec": {"affinity": affinity, "terminationGracePeriodSeconds": 3600}}
+    cluster.must("PATCH", f"{APPS}/replicasets/web", {"spec": {"replicas": 1, "template": template}})
+    [old] = eventually(lambda: [pod for pod in cluster.pods() if is_ready(pod)])
+    cluster.run("db", "500m", annotations={"karpenter.sh/do-not-disrupt": "true"})
+    [target] = [node for name, node in cluster.places() if name == "db"]
+
+    cluster.rebalance(mode="Apply", options={"allow": ["SingleReplicas"]})
+    [new] = eventually(lambda: [pod for pod in cluster.pods() if pod["status"].get("nominatedNodeName")])
+    assert (new["status"]["nominatedNodeName"], new["spec"].get("nodeName")) == (target, None)
+    cluster.must("DELETE", f"{PODS}/{old['metadata']['name']}?gracePeriodSeconds=0")
+    eventually(lambda: ("web", target) in cluster.places())
+
+
+def test_an_upgrade_grants_the_rights_that_moves_need(cluster: Cluster) -> None:
+    for name in "ab":
+        cluster.run(name, "500m", kind="deployments")
+    kubectl = Kubectl(KUBECTLS["new"], cluster.plane)
+    path = "/apis/rbac.authorization.k8s.io/v1/clusterroles/system:scheduling.martlet.dev:scheduler"
+    rules = cluster.must("GET", path)["rules"]
+    earlier = [rule for rule in rules if not {"pods", "nodes", "deployments"} & {*rule["resources"]}]
+    assert len(earlier) < len(rules)
+    cluster.must("PATCH", path, {"rules": earlier})
+    kubectl("delete", "clusterrole,clusterrolebinding", "system:scheduling.martlet.dev:surge", "--wait=false")
+    cluster.must("PATCH", f"{POLICY}/status", {"status": {"surgeSupported": None}})
+    assert cluster.plane.stop() == 0
+
+    cluster.plane.start()
+    eventually(lambda: all(rule in cluster.must("GET", path)["rules"] for rule in rules))
+    cluster.rebalance(mode="Apply")
+    eventually(lambda: cluster.status()["freedNodes"] == 1, 180)
+    controller = "system:serviceaccount:kube-system:replicaset-controller"
+    kubectl("get", "schedulingpolicy", "default", f"--as={controller}")
+
+
 def test_a_scale_down_frees_a_node(cluster: Cluster) -> None:
     cluster.rebalance(mode="Apply", maxEvictionsPerHour=0)
     cluster.run("web", "100m", 4)
