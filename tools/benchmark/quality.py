@@ -12,7 +12,7 @@ from random import Random
 from arguments import positive
 from placement import trace
 from placement.cluster import GPU, Cluster, Scheduler, start
-from placement.experiments import Figures, Inputs, churn, fill, half, plan, pool, replicas, traffic
+from placement.experiments import Figures, Inputs, churn, fill, half, plan, pool, replicas, timing, traffic
 from server import StartFailed
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -50,6 +50,8 @@ EXPERIMENTS = [
     Experiment("churn", "3 per hour", partial(churn, limits={"maxEvictions": 3}), [PACKING]),
     Experiment("churn", "60 per hour, 3 per node",
                partial(churn, limits={"maxEvictions": 60, "maxEvictionsPerNode": 3}), [PACKING]),
+    Experiment("churn", "60 per hour", partial(churn, limits={"maxEvictions": 60}), [PACKING]),
+    Experiment("timing", "", timing, [SPREAD]),
 ]
 
 

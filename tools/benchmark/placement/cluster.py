@@ -140,15 +140,17 @@ class Cluster:
             self.server.expect("DELETE", f"{PODS}/{pod.name}?gracePeriodSeconds=0")
             del self.pods[pod.name]
 
-    def consolidate(self, limits: Object) -> int:
-        """Asks for a plan with bin-packing, and replaces each moved pod on its target. Returns the number of moves."""
+    def plan(self, limits: Object) -> Object:
         # Returns only when the planner's watch has the newest pod.
         self.server.expect("GET", f"{SCHEDULING}/namespaces/default/podplacements/{list(self.pods)[-1]}")
         # A pod of the trace is the only one of its controller.
         spec = {"strategy": "bin-packing", "consolidate": limits | {"options": {"allow": ["SingleReplicas"]}}}
-        plan = self.server.expect("POST", f"{SCHEDULING}/schedulingsimulations", {"spec": spec})["status"]
+        return dict(self.server.expect("POST", f"{SCHEDULING}/schedulingsimulations", {"spec": spec})["status"])
+
+    def consolidate(self, limits: Object) -> int:
+        """Asks for a plan with bin-packing, and replaces each moved pod on its target. Returns the number of moves."""
         moved = []
-        for move in plan.get("moves", []):
+        for move in self.plan(limits).get("moves", []):
             moved.append(self.pods[move["name"]])
             moved[-1].node = move["to"]
         self.delete(moved)

@@ -103,6 +103,19 @@ def plan(cluster: Cluster, inputs: Inputs) -> Figures:
             "evictions": evictions}
 
 
+def timing(cluster: Cluster, inputs: Inputs) -> Figures:
+    """One plan for 1,000 nodes, whose workloads have three replicas."""
+    cluster.add_nodes([Size(16_000, 64 * 1024)] * inputs.scaled(1000), zones=3)
+    requests = inputs.random.choices([250, 500, 1000, 2000], k=inputs.scaled(3000))
+    workloads = [cluster.add_replica_set(f"app-{number}", Pod(Size(millicores, 2 * millicores)), 3)
+                 for number, millicores in enumerate(requests)]
+    cluster.run(list(itertools.chain(*workloads)))
+    began = cluster.server.cpu_s
+    result = cluster.plan({})
+    return {"CPU seconds": cluster.server.cpu_s - began, "freed nodes": len(result.get("freedNodes", [])),
+            "evictions": len(result.get("moves", []))}
+
+
 def churn(cluster: Cluster, inputs: Inputs, limits: Object) -> Figures:
     """Two days, with 150 new pods per hour at midnight and 450 at noon, and one plan per hour."""
     tasks = [task for task in inputs.pool_tasks() if task.lifetime_seconds > 0]
