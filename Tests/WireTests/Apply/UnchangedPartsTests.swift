@@ -173,6 +173,8 @@ struct UnchangedPartsTests {
             var tree = write.new
             tree.setResourceVersion(7)
             var spliced = try stored(tree)
+            // An object whose bytes are not canonical is decoded when it is read.
+            let wasEncoded = spliced["metadata"]?.asMessage?.isEncoded == true
             for source in [write.new, write.old, Message(tree.type)] {
                 let managed = ManagedFields(
                     creationOf: source, by: manager, at: Timestamp(seconds: 1), ignoring: FieldSet())
@@ -182,7 +184,7 @@ struct UnchangedPartsTests {
                 tree.removeResourceVersion()
                 spliced.removeResourceVersion()
                 #expect(spliced == tree && spliced.resourceVersion.isEmpty)
-                #expect(spliced["metadata"]?.asMessage?.isEncoded != false)
+                #expect(!wasEncoded || spliced["metadata"]?.asMessage?.isEncoded != false)
             }
         }
     }
