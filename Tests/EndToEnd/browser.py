@@ -9,6 +9,8 @@ import subprocess
 import tempfile
 import time
 
+from waiting import PATIENCE_SECONDS
+
 #: It asks no other computer for anything.
 FLAGS = ["--headless=new", "--remote-debugging-pipe", "--no-first-run", "--disable-gpu", "--disable-extensions",
          "--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-default-apps",
@@ -56,7 +58,7 @@ class Browser:
 
     def close(self):
         self.process.terminate()
-        self.process.wait(120)
+        self.process.wait(PATIENCE_SECONDS)
         os.close(self.output)
         os.close(self.input)
         self.folder.cleanup()
@@ -76,7 +78,7 @@ class Browser:
             message["sessionId"] = self.session
         os.write(self.output, json.dumps(message).encode() + b"\0")
         while True:
-            answer = self.receive(60)
+            answer = self.receive(PATIENCE_SECONDS)
             if answer.get("id") == self.count:
                 assert "error" not in answer, answer["error"]
                 return answer["result"]
@@ -121,7 +123,7 @@ class Browser:
         """The text that people see."""
         return self.run(f"document.querySelector({json.dumps(selector)})?.innerText ?? ''")
 
-    def wait(self, condition, seconds=120):
+    def wait(self, condition, seconds=PATIENCE_SECONDS):
         """Waits until an expression is true, and returns its value."""
         end = time.monotonic() + seconds
         while True:
@@ -132,7 +134,7 @@ class Browser:
             assert time.monotonic() < end, f"never true: {condition}\n{self.text()[:2000]}\n{self.messages}"
             time.sleep(0.05)
 
-    def wait_text(self, text, selector="body", seconds=120):
+    def wait_text(self, text, selector="body", seconds=PATIENCE_SECONDS):
         return self.wait(f"document.querySelector({json.dumps(selector)}).innerText.includes({json.dumps(text)})", seconds)
 
     def click(self, text, selector="button, a, [role=option], summary, label, th"):

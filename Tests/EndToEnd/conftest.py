@@ -14,9 +14,9 @@ import evidence
 import skips
 from etcd import Etcd
 from members import ask, connect
-from plane import CLIENTS, ControlPlane
+from plane import CLIENTS, ELECTION_TIMEOUT, ControlPlane
 from production import is_populated, shared_plane
-from waiting import eventually
+from waiting import PATIENCE_SECONDS, eventually
 
 KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-new/kubectl"}
 
@@ -24,9 +24,11 @@ KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-
 def pytest_configure(config):
     config.addinivalue_line("markers", "release: needs the optimized binary; only `tools/test release` runs it")
     config.addinivalue_line("markers", "smoke: `tools/test release` runs it too")
+    config.addinivalue_line("markers", "debug: needs the fault injection of a debug build")
     config.pluginmanager.register(skips)
     # The backtrace of a crash takes so long in a debug build that it looks like a hang.
     os.environ["SWIFT_BACKTRACE"] = "enable=no"
+    ControlPlane.member_flags = (ELECTION_TIMEOUT,)
     os.environ["KUBERC"] = "off"
     # kubectl spends up to a quarter of its CPU time on garbage collection.
     os.environ["GOGC"] = "300"
@@ -48,7 +50,7 @@ class Kubectl:
         # kubectl 1.20 does not read the variable.
         done = subprocess.run(
             [self.program, "--kubeconfig", self.plane.kubeconfig, "--cache-dir", os.environ["KUBECACHEDIR"], *words],
-            input=stdin, capture_output=True, text=True, timeout=300)
+            input=stdin, capture_output=True, text=True, timeout=2 * PATIENCE_SECONDS)
         evidence.note_response(f"kubectl {' '.join(map(str, words))}", done.stdout + done.stderr)
         return done
 

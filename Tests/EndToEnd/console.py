@@ -10,6 +10,7 @@ import time
 
 from browser import Browser
 from plane import BIN, ControlPlane
+from waiting import PATIENCE_SECONDS
 
 DEMO = pathlib.Path(__file__).resolve().parents[2] / "docs/demo"
 
@@ -67,7 +68,7 @@ class Console:
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
-        assert self.process.wait(120) == 0
+        assert self.process.wait(PATIENCE_SECONDS) == 0
 
     def __enter__(self):
         return self

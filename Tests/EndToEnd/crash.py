@@ -14,12 +14,12 @@ import http.client
 import json
 import pathlib
 import random
-import ssl
 import sys
 import tempfile
 import threading
 import time
 
+from members import connect
 from plane import ControlPlane
 
 CLIENTS = 4
@@ -126,12 +126,6 @@ def text(name, number):
     line = f"{name} {number} "
     length = number * 7919 % TEXT_BYTES_MAX
     return (line * (length // len(line) + 1))[:length]
-
-
-def connect(plane, seconds=60):
-    context = ssl.create_default_context(cafile=plane.data / "pki/ca.crt")
-    host, port = plane.url.removeprefix("https://").split(":")
-    return http.client.HTTPSConnection(host, int(port), context=context, timeout=seconds)
 
 
 def ask(connection, method, path, body=None, kind="application/json"):

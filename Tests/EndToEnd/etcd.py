@@ -4,12 +4,12 @@ import os
 import shutil
 import signal
 import subprocess
-import time
 import urllib.request
 
 from evidence import open_log
 from members import free_ports
 from plane import CLIENTS
+from waiting import PATIENCE_SECONDS, eventually
 
 VERSIONS = ("3.4", "3.5")
 
@@ -82,19 +82,17 @@ class Etcd:
         return json.loads(self.ctl("get", "x", "-w", "json"))["header"]["revision"]
 
     def wait(self):
-        deadline = time.monotonic() + 60
-        while self.run("endpoint", "health").returncode:
-            assert time.monotonic() < deadline, "etcd does not begin"
-            time.sleep(0.1)
+        eventually(lambda: self.run("endpoint", "health").returncode == 0)
 
     def run(self, *words, urls=None, stdin=None):
         return subprocess.run(
             [self.programs / "etcdctl", "--endpoints", urls or self.urls, *self.identity, *map(str, words)], input=stdin,
-            capture_output=True, env={**os.environ, "ETCDCTL_API": "3"}, timeout=60)
+            capture_output=True, env={**os.environ, "ETCDCTL_API": "3"}, timeout=PATIENCE_SECONDS)
 
     def ctl(self, *words, **options):
         """Standard output of a call that succeeds."""
-        done = self.run(*words, **options)
+        limits = (f"--{name}-timeout={PATIENCE_SECONDS}s" for name in ("dial", "command", "keepalive"))
+        done = self.run(*limits, *words, **options)
         assert done.returncode == 0, done.stderr.decode()
         return done.stdout.decode(errors="replace")
 

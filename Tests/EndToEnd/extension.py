@@ -104,6 +104,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Extension(http.server.ThreadingHTTPServer):
+    request_queue_size = 128
+
     def __init__(self, folder):
         super().__init__(("127.0.0.1", *free_ports(1)), Handler)
         self.widgets, self.events, self.changed, self.is_stopped = {}, [], threading.Condition(), False

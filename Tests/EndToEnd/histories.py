@@ -24,9 +24,9 @@ import time
 
 from namespaces import CLIENTS, PEERS, Networks, Unavailable
 from plane import BIN, TOKENS
+from waiting import PATIENCE_SECONDS
 
 UNAVAILABLE = 77
-PATIENCE_SECONDS = 60
 TRACE = "enable=yes,threads=crashed,images=none,registers=none,interactive=no,color=no,sanitize=yes"
 #: The longest time after which a member stands for election: 20 ticks of 30 ms.
 ELECTION_SECONDS = 0.6
@@ -76,7 +76,7 @@ class Member:
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(120)
+        return self.process.wait(PATIENCE_SECONDS)
 
     def ask(self, method, path, body=None, context=None):
         """The answer's text; None if there is none."""
@@ -464,7 +464,7 @@ def run(cluster, networks, rounds, seed, epoch, *flags, only=None, election=None
         if bad:
             break
     recorder.process.stdin.close()
-    recorder.process.wait(60)
+    recorder.process.wait(PATIENCE_SECONDS)
     return {**total, **play.done, "rounds": number, "bad": bad, "outages": outages,
             "recoveries": recoveries, "faults": faults}
 

@@ -7,7 +7,8 @@ from etcd import Etcd
 from evidence import open_log
 from members import free_ports
 from plane import BIN
-from test_envtest import make_authority, openssl, sign
+from test_envtest import leaf_key, make_authority, openssl, sign
+from waiting import PATIENCE_SECONDS
 
 SERVER = "subjectAltName=DNS:localhost,IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth"
 CLIENT = "extendedKeyUsage=clientAuth"
@@ -26,7 +27,8 @@ class Machine:
         sign(pki, authority, "apiserver", "/CN=kube-apiserver", SERVER)
         sign(pki, authority, "apiserver-kubelet-client", "/O=kubeadm:cluster-admins/CN=client", CLIENT)
         sign(pki, make_authority(pki, "front-proxy-ca"), "front-proxy-client", "/CN=front-proxy-client", CLIENT)
-        openssl("genrsa", "-out", pki / "sa.key", 2048)
+        (pki / "sa.key").touch(0o600)
+        (pki / "sa.key").write_bytes(leaf_key("sa"))
         openssl("rsa", "-in", pki / "sa.key", "-pubout", "-out", pki / "sa.pub")
         etcd = make_authority(pki / "etcd", "ca")
         sign(pki / "etcd", etcd, "server", "/CN=etcd", SERVER)
@@ -134,7 +136,7 @@ users: [{{name: it, user: {{client-certificate: {pki}/{name}.crt, client-key: {p
             [KUBECTLS["new"], "--kubeconfig", self.folder / "admin.conf", *words],
             capture_output=True,
             text=True,
-            timeout=60,
+            timeout=PATIENCE_SECONDS,
         )
         assert done.returncode == 0, done.stderr
         return done.stdout
@@ -145,6 +147,6 @@ users: [{{name: it, user: {{client-certificate: {pki}/{name}.crt, client-key: {p
     def stop(self):
         for process in self.processes.values():
             process.terminate()
-        statuses = [process.wait(120) for process in self.processes.values()]
+        statuses = [process.wait(PATIENCE_SECONDS) for process in self.processes.values()]
         self.etcd.stop()
         return statuses

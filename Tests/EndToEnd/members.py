@@ -10,6 +10,7 @@ member lists with what the clients know. The outage is the longest time that a c
 for its next acknowledged write. Where the leader was killed, a pod in a new namespace is placed
 meanwhile, which takes controllers and the scheduler: they have taken over once it is.
 """
+import functools
 import http.client
 import json
 import pathlib
@@ -23,12 +24,12 @@ import time
 from evidence import note_response
 from plane import ControlPlane
 from ports import free_ports
+from waiting import PATIENCE_SECONDS, eventually
 
 CLIENTS = 3
 NAMES_PER_CLIENT = 20
 COLLECTION = "/api/v1/namespaces/default/configmaps"
 SELECTED = "?labelSelector=by%3Dmembers"
-PATIENCE_SECONDS = 60
 
 
 class Members:
@@ -62,21 +63,17 @@ class Members:
         running = [plane for plane in self.planes if plane.process.poll() is None]
         for plane in running:
             plane.process.terminate()
-        return [plane.process.wait(60) for plane in running]
+        return [plane.process.wait(PATIENCE_SECONDS) for plane in running]
 
     def leader(self):
         """The place of the member that leads, as metrics of those that live tell."""
-        deadline = time.monotonic() + PATIENCE_SECONDS
-        while time.monotonic() < deadline:
-            for place, plane in enumerate(self.planes):
-                if plane.process.poll() is None and is_leader(plane):
-                    return place
-        raise AssertionError("nobody leads")
+        return eventually(lambda: [place for place, plane in enumerate(self.planes)
+                                   if plane.process.poll() is None and is_leader(plane)])[0]
 
 
 def is_leader(plane):
     try:
-        connection = connect(plane, 5)
+        connection = connect(plane)
         connection.request("GET", "/metrics", headers={"Authorization": "Bearer admin-token"})
         text = connection.getresponse().read().decode()
         connection.close()
@@ -85,8 +82,13 @@ def is_leader(plane):
         return False
 
 
+@functools.lru_cache(maxsize=16)
+def trusting(authority):
+    return ssl.create_default_context(cadata=authority)
+
+
 def connect(plane, seconds=PATIENCE_SECONDS):
-    context = ssl.create_default_context(cafile=plane.data / "pki/ca.crt")
+    context = trusting((plane.data / "pki/ca.crt").read_text())
     host, port = plane.url.removeprefix("https://").split(":")
     return http.client.HTTPSConnection(host, int(port), context=context, timeout=seconds)
 

@@ -26,6 +26,14 @@ def limit_memory():
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
 
 
+def is_runnable(process):
+    for thread in pathlib.Path(f"/proc/{process.pid}/task").iterdir():
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
+            if (thread / "stat").read_bytes().rsplit(b") ", 1)[1][:1] in b"RD":
+                return True
+    return False
+
+
 class MeteredServer:
     def __init__(self, folder):
         self.plane = ControlPlane(
@@ -72,15 +80,8 @@ class MeteredServer:
         while idle < 3:
             before = self.seconds()
             time.sleep(0.002 if idle else 0.005)
-            idle = idle + 1 if self.seconds() - before < 0.0002 and not self.is_runnable() else 0
+            idle = idle + 1 if self.seconds() - before < 0.0002 and not is_runnable(self.process) else 0
             self.check_progress(start, "a component")
-
-    def is_runnable(self):
-        for thread in pathlib.Path(f"/proc/{self.process.pid}/task").iterdir():
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # The thread has ended.
-                if (thread / "stat").read_bytes().rsplit(b") ", 1)[1][:1] in b"RD":
-                    return True
-        return False
 
     def check_progress(self, start, subject):
         if self.seconds() - start > STEP_SECONDS_MAX:

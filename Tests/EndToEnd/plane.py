@@ -3,16 +3,19 @@
 MARTLET_BIN is the folder with the built programs.
 """
 import contextlib
+import http.client
 import json
 import os
 import pathlib
 import re
 import signal
+import ssl
 import stat
 import subprocess
 import tempfile
 
 from evidence import note_response, open_log
+from waiting import PATIENCE_SECONDS
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BIN = pathlib.Path(os.environ.get("MARTLET_BIN", ROOT / ".build/debug"))
@@ -20,6 +23,9 @@ CLIENTS = pathlib.Path(os.environ.get("MARTLET_CLIENTS", ROOT / ".build/clients"
 TOKENS = """admin-token,admin,1,"system:masters"
 nobody-token,nobody,2,"visitors"
 """
+#: With the default, a busy machine causes elections.
+ELECTION_TIMEOUT = "--election-timeout=2000"
+UNVERIFIED = ssl._create_unverified_context()
 
 
 def ordinary_user():
@@ -55,6 +61,8 @@ class ControlPlane:
 
     #: All that were made, so that a test that fails leaves none behind.
     made = []
+    #: For servers that expect other members. tools/stress keeps the defaults.
+    member_flags = ()
 
     def __init__(self, folder, *flags):
         self.folder, self.flags, self.process = folder, flags, None
@@ -93,13 +101,14 @@ class ControlPlane:
             self.process = subprocess.Popen(
                 [BIN / "martlet", "serve", "--data-dir", self.data,
                  *(() if "--listen" in self.flags else ("--listen", "127.0.0.1:0")),
+                 *(self.member_flags if {"--initial-cluster", "--peer-listen"} & {*self.flags} else ()),
                  "--token-auth-file", self.tokens, *self.flags],
                 stdout=subprocess.PIPE, stderr=errors, text=True,
                 env={**os.environ, **self.environment}, **self.options)
 
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(120)
+        return self.process.wait(PATIENCE_SECONDS)
 
     def kill(self):
         """As kill -9 and the kernel's out-of-memory killer do it."""
@@ -116,6 +125,11 @@ class ControlPlane:
         return int(status), body
 
     def get(self, path):
-        status, body = self.curl(path)
-        assert status == 200, body
+        connection = http.client.HTTPSConnection(self.url.removeprefix("https://"), context=UNVERIFIED)
+        with contextlib.closing(connection):
+            connection.request("GET", path, headers={"Authorization": "Bearer admin-token"})
+            response = connection.getresponse()
+            body = response.read().decode()
+        note_response(f"GET {path}: {response.status}", body)
+        assert response.status == 200, body
         return json.loads(body)

@@ -15,6 +15,7 @@ import yaml
 
 from conftest import KUBECTLS, eventually
 from plane import ROOT
+from waiting import KUBECTL_TIMEOUT
 
 pytestmark = pytest.mark.release
 
@@ -72,7 +73,7 @@ def test_the_cluster_outlives_the_step(job, archive):
         return subprocess.run([KUBECTLS["new"], *words], env={**job.read("GITHUB_ENV"), "HOME": job.directory},
                               check=True, stdout=subprocess.PIPE, text=True).stdout
 
-    kubectl("--namespace=shop", "wait", "deployments", "--all", "--for=condition=Available", "--timeout=120s")
+    kubectl("--namespace=shop", "wait", "deployments", "--all", "--for=condition=Available", KUBECTL_TIMEOUT)
     kubectl("--namespace=shop", "get", "statefulset", "orders")
     assert kubectl("get", "nodes", "-o", "jsonpath={..allocatable.cpu}") == "64 64"
 

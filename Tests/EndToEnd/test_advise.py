@@ -13,6 +13,7 @@ from conftest import KUBECTLS
 from console import install_strategies
 from plane import BIN, ordinary_user
 from upstream import SERVER, MixedCluster, needs_kubernetes
+from waiting import PATIENCE_SECONDS
 
 pytestmark = needs_kubernetes
 
@@ -80,9 +81,8 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[MixedCluster]:
 
 def advise(cluster: MixedCluster, *flags: str | pathlib.Path, stdin: str = "") -> subprocess.CompletedProcess[str]:
     words = [BIN / "martlet", "scheduler", "advise", "--plugin-dir", cluster.folder / "plugins", *flags]
-    return subprocess.run(
-        words, cwd=cluster.folder, input=stdin, capture_output=True, text=True, timeout=120, **ordinary_user()
-    )
+    return subprocess.run(words, cwd=cluster.folder, input=stdin, capture_output=True, text=True,
+                          timeout=PATIENCE_SECONDS, **ordinary_user())
 
 
 def output(cluster: MixedCluster, *flags: str | pathlib.Path, stdin: str = "") -> str:
@@ -93,7 +93,7 @@ def output(cluster: MixedCluster, *flags: str | pathlib.Path, stdin: str = "") -
 
 def kubectl(cluster: MixedCluster, *words: str) -> str:
     command = [KUBECTLS["new"], "--kubeconfig", cluster.folder / "reader.conf", *words]
-    return subprocess.run(command, check=True, capture_output=True, text=True, timeout=120).stdout
+    return subprocess.run(command, check=True, capture_output=True, text=True, timeout=PATIENCE_SECONDS).stdout
 
 
 def test_a_read_only_user_sees_savings_reasons_and_pending_pods(cluster: MixedCluster) -> None:

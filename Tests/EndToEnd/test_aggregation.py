@@ -10,6 +10,7 @@ import pytest
 
 from conftest import eventually
 from skips import skip_on_this_machine
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
 
 GROUP = "ponds.example.com"
 FROG = {"apiVersion": f"{GROUP}/v1", "kind": "Frog", "metadata": {"name": "kermit", "namespace": "default", "resourceVersion": "1"}}
@@ -110,7 +111,7 @@ def register(kubectl, extension):
                             "caBundle": extension.authority, "groupPriorityMinimum": 100, "versionPriority": 10}}
         kubectl("create", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": [*objects, service]}))
         made.append(name)
-        kubectl("wait", "--for=condition=available", f"apiservice/{name}", "--timeout=60s")
+        kubectl("wait", "--for=condition=available", f"apiservice/{name}", KUBECTL_TIMEOUT)
         return name
     yield add
     for name in made:
@@ -132,9 +133,9 @@ def test_an_extension_api_server_serves_its_group(kubectl, extension, register):
     assert "anna" in watching.stdout.readline()
     extension.going_on.set()
     assert "bert" in watching.stdout.readline()
-    assert watching.wait(60) == 0
+    assert watching.wait(PATIENCE_SECONDS) == 0
     kubectl("-n", "default", "delete", "endpointslice", "ponds")
-    kubectl("wait", "--for=condition=available=false", f"apiservice/{name}", "--timeout=60s")
+    kubectl("wait", "--for=condition=available=false", f"apiservice/{name}", KUBECTL_TIMEOUT)
     assert "False (EndpointsNotFound)" in kubectl("get", "apiservice", name)
     assert kubectl.plane.curl(f"/apis/{GROUP}/v1/frogs") == (503, "service unavailable\n")
     kubectl("delete", "apiservice", name)
@@ -143,7 +144,7 @@ def test_an_extension_api_server_serves_its_group(kubectl, extension, register):
 
 def test_an_autoscaler_follows_custom_metrics(kubectl, namespace, extension, register):
     kubectl("-n", namespace, "create", "deployment", "web", "--image=example.com/web")
-    kubectl("-n", namespace, "rollout", "status", "deployment/web", "--timeout=60s")
+    kubectl("-n", namespace, "rollout", "status", "deployment/web", KUBECTL_TIMEOUT)
     extension.pods = lambda: [pod["metadata"]["name"] for pod in kubectl.json("-n", namespace, "get", "pods")["items"]]
     register("custom.metrics.k8s.io", "v1beta1")
     autoscaler = {"apiVersion": "autoscaling/v2", "kind": "HorizontalPodAutoscaler", "metadata": {"name": "web"}, "spec": {

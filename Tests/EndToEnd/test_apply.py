@@ -4,6 +4,7 @@ import json
 import pytest
 
 from conftest import KUBECTLS, Kubectl
+from waiting import PATIENCE_SECONDS, eventually
 
 CONFIG = """
 apiVersion: v1
@@ -98,15 +99,15 @@ def test_helm_installs_upgrades_rolls_back_and_uninstalls(kubectl, namespace, tm
     (tmp_path / "values.yaml").write_text("{replicas: 1, color: blue}")
     (tmp_path / "templates/all.yaml").write_text(CHART)
     with helm.Config(namespace=namespace, kubeconfig_path=kubectl.plane.kubeconfig) as releases:
-        assert releases.install(str(tmp_path), "web", wait="watcher", timeout=60)["status"] == "deployed"
+        assert releases.install(str(tmp_path), "web", wait="watcher", timeout=PATIENCE_SECONDS)["status"] == "deployed"
         values = {"replicas": 2, "color": "red", "extra": "x"}
-        releases.upgrade(str(tmp_path), "web", values, wait="watcher", timeout=60)
+        releases.upgrade(str(tmp_path), "web", values, wait="watcher", timeout=PATIENCE_SECONDS)
         config = kubectl.json("-n", namespace, "get", "configmap", "web")
         assert config["data"] == {"color": "red", "extra": "x"}
-        releases.rollback("web", version=1, wait="watcher", timeout=60)
+        releases.rollback("web", version=1, wait="watcher", timeout=PATIENCE_SECONDS)
         config = kubectl.json("-n", namespace, "get", "configmap", "web")
         assert config["data"] == {"color": "blue"}
         deployment = kubectl.json("-n", namespace, "get", "deployment", "web")
         assert deployment["spec"]["replicas"] == deployment["status"]["readyReplicas"] == 1
-        releases.uninstall("web", wait="watcher", timeout=60)
-    assert not kubectl.json("-n", namespace, "get", "deployments,pods")["items"]
+        releases.uninstall("web", wait="watcher", timeout=PATIENCE_SECONDS)
+    eventually(lambda: not kubectl.json("-n", namespace, "get", "deployments,pods")["items"])

@@ -9,6 +9,7 @@ import pytest
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import ControlPlane
 from test_settings import make_key_and_certificate
+from waiting import KUBECTL_TIMEOUT
 
 POLICY = """
 apiVersion: audit.k8s.io/v1
@@ -70,7 +71,7 @@ def test_the_audit_log_has_watches_and_insecure_pods(audited):
     kubectl("label", "namespace", "default", "pod-security.kubernetes.io/audit=baseline")
     eventually(lambda: kubectl.run("get", "serviceaccount", "default").returncode == 0)
     kubectl("apply", "-f", "-", stdin=POD)
-    kubectl("wait", "--for=condition=Ready", "pod/web", "--timeout=60s")
+    kubectl("wait", "--for=condition=Ready", "pod/web", KUBECTL_TIMEOUT)
     (made,) = events(log, resource="pods", verb="create", name="web")
     assert made["annotations"]["pod-security.kubernetes.io/audit-violations"] == (
         'would violate PodSecurity "baseline:latest": host namespaces (hostNetwork=true)')

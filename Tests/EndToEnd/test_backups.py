@@ -146,7 +146,7 @@ def test_a_hanging_hook_is_killed_and_continued_after_a_restart(tmp_path):
     hook = script(tmp_path / "hook", f"#!/bin/sh\nsleep 1000 &\necho $! >> {tmp_path}/children\nwait\n")
     flags = (QUIET, "--snapshot-interval=1h", f"--snapshot-hook={hook}")
     plane = ControlPlane(tmp_path, *flags, "--snapshot-hook-timeout=1s").start()
-    eventually(lambda: metric(plane, "hook_failing") and (tmp_path / "children").exists())
+    eventually(lambda: metric(plane, "hook_failing") and (tmp_path / "children").read_text())
     assert plane.stop() == 0
     command = pathlib.Path("/proc", (tmp_path / "children").read_text().split()[0], "cmdline")
     eventually(lambda: not command.exists() or not command.read_text())

@@ -14,6 +14,7 @@ import yaml
 from conftest import eventually
 from members import Members
 from plane import BIN, ROOT, ControlPlane
+from waiting import PATIENCE_SECONDS
 
 grpc = pytest.importorskip("grpc")
 pytest.importorskip("grpc_tools")
@@ -253,7 +254,7 @@ def test_atomic_batches_and_a_lost_leader(bulk, tmp_path):
     def batches():
         for number in range(40):
             if number == 15:
-                halfway.wait(60)
+                halfway.wait(PATIENCE_SECONDS)
             yield atomic(bulk, [
                 created(bulk, "ConfigMap", f"{number}-{index}", index, f"{number}/{index}", {"labels": {"batch": str(number)}})
                 for index in range(10)], id=number)
@@ -270,7 +271,7 @@ def test_atomic_batches_and_a_lost_leader(bulk, tmp_path):
         results += list(call)
         codes = {outcome.code for result in results for outcome in result.outcomes}
         assert len(results) == 40 and all(code == 201 or code >= 500 for code in codes), codes
-        assert set(sizes().values()) == {10}
+        assert set(eventually(sizes).values()) == {10}
         again = list(bulk.Stub(channel).Submit(batches()))
         assert {outcome.code for result in again for outcome in result.outcomes} == {201}
         assert len(sizes()) == 40 and set(sizes().values()) == {10}
@@ -402,7 +403,7 @@ def test_stop(bulk, tmp_path):
 
     def batches():
         yield batch(bulk, [creation(bulk, "x")])
-        more.wait(60)
+        more.wait(PATIENCE_SECONDS)
 
     with connect(plane) as channel:
         call = bulk.Stub(channel).Submit(batches())
@@ -477,7 +478,7 @@ def test_submit_and_export(server, tmp_path):
     """Files and folders go into a cluster whatever their order is, and come back."""
     def wire(*words, **options):
         return subprocess.run([BIN / "martlet-wire", *words, "--kubeconfig", server.kubeconfig],
-                              capture_output=True, text=True, timeout=120, **options)
+                              capture_output=True, text=True, timeout=PATIENCE_SECONDS, **options)
     folder = tmp_path / "objects"
     folder.mkdir()
     (folder / "a.yaml").write_text(
@@ -492,8 +493,8 @@ def test_submit_and_export(server, tmp_path):
     assert yaml.safe_load(exported.stdout) == {
         "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "one", "namespace": "moved"}, "data": {"v": "1"}}
     # All that can be created, of what this server has; the cluster is the one of KUBECONFIG.
-    everything = subprocess.run([BIN / "martlet-wire", "export", "-n", "moved"], capture_output=True, text=True, timeout=120,
-                                env={**os.environ, "KUBECONFIG": str(server.kubeconfig)})
+    everything = subprocess.run([BIN / "martlet-wire", "export", "-n", "moved"], capture_output=True, text=True,
+                                timeout=PATIENCE_SECONDS, env={**os.environ, "KUBECONFIG": str(server.kubeconfig)})
     assert everything.returncode == 0, everything.stderr
     assert "one" in [one["metadata"]["name"] for one in yaml.safe_load_all(everything.stdout) if one["kind"] == "ConfigMap"]
     again = wire("submit", "-f", "-", "--apply", input=exported.stdout)
@@ -515,5 +516,5 @@ def test_submit_definition_and_object(server):
                   "versions": [{"name": "v1", "served": True, "storage": True,
                                 "schema": {"openAPIV3Schema": {"type": "object"}}}]}}]
     done = subprocess.run([BIN / "martlet-wire", "submit", "-f", "-", "--kubeconfig", server.kubeconfig],
-                          input=yaml.safe_dump_all(documents), capture_output=True, text=True, timeout=120)
+                          input=yaml.safe_dump_all(documents), capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert (done.returncode, done.stderr) == (0, "2 of 2 objects created\n")

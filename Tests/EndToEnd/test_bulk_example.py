@@ -2,12 +2,15 @@
 import subprocess
 
 from plane import ROOT, ControlPlane
+from production import is_populated
+from waiting import eventually
 
 
 def test_the_c_example_creates_pods(tmp_path):
     subprocess.run(["make", "-s", "-C", ROOT / "examples/bulk/c", f"BUILD={tmp_path}", "CFLAGS=-Wall -Wextra -Werror"],
                    check=True)
     plane = ControlPlane(tmp_path, "--disable", "scheduler").start()
+    eventually(lambda: is_populated(plane, "default"))
 
     def run(token, count):
         done = subprocess.run([tmp_path / "create-pods", plane.url.removeprefix("https://"), plane.data / "pki/ca.crt",

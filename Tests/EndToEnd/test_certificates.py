@@ -12,8 +12,9 @@ import subprocess
 from members import COLLECTION
 from plane import BIN, ControlPlane
 from test_clocks import DAY_SECONDS, Clocks, library
-from test_hard_conditions import create, said, until
+from test_hard_conditions import create, said
 from test_settings import make_key_and_certificate
+from waiting import PATIENCE_SECONDS, eventually
 
 
 def as_administrator(plane, path="/api/v1/namespaces/default"):
@@ -26,7 +27,7 @@ def as_administrator(plane, path="/api/v1/namespaces/default"):
     context = ssl.create_default_context(cadata=parts["certificate-authority"])
     context.load_cert_chain(pair)
     host, port = re.search(r"server: https://(\S+):(\d+)", text).groups()
-    connection = http.client.HTTPSConnection(host, int(port), context=context, timeout=30)
+    connection = http.client.HTTPSConnection(host, int(port), context=context, timeout=PATIENCE_SECONDS)
     connection.request("GET", path)
     return connection.getresponse().status
 
@@ -35,7 +36,7 @@ def shown(plane):
     """The certificate that the server shows now."""
     host, port = plane.url.removeprefix("https://").split(":")
     context = ssl._create_unverified_context()
-    with socket.create_connection((host, int(port)), timeout=30) as plain, context.wrap_socket(plain) as secure:
+    with socket.create_connection((host, int(port)), PATIENCE_SECONDS) as plain, context.wrap_socket(plain) as secure:
         return secure.getpeercert(binary_form=True)
 
 
@@ -68,13 +69,13 @@ def test_replaced_files_are_read_again_and_the_administrator_gets_a_new_certific
     # Half of a new pair cannot be used: that is said, and nothing changes.
     shutil.copy(new_certificate, certificate)
     plane.process.send_signal(signal.SIGHUP)
-    until(lambda: "--tls-private-key-file is not the key of --tls-cert-file" in said(plane))
+    eventually(lambda: "--tls-private-key-file is not the key of --tls-cert-file" in said(plane))
     assert shown(plane) == old
     shutil.copy(new_key, key)
     plane.process.send_signal(signal.SIGHUP)
-    until(lambda: shown(plane) == ssl.PEM_cert_to_DER_cert(new_certificate.read_text()))
+    eventually(lambda: shown(plane) == ssl.PEM_cert_to_DER_cert(new_certificate.read_text()))
 
-    until(lambda: (plane.data / "admin.kubeconfig").read_text() != kubeconfig)
+    eventually(lambda: (plane.data / "admin.kubeconfig").read_text() != kubeconfig)
     assert plane.stop() == 0
 
 
@@ -91,13 +92,13 @@ def test_a_founder_that_lost_its_disk_comes_back_by_itself_years_later(tmp_path,
         shutil.rmtree(lost.data)
         lost.start()
         assert as_administrator(lost, f"{COLLECTION}/kept") == 200
-        until(lambda: voters(lost) == ["n1", "n2", "n3"])
+        eventually(lambda: voters(lost) == ["n1", "n2", "n3"])
     assert len({(plane.data / "pki/ca.crt").read_bytes() for plane in planes}) == 1
     clocks.members.stop()
 
 
 def voters(plane):
     done = subprocess.run([BIN / "martlet", "store", "status", "--json", "--kubeconfig", plane.kubeconfig],
-                          capture_output=True, text=True, timeout=60)
+                          capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     members = json.loads(done.stdout)["members"] if done.returncode == 0 else []
     return sorted(member["name"] for member in members if member["voter"])

@@ -9,6 +9,7 @@ import pytest
 import crash
 from conftest import eventually
 from plane import BIN, ControlPlane
+from waiting import PATIENCE_SECONDS
 
 
 @pytest.mark.parametrize("version", ["--http1.1", "--http2"])
@@ -115,29 +116,30 @@ def test_what_was_acknowledged_is_there_after_kill_9(tmp_path):
 
 def test_a_second_server_on_the_same_data_is_refused(plane, tmp_path):
     second = subprocess.run([BIN / "martlet", "serve", "--data-dir", plane.data, "--listen", "127.0.0.1:0"],
-                            capture_output=True, text=True, timeout=60)
+                            capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert second.returncode == 75 and "another server" in second.stderr
 
 
 def test_sigterm_under_load_ends_watches_cleanly_and_loses_nothing(tmp_path):
     plane = ControlPlane(tmp_path, "--simulated-nodes", "3").start()
     path = "/api/v1/namespaces/default/configmaps"
-    watches = [subprocess.Popen(
-        ["curl", "-skN", version, "-H", "Authorization: Bearer admin-token", f"{plane.url}{path}?watch=true"],
-        stdout=subprocess.PIPE, text=True) for version in ["--http1.1", "--http2"] * 10]
+    # A pipe would fill up, and the server cuts off a watch that is not read.
+    files = [tmp_path / f"watch-{number}" for number in range(20)]
+    words = ["curl", "-skN", "-H", "Authorization: Bearer admin-token", f"{plane.url}{path}?watch=true"]
+    watches = [subprocess.Popen([*words, version, "-o", file])
+               for file, version in zip(files, ["--http1.1", "--http2"] * 10)]
+    eventually(lambda: all("ADDED" in file.read_text() for file in files))
     clients = [crash.Client(plane, index, index) for index in range(4)]
     for client in clients:
         client.start()
-    for watch in watches:
-        assert "ADDED" in watch.stdout.readline()
     eventually(lambda: any(client.writes for client in clients))
     assert plane.stop() == 0
     for client in clients:
         client.join()
         assert client.error is None
-    for watch in watches:
-        lines = watch.stdout.read().splitlines()
-        assert watch.wait(120) == 0, "curl says that the stream was cut"
+    for watch, file in zip(watches, files):
+        assert watch.wait(PATIENCE_SECONDS) == 0, "curl says that the stream was cut"
+        lines = file.read_text().splitlines()
         assert all(json.loads(line)["type"] in ("ADDED", "MODIFIED", "DELETED") for line in lines)
     plane.start()
     figures = crash.Figures(rounds=1)
@@ -154,11 +156,11 @@ def test_a_damaged_segment_is_refused_and_named(tmp_path):
     assert plane.stop() == 0
     segment = plane.data / "log/0000000001.log"
     damaged = bytearray(segment.read_bytes())
-    place = damaged.index(b"c10")
+    place = damaged.index(b"default/c10")
     damaged[place] ^= 1
     segment.write_bytes(damaged)
     done = subprocess.run([BIN / "martlet", "serve", "--data-dir", plane.data, "--listen", "127.0.0.1:0"],
-                          capture_output=True, text=True, timeout=60)
+                          capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert (done.returncode, done.stdout) == (65, "") and done.stderr.count("\n") == 1
     said = re.fullmatch(r"the log is damaged: (\S+), offset (\d+): (.+)\n", done.stderr)
     assert said and said[1] == str(segment)

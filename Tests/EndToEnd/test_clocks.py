@@ -7,7 +7,9 @@ import pytest
 
 from members import COLLECTION, Members, ask, connect, is_leader
 from plane import BIN, ROOT
-from test_hard_conditions import create, until
+from production import is_populated
+from test_hard_conditions import create
+from waiting import eventually
 
 HOUR_SECONDS = 3600
 DAY_SECONDS = 24 * HOUR_SECONDS
@@ -43,6 +45,7 @@ class Clocks:
 def cluster(tmp_path_factory, library):
     clocks = Clocks(tmp_path_factory.mktemp("clocks"), library, "--simulated-nodes", "2")
     clocks.members.start()
+    eventually(lambda: is_populated(clocks.members.planes[0], "default"))
     yield clocks
     clocks.members.stop()
 
@@ -82,7 +85,7 @@ def test_a_leader_whose_clock_jumps_leads_on_and_loses_nothing(clocks, seconds):
     names = [f"{word}{seconds}" for word in ("before", "after", "other")]
     place = members.leader()
     leader, others = members.planes[place], [p for p in members.planes if p is not members.planes[place]]
-    until(lambda: set(node_conditions(leader).values()) == {"True"})
+    eventually(lambda: set(node_conditions(leader).values()) == {"True"})
     before = created(leader, names[0])
     term = term_of(leader)
     clocks.set(leader, seconds)
@@ -100,7 +103,7 @@ def test_a_leader_whose_clock_jumps_leads_on_and_loses_nothing(clocks, seconds):
     status, made = ask(connect(leader), "POST", "/api/v1/namespaces/default/pods", {
         "metadata": {"name": pod}, "spec": {"containers": [{"name": "c", "image": "i"}]}})
     assert status == 201, made
-    until(lambda: ask(connect(leader), "GET", f"/api/v1/namespaces/default/pods/{pod}")[1]["status"].get(
+    eventually(lambda: ask(connect(leader), "GET", f"/api/v1/namespaces/default/pods/{pod}")[1]["status"].get(
         "phase") == "Running")
     assert set(node_conditions(leader).values()) == {"True"}
 
@@ -114,7 +117,7 @@ def test_members_whose_clocks_differ_elect_a_leader_and_agree(clocks):
         old = members.planes[place]
         assert create(old, f"n{number}")[0] == 201
         old.kill()
-        until(lambda: members.leader() != place)
+        eventually(lambda: members.leader() != place)
         new = members.planes[members.leader()]
         assert create(new, f"m{number}")[0] == 201
         old.start()

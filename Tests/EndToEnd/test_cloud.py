@@ -3,6 +3,7 @@ import json
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import ControlPlane
+from waiting import KUBECTL_TIMEOUT
 
 
 def service(name, **spec):
@@ -26,7 +27,7 @@ def test_a_service_gets_an_address_and_gives_it_back(kubectl, namespace):
     eventually(lambda: address(kubectl, namespace, "web") == "<none>")
     kubectl("-n", namespace, "apply", "-f", "-", stdin=service("heir", loadBalancerIP=given))
     eventually(lambda: address(kubectl, namespace, "heir") == given)
-    kubectl("-n", namespace, "delete", "service", "heir", "web", "--timeout=60s")
+    kubectl("-n", namespace, "delete", "service", "heir", "web", KUBECTL_TIMEOUT)
 
 
 def test_a_service_with_a_class_is_left_to_others(kubectl, namespace):

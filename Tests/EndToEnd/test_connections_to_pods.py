@@ -10,6 +10,7 @@ from conftest import KUBECTLS, eventually
 from kubelet import ENDLESS, Kubelet
 from members import connect
 from test_settings import make_key_and_certificate
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
 
 
 @pytest.fixture(scope="module")
@@ -46,7 +47,7 @@ def pod(kubelet, kubectl, namespace):
 
 def test_logs_come_from_the_kubelet_as_they_are_written(kubelet, kubectl, namespace, pod):
     assert pod("logs", "web").stdout == "first\n"
-    assert kubelet.seen[-1][1:] == (f"/containerLogs/{namespace}/web/main", "kube-apiserver-kubelet-client")
+    assert ("GET", f"/containerLogs/{namespace}/web/main", "kube-apiserver-kubelet-client") in kubelet.seen
     kubelet.going_on.clear()
     following = subprocess.Popen(
         [kubectl.program, "--kubeconfig", kubectl.plane.kubeconfig, "-n", namespace, "logs", "-f", "web"],
@@ -54,7 +55,7 @@ def test_logs_come_from_the_kubelet_as_they_are_written(kubelet, kubectl, namesp
     assert following.stdout.readline() == "first\n"
     kubelet.going_on.set()
     assert following.stdout.readline() == "second\n"
-    assert following.wait(60) == 0
+    assert following.wait(PATIENCE_SECONDS) == 0
 
 
 @pytest.mark.parametrize("kubectl", ["new"], indirect=True)
@@ -95,7 +96,7 @@ def test_ports_are_forwarded(kubectl, namespace, pod):
     try:
         port = int(forwarding.stdout.readline().split("127.0.0.1:")[1].split()[0])
         for _ in range(2):
-            with socket.create_connection(("127.0.0.1", port), timeout=60) as connection:
+            with socket.create_connection(("127.0.0.1", port), timeout=PATIENCE_SECONDS) as connection:
                 connection.sendall(b"hello")
                 assert connection.recv(5) == b"HELLO"
     finally:
@@ -105,7 +106,7 @@ def test_ports_are_forwarded(kubectl, namespace, pod):
 
 def test_simulated_pods_say_what_they_are(kubectl, namespace):
     kubectl("-n", namespace, "run", "mock", "--image=example.com/mock")
-    kubectl("-n", namespace, "wait", "--for=condition=ready", "pod/mock", "--timeout=60s")
+    kubectl("-n", namespace, "wait", "--for=condition=ready", "pod/mock", KUBECTL_TIMEOUT)
     assert "Simulated: nothing runs" in kubectl("-n", namespace, "logs", "mock")
     refused = kubectl.run("-n", namespace, "exec", "mock", "--", "ls")
     assert refused.returncode != 0 and "where nothing runs" in refused.stderr

@@ -13,7 +13,9 @@ from console import Console, Page, install_strategies
 from kubelet import Kubelet
 from plane import BIN, ControlPlane
 from ports import free_ports
+from production import is_populated
 from test_settings import make_key_and_certificate
+from waiting import PATIENCE_SECONDS
 
 pytestmark = pytest.mark.skipif(not browser.program(), reason="there is no chromium")
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"
@@ -44,6 +46,7 @@ def console(tmp_path_factory):
     """The console of a control plane of four nodes with a deployment."""
     folder = tmp_path_factory.mktemp("console")
     plane = ControlPlane(folder, "--simulated-nodes", "4", "--plugin-dir", install_strategies(folder / "plugins")).start()
+    eventually(lambda: sum(not node["spec"].get("taints") for node in plane.get("/api/v1/nodes")["items"]) == 4)
     create(plane, "/apis/apps/v1/namespaces/default/deployments", deployment("web", 4))
     with Console(plane.kubeconfig) as console:
         console.plane = plane
@@ -97,7 +100,7 @@ def test_the_browser_gets_the_key_in_a_file_for_this_user_only(console, tmp_path
     assert f"url={address}\"" in (tmp_path / "page").read_text()
     assert (tmp_path / "mode").read_text().strip() == "600"
     process.terminate()
-    assert process.wait(120) == 0
+    assert process.wait(PATIENCE_SECONDS) == 0
     assert not name.parent.exists()
 
 
@@ -152,7 +155,7 @@ def test_a_strategy_is_tried_chosen_and_given_up(shown):
     before = strategy(shown.console.plane)
     shown.go("strategies?try=bin-packing")
     # The forecasts and the permitted buttons move "Settings" when they arrive.
-    shown.wait("document.querySelectorAll('.strategy .numbers').length === 6", 120)
+    shown.wait("document.querySelectorAll('.strategy .numbers').length === 6")
     shown.wait_text("Use bin-packing for new pods")
     shown.click("Settings")
     shown.wait("document.querySelector('.weights').open")
@@ -275,7 +278,7 @@ def test_an_empty_namespace_is_found_and_its_secret_is_revealed_on_request(shown
 def test_texts_stay_texts(shown):
     plane = shown.console.plane
     pods = eventually(lambda: plane.get("/api/v1/namespaces/default/pods?labelSelector=app%3Dweb")["items"])
-    name = pods[0]["metadata"]["name"]
+    name = next(pod["metadata"]["name"] for pod in pods if "deletionTimestamp" not in pod["metadata"])
     create(plane, "/api/v1/namespaces/default/events", {
         "metadata": {"name": "markup"}, "type": "Warning", "reason": "Markup", "message": MARKUP,
         "involvedObject": {"kind": "Pod", "namespace": "default", "name": name}})
@@ -336,11 +339,12 @@ def test_a_lost_connection_is_shown_and_comes_back(page, tmp_path):
         plane.kill()
         page.wait_text("may be out of date", "#banner")
         plane.start()
-        page.wait("!document.querySelector('#banner').innerText.includes('out of date')", 60)
+        page.wait("!document.querySelector('#banner').innerText.includes('out of date')")
 
 
 def test_without_rights_without_nodes_and_without_changes(page, tmp_path):
     plane = ControlPlane(tmp_path, "--simulated-nodes", "0").start()
+    eventually(lambda: is_populated(plane, "kube-system"))
     with Console(plane.kubeconfig, "--read-only") as console:
         assert answer(console, "/cluster/api/v1/namespaces/default", "DELETE")[0] == 403
         page.show(console)

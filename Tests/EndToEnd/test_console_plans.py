@@ -36,7 +36,7 @@ def node_of(plane, namespace, name):
 
 
 def allow_single_replicas(page):
-    page.wait("document.querySelectorAll('.strategy .numbers').length === 6", 120)
+    page.wait("document.querySelectorAll('.strategy .numbers').length === 6")
     page.click("Plan options…")
     page.click("Single replicas")
     page.click("Update the forecasts")
@@ -64,7 +64,7 @@ def test_the_plan_for_the_demo_is_reviewed_started_watched_and_stopped(page, tmp
         assert len(pods_by_node(plane)) == 12
         with Console(plane.kubeconfig) as console:
             page.show(console).go("strategies")
-            page.wait_text("12 → ", CARD, seconds=120)
+            page.wait_text("12 → ", CARD)
             page.click("Review the plan…")
             page.wait_text("Free node-", "dialog")
             assert "a node loss" in page.text("dialog .risks")
@@ -86,7 +86,7 @@ def test_the_plan_for_the_demo_is_reviewed_started_watched_and_stopped(page, tmp
             expected = pods_by_node(plane) + Counter(displayed(page, TARGETS)[:-1])
             expected -= Counter(node_of(plane, *pod.split("/")) for pod in selected)
             page.click("Start rebalancing")
-            page.wait_text("Active strategy: bin-packing", seconds=120)
+            page.wait_text("Active strategy: bin-packing")
             page.wait_text("Completed", ".rebalancing", seconds=300)
             eventually(lambda: pods_by_node(plane) == expected)
             page.click("Strategy libraries")

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from conftest import CLIENTS, KUBECTLS, Kubectl, eventually
+from waiting import KUBECTL_TIMEOUT
 
 WEB = """
 apiVersion: apps/v1
@@ -53,20 +54,20 @@ def pods_on(kubectl, node):
 
 def test_a_drained_node_is_empty_and_the_budget_is_kept(kubectl, namespace):
     kubectl("-n", namespace, "apply", "-f", "-", stdin=WEB % 2)
-    kubectl("-n", namespace, "rollout", "status", "deployment/web", "--timeout=60s")
+    kubectl("-n", namespace, "rollout", "status", "deployment/web", KUBECTL_TIMEOUT)
     eventually(lambda: kubectl.json("-n", namespace, "get", "pdb", "web")["status"]["disruptionsAllowed"] == 1)
     node = kubectl.json("-n", namespace, "get", "pods")["items"][0]["spec"]["nodeName"]
-    kubectl("drain", node, "--timeout=60s", "--ignore-daemonsets", "--delete-emptydir-data", "--force")
+    kubectl("drain", node, KUBECTL_TIMEOUT, "--ignore-daemonsets", "--delete-emptydir-data", "--force")
     try:
         assert pods_on(kubectl, node) == []
-        kubectl("-n", namespace, "rollout", "status", "deployment/web", "--timeout=60s")
+        kubectl("-n", namespace, "rollout", "status", "deployment/web", KUBECTL_TIMEOUT)
     finally:
         kubectl("uncordon", node)
 
 
 def test_a_drain_that_a_budget_forbids_says_so_and_ends_in_time(kubectl, namespace):
     kubectl("-n", namespace, "apply", "-f", "-", stdin=WEB % 3)
-    kubectl("-n", namespace, "rollout", "status", "deployment/web", "--timeout=60s")
+    kubectl("-n", namespace, "rollout", "status", "deployment/web", KUBECTL_TIMEOUT)
     eventually(lambda: kubectl.json("-n", namespace, "get", "pdb", "web")["status"]["currentHealthy"] == 3)
     node = kubectl.json("-n", namespace, "get", "pods")["items"][0]["spec"]["nodeName"]
     drain = kubectl.run("drain", node, "--timeout=8s", "--pod-selector=app=web")
@@ -96,9 +97,9 @@ def test_a_budget_ignores_a_terminating_pod_whose_controller_is_gone(kubectl, na
 def test_claims_volumes_and_their_namespace_go(kubectl):
     kubectl("create", "namespace", "storage")
     kubectl("-n", "storage", "create", "-f", "-", stdin=STORAGE)
-    kubectl("-n", "storage", "delete", "pvc/data", "pv/deleted-volume", "--timeout=60s")
+    kubectl("-n", "storage", "delete", "pvc/data", "pv/deleted-volume", KUBECTL_TIMEOUT)
     kubectl("-n", "storage", "create", "-f", "-", stdin=STORAGE.split("---")[0])
-    kubectl("delete", "namespace", "storage", "--timeout=60s")
+    kubectl("delete", "namespace", "storage", KUBECTL_TIMEOUT)
 
 
 def test_pods_of_a_deleted_node_go(kubectl, namespace):
@@ -107,7 +108,7 @@ def test_pods_of_a_deleted_node_go(kubectl, namespace):
            "spec": {"nodeName": "lost", "containers": [{"name": "c", "image": "example.com/c"}]}}
     eventually(lambda: kubectl.run("-n", namespace, "create", "-f", "-", stdin=json.dumps(pod)).returncode == 0)
     kubectl("delete", "node", "lost")
-    eventually(lambda: not kubectl("-n", namespace, "get", "pod/left", "--ignore-not-found"), 110)
+    eventually(lambda: not kubectl("-n", namespace, "get", "pod/left", "--ignore-not-found"))
 
 
 def test_a_deployment_says_why_it_has_no_replica_set(kubectl, namespace):
@@ -156,19 +157,20 @@ def test_an_autoscaler_follows_what_simulated_pods_use(kubectl, namespace):
     template["metadata"]["annotations"] = {"simulated.martlet.dev/cpu": "90m"}
     template["spec"]["containers"][0]["resources"] = {"requests": {"cpu": "100m"}}
     kubectl("-n", namespace, "create", "-f", "-", stdin=json.dumps(deployment))
-    kubectl("-n", namespace, "rollout", "status", "deployment/web", "--timeout=60s")
+    kubectl("-n", namespace, "rollout", "status", "deployment/web", KUBECTL_TIMEOUT)
     kubectl("-n", namespace, "create", "-f", "-", stdin=AUTOSCALER % ("web", "apps/v1", "Deployment", 1))
-    kubectl("-n", namespace, "wait", "--for=jsonpath={.spec.replicas}=2", "deployment/web", "--timeout=60s")
+    kubectl("-n", namespace, "wait", "--for=jsonpath={.spec.replicas}=2", "deployment/web", KUBECTL_TIMEOUT)
 
 
 def test_an_autoscaler_scales_custom_resources(kubectl, namespace):
     kubectl("create", "-f", "-", stdin=DEFINITION)
     try:
-        kubectl("wait", "--for=condition=established", "crd/rollouts.example.com", "--timeout=60s")
+        kubectl("wait", "--for=condition=established", "crd/rollouts.example.com", KUBECTL_TIMEOUT)
         rollout = {"apiVersion": "example.com/v1", "kind": "Rollout", "metadata": {"name": "web"}, "spec": {"replicas": 1}}
         eventually(lambda: kubectl.run("-n", namespace, "create", "-f", "-", stdin=json.dumps(rollout)).returncode == 0)
         kubectl("-n", namespace, "create", "-f", "-", stdin=AUTOSCALER % ("web", "example.com/v1", "Rollout", 3))
-        kubectl("-n", namespace, "wait", "--for=jsonpath={.spec.replicas}=3", "rollout.example.com/web", "--timeout=60s")
+        kubectl("-n", namespace, "wait", "--for=jsonpath={.spec.replicas}=3", "rollout.example.com/web",
+                KUBECTL_TIMEOUT)
     finally:
         kubectl("delete", "crd", "rollouts.example.com", "--wait=false")
 
@@ -182,7 +184,7 @@ def test_the_token_secret_of_an_account_lets_it_in(kubectl, namespace):
     status, body = kubectl.plane.curl(f"/api/v1/namespaces/{namespace}/secrets", token=token)
     assert status == 403 and f"system:serviceaccount:{namespace}:default" in body
     kubectl("-n", namespace, "delete", "serviceaccount", "default")
-    eventually(lambda: not kubectl("-n", namespace, "get", "secret/token", "--ignore-not-found"), 60)
+    eventually(lambda: not kubectl("-n", namespace, "get", "secret/token", "--ignore-not-found"))
 
 
 def test_a_pod_leaves_a_device_that_breaks(kubectl, plane, namespace):
@@ -210,6 +212,6 @@ def test_a_pod_leaves_a_device_that_breaks(kubectl, plane, namespace):
     assert status == 200, body
     slice["spec"]["devices"][0]["taints"] = [{"key": "example.com/broken", "effect": "NoExecute"}]
     kubectl("apply", "-f", "-", stdin=json.dumps(slice))
-    eventually(lambda: not kubectl("-n", namespace, "get", "pod/trainer", "--ignore-not-found"), 60)
+    eventually(lambda: not kubectl("-n", namespace, "get", "pod/trainer", "--ignore-not-found"))
     eventually(lambda: "DeviceTaintManagerEviction" in kubectl("-n", namespace, "get", "events"))
     kubectl("delete", "resourceslice", pool)

@@ -9,6 +9,7 @@ import pytest
 from conftest import eventually
 from plane import ControlPlane
 from test_one_target import as_user
+from waiting import PATIENCE_SECONDS
 
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 PODS = "/api/v1/namespaces/default/pods"
@@ -58,6 +59,7 @@ def server(tmp_path):
 @pytest.mark.parametrize(
     "component, kind", [("deployment-controller", ""), ("deployment-controller", "Deployment"), ("scheduler", "Pod")]
 )
+@pytest.mark.debug
 def test_the_api_stays_up_after_two_traps(server, component, kind):
     """Without a kind, the trap is in the controller's worker. With one, it is where the object arrives."""
     deploy(server, "fatal")
@@ -68,7 +70,7 @@ def test_the_api_stays_up_after_two_traps(server, component, kind):
     server.environment["MARTLET_TRAP_AT"] = f"{component}/{kind}/fatal"
     for _ in range(2):
         server.launch()
-        assert server.process.wait(120) < 0
+        assert server.process.wait(PATIENCE_SECONDS) < 0
     server.start()
     eventually(lambda: is_ready(server, "harmless") and list(reports(server)) == [(kind or "Deployment", "fatal")])
     assert skips(server) == [f'martlet_skipped_after_crashes{{component="{component}",scope="object"}} 1']
@@ -99,8 +101,7 @@ def test_an_object_is_skipped_after_its_second_crash_until_it_changes(server):
     assert as_user(server, "admin", "DELETE", PODS + "/twice")[0] == 200
     create(server, PODS, "twice", SPEC)
     eventually(lambda: is_ready(server, "twice") == 2 and server.get(PODS + "/twice")["spec"]["nodeName"])
-    assert skips(server) == []
-    assert "twice" not in (server.data / "crashes").read_text()
+    eventually(lambda: skips(server) == [] and "twice" not in (server.data / "crashes").read_text())
 
 
 def test_many_crashes_skip_a_namespace_and_then_a_component(server):
@@ -111,6 +112,7 @@ def test_many_crashes_skip_a_namespace_and_then_a_component(server):
     eventually(lambda: len(reports(server)) == 2)
     assert reports(server)["Namespace", "default"].startswith("scheduler skips the namespace default")
     assert reports(server)["Namespace", "kube-system"].startswith("job-controller does not run")
+    eventually(lambda: server.get(PODS)["items"])
     other = "/api/v1/namespaces/kube-public/pods"
     eventually(lambda: server.curl("/api/v1/namespaces/kube-public/serviceaccounts/default")[0] == 200)
     create(server, other, "other", SPEC)

@@ -5,6 +5,7 @@ import kubernetes
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import ControlPlane
+from waiting import KUBECTL_TIMEOUT
 
 SCHEMA = {
     "type": "object",
@@ -40,7 +41,7 @@ def widget(group, name, **spec):
 
 def define(kubectl, group, **version):
     kubectl("create", "-f", "-", stdin=json.dumps(definition(group, **version)))
-    kubectl("wait", "--for=condition=established", f"crd/widgets.{group}", "--timeout=60s")
+    kubectl("wait", "--for=condition=established", f"crd/widgets.{group}", KUBECTL_TIMEOUT)
 
 
 def test_kubectl_works_on_custom_objects(kubectl, namespace):
@@ -55,7 +56,7 @@ def test_kubectl_works_on_custom_objects(kubectl, namespace):
     found = kubectl.json("get", f"widgets.{group}", "-l", "a=b", *here)["items"]
     assert [item["spec"]["size"] for item in found] == [5]
     assert "widget" in kubectl("get", "all", *here)
-    kubectl("delete", f"crd/widgets.{group}", "--timeout=60s")
+    kubectl("delete", f"crd/widgets.{group}", KUBECTL_TIMEOUT)
     assert kubectl.run("get", f"widgets.{group}", *here).returncode != 0
 
 
@@ -93,7 +94,7 @@ def test_a_read_has_the_defaults_of_the_stored_version_and_falls_back_to_json(pl
     plain = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"size": {"type": "integer"}}}}}
     crd["spec"]["versions"].append({"name": "v2", "served": True, "storage": True, "schema": {"openAPIV3Schema": plain}})
     kubectl("create", "-f", "-", stdin=json.dumps(crd))
-    kubectl("wait", "--for=condition=established", f"crd/widgets.{group}", "--timeout=60s")
+    kubectl("wait", "--for=condition=established", f"crd/widgets.{group}", KUBECTL_TIMEOUT)
     for version in ("v1", "v2"):
         kubectl("create", "-f", "-", stdin=json.dumps({**widget(group, version), "apiVersion": f"{group}/{version}"}))
     path, protobuf = f"/apis/{group}/v1/namespaces/default/widgets", "Accept: application/vnd.kubernetes.protobuf"

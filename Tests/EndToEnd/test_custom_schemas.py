@@ -1,6 +1,8 @@
 """What the schema of a CustomResourceDefinition does for users of kubectl."""
 import json
 
+from waiting import KUBECTL_TIMEOUT
+
 SCHEMA = {
     "type": "object", "description": "Kites fly.",
     "properties": {
@@ -34,7 +36,7 @@ def kite(group, **spec):
 def test_objects_are_held_against_their_schema(kubectl, namespace):
     group = f"{namespace}.example.com"
     kubectl("create", "-f", "-", stdin=definition(group))
-    kubectl("wait", "--for=condition=established", f"crd/kites.{group}", "--timeout=60s")
+    kubectl("wait", "--for=condition=established", f"crd/kites.{group}", KUBECTL_TIMEOUT)
     here = ("-n", namespace, "-f", "-")
     for spec, words in [
             ({"length": 0}, "spec.length in body should be greater than or equal to 1"),
@@ -50,7 +52,7 @@ def test_objects_are_held_against_their_schema(kubectl, namespace):
     table = kubectl("get", f"kites.{group}", "-n", namespace)
     assert table.split() == ["NAME", "COLOR", "k", "red"]
     assert "Kites fly." in kubectl("explain", "kites", f"--api-version={group}/v1")
-    kubectl("delete", f"crd/kites.{group}", "--timeout=60s")
+    kubectl("delete", f"crd/kites.{group}", KUBECTL_TIMEOUT)
 
 
 def test_definitions_must_be_right(kubectl, namespace):

@@ -13,7 +13,9 @@ import subprocess
 import pytest
 
 from conftest import eventually
+from metered_server import is_runnable
 from plane import BIN, ControlPlane
+from waiting import PATIENCE_SECONDS
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
@@ -28,7 +30,7 @@ KILL_COUNT, BOOT_ID = 15, 16
 
 def connect(plane):
     address = plane.url.removeprefix("https://")
-    return http.client.HTTPSConnection(address, context=ssl._create_unverified_context(), timeout=120)
+    return http.client.HTTPSConnection(address, context=ssl._create_unverified_context(), timeout=PATIENCE_SECONDS)
 
 
 def ask(connection, method, path, body=None):
@@ -61,7 +63,7 @@ def with_objects(folder, at, by):
 def die_at_start(plane, by):
     plane.flags = ()
     plane.launch()
-    assert plane.process.wait(120) == -SIGNALS[by]
+    assert plane.process.wait(PATIENCE_SECONDS) == -SIGNALS[by]
 
 
 def change_record(plane, *offsets):
@@ -93,7 +95,7 @@ def in_bulk(plane):
     with subprocess.Popen(words, stdin=subprocess.PIPE, text=True) as client:
         client.stdin.write(json.dumps(manifest))
         client.stdin.close()
-        plane.process.wait(120)
+        plane.process.wait(PATIENCE_SECONDS)
         client.kill()
 
 
@@ -102,11 +104,12 @@ def in_bulk(plane):
     ("send", "verb"),
     [(on_event_loop, "get"), (with_prepared_head, "get"), (in_thread_pool, "update"), (in_bulk, "patch")],
 )
+@pytest.mark.debug
 def test_a_request_is_named(tmp_path, send, verb, by):
     plane = doomed(tmp_path, "request/configmaps/fatal", by)
     with contextlib.suppress(OSError, http.client.HTTPException):
         send(plane)
-    assert plane.process.wait(120) == -SIGNALS[by]
+    assert plane.process.wait(PATIENCE_SECONDS) == -SIGNALS[by]
     record = (plane.data / "crashes.in-progress").read_text("latin-1")
     if by == "kill":
         plane.start()
@@ -122,12 +125,15 @@ def test_open_watches_take_no_slots_and_a_regular_exit_leaves_no_record(tmp_path
     watch.request("GET", f"{MAPS}?watch=1", headers=HEADERS)
     response = watch.getresponse()
     assert response.status == 200
+    # The thread that sent the headers has a slot until it returns.
+    eventually(lambda: not is_runnable(plane.process))
     plane.kill()
     for _ in range(2):
         assert plane.start().stop() == 0
     assert log(plane).count("the previous process was killed") == 1 and "request watch" not in log(plane)
 
 
+@pytest.mark.debug
 def test_an_object_that_overflows_a_controller_is_skipped(tmp_path):
     plane = with_objects(tmp_path, "deployment-controller//fatal", "overflow")
     assert plane.stop() == 0
@@ -138,6 +144,7 @@ def test_an_object_that_overflows_a_controller_is_skipped(tmp_path):
     eventually(lambda: "skips default/fatal" in log(plane) and plane.get(f"{DEPLOYMENTS}/harmless")["status"])
 
 
+@pytest.mark.debug
 def test_an_object_is_skipped_after_kills_only_if_memory_ran_out(tmp_path):
     plane = with_objects(tmp_path, "deployment-controller//fatal", "kill")
     assert plane.stop() == 0
@@ -152,6 +159,7 @@ def test_an_object_is_skipped_after_kills_only_if_memory_ran_out(tmp_path):
 
 
 @pytest.mark.parametrize("by", SIGNALS)
+@pytest.mark.debug
 def test_a_separate_scheduler_names_its_pod(tmp_path, by):
     plane = ControlPlane(tmp_path, *API_ONLY, "--disable-admission-plugins=ServiceAccount").start()
     pod = {"metadata": {"name": "fatal"}, "spec": SPEC}
@@ -160,7 +168,7 @@ def test_a_separate_scheduler_names_its_pod(tmp_path, by):
     words += ["--leader-elect=false", *([f"--crash-history-file={tmp_path}/history"] if by == "kill" else [])]
     environment = os.environ | plane.environment | {"MARTLET_TRAP_AT": "scheduler/Pod/fatal", "MARTLET_TRAP_BY": by}
     for _ in range(2 if by == "kill" else 1):
-        done = subprocess.run(words, env=environment, capture_output=True, text=True, timeout=120)
+        done = subprocess.run(words, env=environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
         assert done.returncode == -SIGNALS[by], done.stderr
     assert "scheduler, working on Pod default/fatal" in done.stderr
 

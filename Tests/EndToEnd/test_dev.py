@@ -11,6 +11,7 @@ import yaml
 
 from conftest import KUBECTLS
 from plane import BIN, ROOT
+from waiting import PATIENCE_SECONDS
 
 READY = re.compile(r"ready (https://127\.0\.0\.1:\d+) kubeconfig=(\S+) after ([\d.]+) s\n")
 
@@ -26,7 +27,7 @@ def environment(tmp_path):
 
 def dev(environment, *words, **options):
     return subprocess.run([BIN / "martlet", "dev", *words], env=environment, capture_output=True, text=True,
-                          timeout=120, **options)
+                          timeout=PATIENCE_SECONDS, **options)
 
 
 def start(environment, *words):
@@ -117,7 +118,7 @@ def test_a_signal_ends_it_and_everything_is_removed(environment, number):
     process, _, kubeconfig = start(environment)
     assert os.path.exists(kubeconfig)
     process.send_signal(number)
-    assert process.wait(60) == 0
+    assert process.wait(PATIENCE_SECONDS) == 0
     assert left(environment) == []
 
 
@@ -128,7 +129,7 @@ def test_a_signal_ends_it_before_its_nodes_are_ready(environment, made):
     while not glob.glob(made, root_dir=environment["TMPDIR"]):
         assert process.poll() is None
     process.send_signal(signal.SIGINT)
-    assert process.communicate(timeout=60)[0] == ""
+    assert process.communicate(timeout=PATIENCE_SECONDS)[0] == ""
     assert process.returncode == 0
     assert left(environment) == []
 
@@ -143,7 +144,7 @@ def test_it_ends_with_the_shell_that_waits_for_it(environment, command):
     assert shell.stdout.readline().startswith("ready")
     shell.kill()
     # Returns when the last process that could write has ended.
-    shell.communicate(timeout=60)
+    shell.communicate(timeout=PATIENCE_SECONDS)
     assert left(environment) == []
 
 
@@ -155,7 +156,7 @@ def test_a_signal_reaches_the_command_which_may_clean_up(environment):
     assert process.stdout.readline() == "started\n"
     process.send_signal(signal.SIGINT)
     assert process.stdout.readline() == "cleaned\n"
-    assert process.wait(60) == 3
+    assert process.wait(PATIENCE_SECONDS) == 3
     assert left(environment) == []
 
 
@@ -166,7 +167,7 @@ def test_a_signal_reaches_what_the_command_has_started(environment):
     assert process.stdout.readline() == "started\n"
     process.terminate()
     # Returns when the last process that could write has ended.
-    assert process.communicate(timeout=60)[0] == ""
+    assert process.communicate(timeout=PATIENCE_SECONDS)[0] == ""
     assert process.returncode == 128 + signal.SIGTERM
     assert left(environment) == []
 
@@ -181,7 +182,7 @@ def test_what_a_killed_one_has_left_is_removed_by_the_next(environment):
     assert dev(environment, "--", "true").returncode == 0
     assert left(environment) == [os.path.basename(os.path.dirname(other))]
     running.terminate()
-    assert running.wait(60) == 0
+    assert running.wait(PATIENCE_SECONDS) == 0
     assert left(environment) == []
 
 
@@ -198,7 +199,7 @@ def test_the_context_is_merged_for_as_long_as_it_runs(environment, kubectl, tmp_
     assert {cluster["name"]: cluster["cluster"]["server"] for cluster in during["clusters"]} == {
         "martlet": url, "work": "https://10.0.0.1"}
     process.terminate()
-    assert process.wait(60) == 0
+    assert process.wait(PATIENCE_SECONDS) == 0
     after = yaml.safe_load(file.read_text())
     assert {key: after[key] for key in before if before[key]} == {key: value for key, value in before.items() if value}
     assert after["current-context"] == ""

@@ -16,6 +16,7 @@ import yaml
 from conftest import KUBECTLS, eventually
 from plane import BIN
 from upstream import SERVER, MixedCluster, needs_kubernetes
+from waiting import PATIENCE_SECONDS
 
 PASSWORD = "hunter2-hunter2"
 CLUSTER = """
@@ -120,7 +121,7 @@ class Twin:
 
     def kubectl(self, *words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
         command = [KUBECTLS["new"], "--kubeconfig", self.kubeconfig, "-n", "shop", *words]
-        done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=120)
+        done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
         assert done.returncode == 0, done.stderr
         return done
 
@@ -245,7 +246,7 @@ def test_a_reader_copies_kubernetes(tmp_path: pathlib.Path, webhook: socket.sock
 
 def dev(*words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
     command = [BIN / "martlet", "dev", *words, "--", "true"]
-    return subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=120)
+    return subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 
 @pytest.mark.parametrize(

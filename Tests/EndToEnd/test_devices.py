@@ -32,12 +32,11 @@ def test_pods_run_where_their_gpus_are(kubectl, namespace, gpus):
 
     kubectl("-n", namespace, "apply", "-f", str(EXAMPLE))
     # Each node has two processors with one GPU near each, so that no pod finds two near the same one.
-    reason = eventually(lambda: {
+    eventually(lambda: {
         condition["message"] for pod in pods("-l", "app=training")
-        for condition in pod["status"].get("conditions", []) if condition.get("reason") == "Unschedulable"})
-    assert reason == {
+        for condition in pod["status"].get("conditions", []) if condition.get("reason") == "Unschedulable"} == {
         "0/3 nodes are available: 3 cannot allocate all claims. still not schedulable, preemption: 0/3 nodes are "
-        "available: 3 Preemption is not helpful for scheduling."}
+        "available: 3 Preemption is not helpful for scheduling."})
     notebook = eventually(lambda: (found := pods("--field-selector=metadata.name=notebook")[0])["status"].get(
         "phase") == "Running" and found)
     made = notebook["status"]["extendedResourceClaimStatus"]

@@ -2,7 +2,7 @@
 
 import base64
 import json
-import os
+import pathlib
 import ssl
 import subprocess
 
@@ -14,6 +14,7 @@ from egress import ConnectProxy, KonnectivityServer, write_egress
 from extension import VERSION, Extension
 from plane import BIN, ControlPlane
 from test_envtest import make_authority, sign
+from waiting import PATIENCE_SECONDS
 
 kubelet, pod = test_connections_to_pods.kubelet, test_connections_to_pods.pod
 
@@ -56,15 +57,19 @@ def kubectl(plane):
     return Kubectl(KUBECTLS["new"], plane)
 
 
+def socket_count(plane):
+    return sum(file.is_socket() for file in pathlib.Path(f"/proc/{plane.process.pid}/fd").iterdir())
+
+
 def test_logs_and_commands_go_through_the_proxy(proxy, plane, kubelet, pod):
     assert pod("logs", "web").stdout == "first\n"
-    before, descriptors = set(proxy.open), len(os.listdir(f"/proc/{plane.process.pid}/fd"))
+    before, descriptors = set(proxy.open), socket_count(plane)
     proxy.ports.clear()
     text = "to and fro\n" * 20_000
     for _ in range(3):
         assert pod("exec", "-i", "web", "--", "cat", stdin=text).stdout == text
     assert proxy.ports.count(kubelet.server_port) >= 3
-    eventually(lambda: proxy.open <= before and len(os.listdir(f"/proc/{plane.process.pid}/fd")) <= descriptors)
+    eventually(lambda: proxy.open <= before and socket_count(plane) <= descriptors)
     proxy.refuses = True
     refused = pod("exec", "web", "--", "echo")
     proxy.refuses = False
@@ -120,5 +125,5 @@ def test_services_are_reached_through_the_proxy_and_urls_directly(proxy, plane, 
 def test_a_bad_file_is_rejected(tmp_path, name, protocol, transport, problem):
     file = write_egress(tmp_path / "egress.json", protocol, transport, name)
     words = [BIN / "martlet", "serve", "--data-dir", tmp_path / "data", "--egress-selector-config-file", file]
-    done = subprocess.run(words, capture_output=True, text=True, timeout=60)
+    done = subprocess.run(words, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert done.returncode == 64 and problem in done.stderr

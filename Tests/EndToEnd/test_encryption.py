@@ -91,8 +91,9 @@ def test_a_member_without_the_file_says_so(tmp_path):
 
     def create(plane, name):
         body = json.dumps({"metadata": {"name": name}, "stringData": {"word": WORD}})
-        status, _ = plane.curl("/api/v1/namespaces/default/secrets", "-d", body, "-H", "Content-Type: application/json")
-        assert status == 201
+        request = ("/api/v1/namespaces/default/secrets", "-d", body, "-H", "Content-Type: application/json")
+        # If n3 was elected, it transfers the leadership at about this time.
+        eventually(lambda: plane.curl(*request)[0] in (201, 409))
 
     def log(plane):
         return (plane.folder / "stderr.txt").read_text()
@@ -148,7 +149,7 @@ def write_service(path, plugin, name="vault"):
     path.write_text(json.dumps({
         "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration",
         "resources": [{"resources": ["secrets"], "providers": [
-            {"kms": {"apiVersion": "v2", "name": name, "endpoint": f"unix://{plugin.socket}", "timeout": "2s"}},
+            {"kms": {"apiVersion": "v2", "name": name, "endpoint": f"unix://{plugin.socket}", "timeout": "20s"}},
             {"identity": {}}]}]}))
     path.chmod(0o644)
 

@@ -21,14 +21,16 @@ def openssl(*words):
 
 def make_authority(folder, name):
     """A CA with an RSA key, as envtest makes them."""
-    openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", 7, "-subj", f"/O=envtest/CN={name}",
-            "-keyout", folder / f"{name}.key", "-out", folder / f"{name}.crt")
+    (folder / f"{name}.key").touch(0o600)
+    (folder / f"{name}.key").write_bytes(leaf_key(f"{folder.name}/{name}"))
+    openssl("req", "-x509", "-days", 7, "-subj", f"/O=envtest/CN={name}",
+            "-key", folder / f"{name}.key", "-out", folder / f"{name}.crt")
     return folder / f"{name}.crt", folder / f"{name}.key"
 
 
 @functools.cache
 def leaf_key(name):
-    """An RSA key takes a quarter of a second, so certificates with the same name share one. CAs do not."""
+    """An RSA key takes a quarter of a second, so certificates with the same name share one."""
     return subprocess.run(["openssl", "genrsa", "2048"], check=True, capture_output=True).stdout
 
 

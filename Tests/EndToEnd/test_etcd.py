@@ -17,6 +17,7 @@ from etcd import VERSIONS, Etcd
 from members import connect
 from plane import BIN, ControlPlane
 from test_encryption import write
+from waiting import PATIENCE_SECONDS
 
 CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
 TREES = {
@@ -103,6 +104,7 @@ def holder(plane, lease):
 def test_several_servers_share_a_cluster(tmp_path, etcd):
     etcd = etcd()
     one = serve(tmp_path / "one", etcd, "--name", "one", "--advertise-address", "192.0.2.1")
+    eventually(lambda: holder(one, "kube-controller-manager"))
     shutil.copytree(one.data / "pki", tmp_path / "two/data/pki")
     two = serve(tmp_path / "two", etcd, "--name", "two", "--advertise-address", "192.0.2.2")
     for number in range(20):
@@ -207,7 +209,11 @@ class Watcher(threading.Thread):
                 connection = connect(self.plane)
                 connection.request("GET", f"{CONFIGMAPS}?watch=true&resourceVersion={self.version}",
                                    headers={"Authorization": "Bearer admin-token"})
-                for line in connection.getresponse():
+                response = connection.getresponse()
+                if response.status == 429:  # The server is cut off from etcd.
+                    time.sleep(1)
+                    continue
+                for line in response:
                     event = json.loads(line)
                     assert event["type"] != "ERROR", event
                     self.version = event["object"]["metadata"]["resourceVersion"]
@@ -322,7 +328,7 @@ def test_users_and_certificates(tmp_path, etcd):
     refused = ControlPlane(tmp_path / "a", "--etcd-servers", etcd.urls, "--etcd-user-file", password)
     plane.stop()
     refused.launch()
-    assert refused.process.wait(120) != 0
+    assert refused.process.wait(PATIENCE_SECONDS) != 0
     assert "authentication failed" in (tmp_path / "a/stderr.txt").read_text()
 
 

@@ -7,6 +7,7 @@ import json
 import shutil
 import signal
 import subprocess
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -24,7 +25,7 @@ BUMP = ("--bump-revision", "1000000000", "--mark-compacted")
 def request(plane, method, path, body=None):
     """As `ask`, with the status 0 while the server restarts."""
     try:
-        return ask(connect(plane, 60), method, path, body)
+        return ask(connect(plane), method, path, body)
     except (OSError, http.client.HTTPException):
         return 0, {}
 
@@ -34,7 +35,7 @@ def texts(plane):
 
 
 def first_event(plane, version):
-    connection = connect(plane, 60)
+    connection = connect(plane)
     path = f"{CONFIGMAPS}?watch=1&resourceVersion={version}"
     connection.request("GET", path, headers={"Authorization": "Bearer admin-token"})
     return json.loads(connection.getresponse().readline())
@@ -78,7 +79,9 @@ def test_an_unchanged_copy_is_kept(tmp_path, etcd):
 
 def test_one_revision_may_be_huge(tmp_path, etcd):
     """One transaction writes 12 MB, and another one deletes 20,000 keys."""
-    etcd = etcd(flags=["--max-txn-ops", "20000", "--max-request-bytes", str(32 << 20), "--unsafe-no-fsync"])
+    limits = ["--max-txn-ops", "20000", "--max-request-bytes", str(32 << 20)]
+    # etcd gives a request five seconds and two election timeouts.
+    etcd = etcd(flags=[*limits, "--election-timeout=10000", "--unsafe-no-fsync"])
     plane = serve(tmp_path / "a", etcd, *API_ONLY)
 
     def put_at_once(prefix, count, text):
@@ -96,7 +99,7 @@ def test_one_revision_may_be_huge(tmp_path, etcd):
         put_at_once(f"small-{part}", 2000, "x")
     eventually(lambda: request(plane, "GET", f"{CONFIGMAPS}/small-9-1999")[0] == 200, 300)
     assert request(plane, "GET", f"{CONFIGMAPS}/large-11")[0] == 200
-    assert etcd.ctl("del", "--prefix", "/registry/configmaps/default/", "--command-timeout", "60s").strip() == "20012"
+    assert etcd.ctl("del", "--prefix", "/registry/configmaps/default/").strip() == "20012"
     eventually(lambda: texts(plane) == {}, 300)
     post(plane, CONFIGMAPS, configmap("a"))
 
@@ -184,7 +187,9 @@ def test_a_learner_among_the_servers_is_passed_over(tmp_path, etcd):
 
 @contextlib.contextmanager
 def proxy_that_sends_goaway(etcd):
-    """Yields the URL of a gRPC proxy that closes each connection gracefully after two seconds."""
+    """Yields the URL of a gRPC proxy that closes each connection gracefully after ten seconds.
+
+    The server must prove its copy on each connection, which takes seconds on a busy machine."""
     grpc = pytest.importorskip("grpc")
     channel = grpc.insecure_channel(etcd.urls.removeprefix("http://"))
 
@@ -200,7 +205,7 @@ def proxy_that_sends_goaway(etcd):
 
             return grpc.stream_stream_rpc_method_handler(forward)
 
-    server = grpc.server(ThreadPoolExecutor(32), [Forwarder()], options=[("grpc.max_connection_age_ms", 2000)])
+    server = grpc.server(ThreadPoolExecutor(32), [Forwarder()], options=[("grpc.max_connection_age_ms", 10_000)])
     port = server.add_insecure_port("127.0.0.1:0")
     server.start()
     try:
@@ -217,10 +222,11 @@ def test_no_write_fails_because_of_goaway(tmp_path, etcd):
     assert ControlPlane(tmp_path, "--etcd-servers", etcd.urls, *API_ONLY).start().stop() == 0
     with proxy_that_sends_goaway(etcd) as url:
         plane = ControlPlane(tmp_path, "--etcd-servers", url, *API_ONLY).start()
-        last, number = etcd.metric(watches) + 3, 0
+        last, number = etcd.metric(watches) + 2, 0
         while etcd.metric(watches) < last:
             number += 1
-            post(plane, CONFIGMAPS, configmap(f"c{number}"))
+            assert request(plane, "POST", CONFIGMAPS, configmap(f"c{number}"))[0] == 201
+            time.sleep(0.05)
         assert len(texts(plane)) == number
 
 

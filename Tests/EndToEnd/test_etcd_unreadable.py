@@ -30,7 +30,7 @@ def check_that_the_owner_exists(plane):
     # The garbage collector has had its turn when it has deleted a later orphan.
     gone = {"apiVersion": "v1", "kind": "ConfigMap", "name": "gone", "uid": "1"}
     post(plane, CONFIGMAPS, {"metadata": {"name": "orphan", "ownerReferences": [gone]}})
-    eventually(lambda: plane.curl(f"{CONFIGMAPS}/orphan")[0] == 404, 120)
+    eventually(lambda: plane.curl(f"{CONFIGMAPS}/orphan")[0] == 404)
     plane.get(f"{CONFIGMAPS}/dependent")
 
 
@@ -47,7 +47,7 @@ def test_an_object_is_read_as_soon_as_its_key_is_there(tmp_path, etcd):
     plane = serve(tmp_path / "b", etcd, FLAG, keys, f"{FLAG}-automatic-reload", "true")
     check_that_the_owner_exists(plane)
     keys_file(keys, "old", "new")
-    eventually(lambda: plane.get(SECRETS)["items"][0]["data"] == {"word": "dw=="}, 120)
+    eventually(lambda: plane.get(SECRETS)["items"][0]["data"] == {"word": "dw=="})
     plane.get(f"{CONFIGMAPS}/dependent")
 
 

@@ -6,7 +6,8 @@ import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import BIN, ControlPlane
-from production import has_settled
+from production import has_settled, is_populated
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
 
 VERSION = "scheduling.k8s.io/v1alpha2"
 
@@ -19,6 +20,7 @@ def kubectl_with_groups(tmp_path):
     plane = ControlPlane(
         tmp_path, "--simulated-nodes", "1", "--runtime-config", f"{VERSION}=true",
         "--feature-gates", "GenericWorkload=true,GangScheduling=true").start()
+    eventually(lambda: is_populated(plane, "default"))
     yield Kubectl(KUBECTLS["new"], plane)
     assert plane.stop() == 0
 
@@ -72,7 +74,7 @@ def test_pods_of_a_group_get_nodes_together_or_none(kubectl_with_groups):
         eventually(lambda: state(kubectl, "large") == ["large", "Gang", "<none>", "Scheduled"])
     finally:
         nodes.terminate()
-        nodes.wait(120)
+        nodes.wait(PATIENCE_SECONDS)
 
 
 def test_jobs_form_groups_in_one_domain(tmp_path):
@@ -92,7 +94,7 @@ def test_jobs_form_groups_in_one_domain(tmp_path):
     group = eventually(lambda: kubectl.json("get", "podgroups")["items"][0]["metadata"]["name"])
     pods = eventually(lambda: kubectl.json("get", "pods", "-l", "job-name=train")["items"])
     assert {pod["spec"]["schedulingGroup"]["podGroupName"] for pod in pods} == {group}
-    kubectl("wait", "--for=condition=Complete", "job/train", "--timeout=60s")
+    kubectl("wait", "--for=condition=Complete", "job/train", KUBECTL_TIMEOUT)
 
     kubectl("create", "priorityclass", "high", "--value=1000")
     zones = {node["metadata"]["name"]: node["metadata"]["labels"]["topology.kubernetes.io/zone"]

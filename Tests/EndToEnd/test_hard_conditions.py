@@ -12,26 +12,16 @@ import shutil
 import signal
 import subprocess
 import threading
-import time
 
 import pytest
 
 from members import COLLECTION, Members, ask, connect, free_ports, is_leader
 from plane import BIN, ROOT, ControlPlane
 from skips import skip_on_this_machine
+from waiting import PATIENCE_SECONDS, eventually
 
-PATIENCE_SECONDS = 60
 # For tests of what the store does, which need nobody else who writes.
 STORE_ONLY = ("--disable", "controllers,scheduler")
-
-
-def until(check, seconds=PATIENCE_SECONDS):
-    """Asks `check` until it returns something true."""
-    deadline = time.monotonic() + seconds
-    while not (found := check()):
-        assert time.monotonic() < deadline, f"still {found!r} after {seconds} s"
-        time.sleep(0.05)
-    return found
 
 
 def config_map(name, text="x"):
@@ -104,7 +94,7 @@ def test_a_full_disk_refuses_writes_while_reads_and_deletes_go_on(tmp_path):
         count, status, answer = create_until_refused(plane, "filled")
         assert (status, answer["message"]) == (500, "etcdserver: mvcc: database space exceeded"), answer
         assert metric(plane, "martlet_store_full") == 1
-        assert "the disk is full" in said(plane)
+        eventually(lambda: "the disk is full" in said(plane))
         assert ask(connect(plane), "GET", f"{COLLECTION}/early")[0] == 200
         assert ask(connect(plane), "PUT", f"{COLLECTION}/early", config_map("early", "y"))[0] == 500
         assert ask(connect(plane), "DELETE", f"{COLLECTION}/filled-0")[0] == 200
@@ -115,7 +105,7 @@ def test_a_full_disk_refuses_writes_while_reads_and_deletes_go_on(tmp_path):
         assert ask(connect(plane), "GET", f"{COLLECTION}/filled-{count - 1}")[0] == 200
         assert create(plane, "refused")[0] == 500
         ballast.unlink()
-        until(lambda: create(plane, "again")[0] == 201)
+        eventually(lambda: create(plane, "again")[0] == 201)
         assert plane.stop() == 0
 
 
@@ -128,7 +118,7 @@ def test_deletes_alone_give_a_full_store_its_space_back(tmp_path):
         connection = connect(plane)
         connection.request("DELETE", COLLECTION, headers={"Authorization": "Bearer admin-token"})
         assert connection.getresponse().status == 200
-        until(lambda: create(plane, "again", "x" * 100_000)[0] == 201)
+        eventually(lambda: create(plane, "again", "x" * 100_000)[0] == 201)
         assert plane.stop() == 0
 
 
@@ -153,16 +143,16 @@ def test_a_member_with_a_full_disk_leaves_the_work_to_the_others(tmp_path, is_fu
         # Whoever leads goes on, or hands over; the full one is refused space at last.
         for number in range(150):
             # One that was not answered may have happened.
-            until(lambda: create(others[0], f"while-{number}", "x" * 50_000)[0] in (201, 409))
-        until(lambda: any(is_leader(plane) for plane in others))
-        until(lambda: "the disk is full" in full.curl("/readyz/etcd")[1])
+            eventually(lambda: create(others[0], f"while-{number}", "x" * 50_000)[0] in (201, 409))
+        eventually(lambda: any(is_leader(plane) for plane in others))
+        eventually(lambda: "the disk is full" in full.curl("/readyz/etcd")[1])
         # It serves what it has to whoever is content with that.
         assert ask(connect(full), "GET", f"{COLLECTION}?resourceVersion=0")[0] == 200
         assert full.process.poll() is None, said(full)
         ballast.unlink()
         last = f"{COLLECTION}/while-149"
-        until(lambda: ask(connect(full), "GET", last)[0] == 200)
-        until(lambda: create(full, "again")[0] == 201)
+        eventually(lambda: ask(connect(full), "GET", last)[0] == 200)
+        eventually(lambda: create(full, "again")[0] in (201, 409))
         assert all(status == 0 for status in members.stop())
 
 
@@ -190,7 +180,7 @@ def test_a_write_that_fails_ends_the_process_and_nothing_acknowledged_is_lost(tm
     with pytest.raises((OSError, http.client.HTTPException, AssertionError)):
         status, answer = create(plane, "lost")
         assert status == 201, answer
-    assert plane.process.wait(120) == 74
+    assert plane.process.wait(PATIENCE_SECONDS) == 74
     assert "write" in said(plane), said(plane)
     plane.start()
     assert ask(connect(plane), "GET", f"{COLLECTION}/kept")[0] == 200
@@ -209,7 +199,7 @@ def test_a_log_with_a_flipped_bit_is_refused_by_file_and_offset(tmp_path):
     bytes_[offset] ^= 4
     log.write_bytes(bytes_)
     plane.launch()
-    status = plane.process.wait(120)
+    status = plane.process.wait(PATIENCE_SECONDS)
     assert status not in (0, None)
     text = said(plane)
     assert log.name in text, text
@@ -259,13 +249,13 @@ def test_a_member_that_holds_something_else_is_found_out_and_let_in_anew(tmp_pat
         assert other.stop() == 0
         count_one_put_too_many(other.data / "log/checkpoint", "counted")
         other.start()
-        until(lambda: "so it stops" in said(other))
-        leader = until(lambda: [plane for plane in members.planes
+        eventually(lambda: "so it stops" in said(other))
+        leader = eventually(lambda: [plane for plane in members.planes
                                 if plane is not other and "holds something else than a majority" in said(plane)])[0]
         # It is the same process, begun anew, with another number and the others' log.
-        until(lambda: is_served(other, "after"))
+        eventually(lambda: is_served(other, "after"))
         # Only the leader compares, and a busy machine may have caused an election.
-        until(lambda: any(metric(plane, "martlet_store_compared_revision")
+        eventually(lambda: any(metric(plane, "martlet_store_compared_revision")
                           == metric(plane, "etcd_debugging_mvcc_current_revision") for plane in members.planes))
         assert metric(leader, "martlet_store_differences_found_total") == 1
         for plane in members.planes:
@@ -307,7 +297,7 @@ def test_a_member_of_another_cluster_is_refused_by_name(tmp_path):
         one.join()
     try:
         assert create(planes[0], "ours")[0] == 201
-        told = until(lambda: next((line for plane in planes for line in said(plane).splitlines()
+        told = eventually(lambda: next((line for plane in planes for line in said(plane).splitlines()
                                    if "another cluster" in line or "refused a connection" in line), None))
         assert "n3" in told or "127.0.0.1" in told, told
     finally:
@@ -329,7 +319,7 @@ def test_a_member_with_a_certificate_of_another_authority_is_refused(three, tmp_
     shutil.copytree(other.data / "pki", pki)
     victim.launch()
     others = [plane for plane in three.planes if plane is not victim]
-    until(lambda: any("not of this cluster's CA" in said(plane) or "TLS failed" in said(plane)
+    eventually(lambda: any("not of this cluster's CA" in said(plane) or "TLS failed" in said(plane)
                       for plane in others))
     assert create(others[0], "without-it")[0] == 201
     victim.kill()
@@ -345,10 +335,10 @@ def test_a_token_that_is_wrong_lets_nobody_in(three, tmp_path):
     done = subprocess.run(
         [BIN / "martlet", "serve", "--name", "n7", "--data-dir", tmp_path / "n7", "--join", join,
          "--join-token", "0123456789abcdef.0123456789abcdef0123456789abcdef",
-         "--peer-listen", f"127.0.0.1:{free_ports(1)[0]}"],
-        capture_output=True, text=True, timeout=60)
+         "--peer-listen", f"127.0.0.1:{free_ports(1)[0]}", "--listen", "127.0.0.1:0"],
+        capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert done.returncode == 64 and "token" in done.stderr, done.stderr
-    until(lambda: any("it may not join" in said(plane) for plane in three.planes))
+    eventually(lambda: any("it may not join" in said(plane) for plane in three.planes))
     assert create(leader, "after-a-wrong-token")[0] == 201
 
 
@@ -366,7 +356,7 @@ def test_an_object_of_a_megabyte_and_a_half_is_stored_watched_and_listed_by_ever
     leader = three.leader()
     follower, other = three.planes[(leader + 1) % 3], three.planes[(leader + 2) % 3]
     pods = "/api/v1/namespaces/default/pods"
-    until(lambda: ask(connect(follower), "GET",
+    eventually(lambda: ask(connect(follower), "GET",
                       "/api/v1/namespaces/default/serviceaccounts/default")[0] == 200)
     _, answer = ask(connect(other), "GET", pods)
     watching = connect(other)

@@ -4,6 +4,7 @@ import pathlib
 import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
 
 helm = pytest.importorskip("helm_python", reason="Helm's library could not be fetched")
 CHART = pathlib.Path(__file__).parent / "charts/shop"
@@ -21,23 +22,23 @@ def test_a_release_is_installed_upgraded_rolled_back_tested_and_removed(plane):
         return kubectl("get", "configmap", "shop-settings", "-n", "shop", "-o", f"jsonpath={{.data.{key}}}")
 
     with helm.Config(kubeconfig_path=plane.kubeconfig, namespace="shop") as release:
-        release.install(str(CHART), "shop", create_namespace=True, timeout=120, wait="watcher")
+        release.install(str(CHART), "shop", create_namespace=True, timeout=PATIENCE_SECONDS, wait="watcher")
         assert names("pods")[:2] == ["pod/shop-db-0", "pod/shop-db-1"]
-        assert len(names("pods")) == 4
+        eventually(lambda: len(names("pods")) == 4)
         assert kubectl.json("get", "menu", "shop", "-n", "shop")["spec"]["count"] == 1, "a default of the schema"
         assert names("jobs") == [], "the hook has succeeded and is gone"
 
-        release.upgrade(str(CHART), "shop", {"color": "red", "replicas": 3}, timeout=120, wait="watcher")
+        release.upgrade(str(CHART), "shop", {"color": "red", "replicas": 3}, timeout=PATIENCE_SECONDS, wait="watcher")
         assert setting("color") == "red"
         assert "blue" in setting("before"), "the chart has looked up what was there"
         assert kubectl.json("get", "deployment", "shop-web", "-n", "shop")["status"]["readyReplicas"] == 3
 
-        release.rollback("shop", version=1, timeout=120, wait="watcher")
+        release.rollback("shop", version=1, timeout=PATIENCE_SECONDS, wait="watcher")
         assert setting("color") == "blue"
-        release.test("shop", timeout=60)
+        release.test("shop", timeout=PATIENCE_SECONDS)
 
-        release.uninstall("shop", timeout=60)
+        release.uninstall("shop", timeout=PATIENCE_SECONDS)
         eventually(lambda: names("deployments,statefulsets,pods,configmaps,menus") == [])
     assert kubectl("get", "crd", "menus.shop.example.com", "-o", "name"), "Helm leaves definitions alone"
     # The StatefulSet's claims are left, and the demo uses this namespace too.
-    kubectl("delete", "namespace", "shop", "--timeout=120s")
+    kubectl("delete", "namespace", "shop", KUBECTL_TIMEOUT)

@@ -16,7 +16,7 @@ def run(*words):
 
 def test_histories_of_members_that_are_killed_paused_and_parted_are_as_promised():
     # A debug build on a busy machine takes its time.
-    words = ("6", "1", "--epoch", "3", "--clients", "8", "--election", "3")
+    words = ("6", "1", "--epoch", "3", "--clients", "8", "--election", "18")
     done = run(*words)
     if done.returncode == UNAVAILABLE:
         without = run(*words, "--loopback")
@@ -27,6 +27,6 @@ def test_histories_of_members_that_are_killed_paused_and_parted_are_as_promised(
 
 def test_bugs_that_are_planted_into_answers_are_found():
     # They are planted into what clients see, which one member shows as well as three.
-    done = run("--planted", "--loopback", "--clients", "8", "--members", "1")
+    done = run("0", "1", "--planted", "--loopback", "--clients", "8", "--members", "1")
     assert done.returncode == 0, done.stdout + done.stderr
     assert done.stdout.count("operations |") >= 14

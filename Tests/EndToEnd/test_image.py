@@ -13,6 +13,7 @@ import pytest
 
 from skips import skip_on_this_machine
 from upstream import COMPONENTS, SCHEDULER, MixedCluster, Process
+from waiting import PATIENCE_SECONDS
 
 pytestmark = pytest.mark.release
 
@@ -117,6 +118,6 @@ def test_the_three_components_run_a_cluster(tmp_path):
             process = cluster.running[component].process
             assert "Uid:\t65534" in pathlib.Path(f"/proc/{process.pid}/status").read_text()
             process.terminate()
-            assert process.wait(60) == 0
+            assert process.wait(PATIENCE_SECONDS) == 0
     finally:
         cluster.close()

@@ -15,12 +15,13 @@ import yaml
 
 from conftest import eventually
 from egress import write_egress
-from members import free_ports
+from members import ask, connect, free_ports
 from plane import BIN, ControlPlane
 from test_encryption import write
 from test_envtest import make_authority, sign
 from test_etcd import CONFIGMAPS, configmap, post, serve
 from upstream import COMPONENTS, CONTROLLERS, KUBERNETES, SCHEDULER, SERVER, MixedCluster, needs_kubernetes
+from waiting import PATIENCE_SECONDS
 
 INSTALLERS = yaml.safe_load(pathlib.Path(__file__).with_name("installers.yaml").read_text())
 API_ONLY = ("--disable", "controllers,scheduler")
@@ -43,7 +44,7 @@ ADMISSION = json.dumps(
 
 
 def martlet(*words):
-    return subprocess.run([BIN / "martlet", *map(str, words)], capture_output=True, text=True, timeout=120)
+    return subprocess.run([BIN / "martlet", *map(str, words)], capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 
 def findings(*flags):
@@ -100,8 +101,8 @@ def test_the_flags_of_an_installer_start(cluster, installer):
     names = {"DIR": cluster.folder, "CA": cluster.folder / "pki/ca.crt", "KEY": cluster.folder / "pki/ca.key"}
     files = {"caBundle": str(names["CA"]), "clientCert": str(names["CA"]), "clientKey": str(names["KEY"])}
     # The installers start their proxies after the API server.
-    connect = {"tcp": {"url": f"https://127.0.0.1:{free_ports(1)[0]}", "tlsConfig": files}}
-    write_egress(cluster.folder / "connect.json", "HTTPConnect", connect)
+    tunnel = {"tcp": {"url": f"https://127.0.0.1:{free_ports(1)[0]}", "tlsConfig": files}}
+    write_egress(cluster.folder / "connect.json", "HTTPConnect", tunnel)
     write_egress(cluster.folder / "konnectivity.json", "GRPC", {"uds": {"udsName": f"{cluster.folder}/none"}})
     for component in COMPONENTS:
         flags = re.sub(r"\b(DIR|CA|KEY)\b", lambda match: str(names[match[0]]), INSTALLERS[installer][component])
@@ -256,7 +257,8 @@ def test_the_admission_plugins_of_the_cis_benchmark(tmp_path):
     def event(namespace):
         return {"metadata": {"generateName": "e"}, "involvedObject": {"namespace": namespace}}
 
-    eventually(lambda: post(plane, f"{core}/events", event("default"), 429))
+    connection = connect(plane)
+    eventually(lambda: 429 in [ask(connection, "POST", f"{core}/events", event("default"))[0] for _ in range(10)])
     post(plane, "/api/v1/namespaces/kube-public/events", event("kube-public"))
 
 

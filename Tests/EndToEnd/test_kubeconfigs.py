@@ -17,6 +17,7 @@ import yaml
 
 from conftest import KUBECTLS
 from plane import BIN
+from waiting import PATIENCE_SECONDS
 
 EXEC_VERSION = "client.authentication.k8s.io/v1"
 PLUGIN = f"""#!{sys.executable}
@@ -51,7 +52,7 @@ def save(path, config):
 def run(folder, words, environment):
     clean = {"PATH": os.environ["PATH"], "HOME": str(folder / "home"), **environment}
     return subprocess.run(
-        words, cwd=folder, env=clean, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=120
+        words, cwd=folder, env=clean, capture_output=True, text=True, stdin=subprocess.DEVNULL, timeout=PATIENCE_SECONDS
     )
 
 

@@ -7,6 +7,7 @@ import pytest
 
 from conftest import eventually
 from plane import ROOT
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
 
 DEPLOYMENT = """
 apiVersion: apps/v1
@@ -26,7 +27,7 @@ pytestmark = pytest.mark.smoke
 
 
 def rollout(kubectl, namespace, name="web"):
-    return kubectl("-n", namespace, "rollout", "status", "deployment", name, "--timeout", "60s")
+    return kubectl("-n", namespace, "rollout", "status", "deployment", name, KUBECTL_TIMEOUT)
 
 
 def apply(kubectl, namespace, text):
@@ -37,7 +38,7 @@ def test_the_demo_runs_on_the_nodes(kubectl):
     files = [word for name in ("three-tiers", "behind-the-shop") for word in ("-f", str(ROOT / f"docs/demo/{name}.yaml"))]
     kubectl("apply", *files)
     for workload in ("deployment/front", "deployment/api", "deployment/cache", "statefulset/orders", "daemonset/logs"):
-        kubectl("-n", "shop", "rollout", "status", workload, "--timeout", "60s")
+        kubectl("-n", "shop", "rollout", "status", workload, KUBECTL_TIMEOUT)
     lines = kubectl("-n", "shop", "get", "pods", "-l", "tier", "-o", "wide").splitlines()
     assert lines[0].split()[:7] == ["NAME", "READY", "STATUS", "RESTARTS", "AGE", "IP", "NODE"]
     assert len(lines) == 7 and all(" 1/1 " in line and " Running " in line for line in lines[1:])
@@ -70,7 +71,7 @@ def test_scale_and_wait(kubectl, namespace):
     apply(kubectl, namespace, DEPLOYMENT)
     kubectl("-n", namespace, "scale", "deployment", "web", "--replicas", "5")
     rollout(kubectl, namespace)
-    kubectl("-n", namespace, "wait", "--for=condition=available", "deployment/web", "--timeout=60s")
+    kubectl("-n", namespace, "wait", "--for=condition=available", "deployment/web", KUBECTL_TIMEOUT)
     pods = kubectl.json("-n", namespace, "get", "pods", "-l", "app=web")["items"]
     assert len(pods) == 5 and all(p["spec"]["nodeName"].startswith("node-") for p in pods)
 
@@ -166,7 +167,7 @@ def edited(kubectl, script, *words):
     """What kubectl edit says when its editor is `sed -i script`."""
     return subprocess.run(
         [kubectl.program, "--kubeconfig", kubectl.plane.kubeconfig, *words],
-        env={**os.environ, "KUBE_EDITOR": f"sed -i {script}"}, capture_output=True, text=True, timeout=60)
+        env={**os.environ, "KUBE_EDITOR": f"sed -i {script}"}, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 
 def test_edit(kubectl, namespace):
@@ -193,6 +194,7 @@ def test_every_sort_of_patch(kubectl, namespace):
 
 def test_diff_and_dry_run_change_nothing(kubectl, namespace):
     apply(kubectl, namespace, DEPLOYMENT)
+    rollout(kubectl, namespace)
     changed = DEPLOYMENT.replace("web:1", "web:2")
     diff = kubectl.run("-n", namespace, "diff", "-f", "-", stdin=changed)
     assert diff.returncode == 1 and "+      - image: example.com/web:2" in diff.stdout
@@ -265,7 +267,7 @@ def test_a_node_is_cordoned_drained_and_tainted(kubectl, namespace):
     on = lambda: {p["spec"].get("nodeName") for p in kubectl.json("-n", namespace, "get", "pods")["items"]
                   if "deletionTimestamp" not in p["metadata"]}
     assert len(on()) == 3
-    kubectl("drain", "node-2", "--ignore-daemonsets", "--force", "--timeout", "60s")
+    kubectl("drain", "node-2", "--ignore-daemonsets", "--force", KUBECTL_TIMEOUT)
     try:
         assert "Ready,SchedulingDisabled" in kubectl("get", "node", "node-2")
         rollout(kubectl, namespace)
@@ -279,7 +281,7 @@ def test_a_node_is_cordoned_drained_and_tainted(kubectl, namespace):
 
 def test_status_is_written_beside_the_spec(kubectl, namespace):
     kubectl("-n", namespace, "run", "one", "--image=x", "--restart=Never")
-    kubectl("-n", namespace, "wait", "--for=condition=Ready", "pod/one", "--timeout=60s")
+    kubectl("-n", namespace, "wait", "--for=condition=Ready", "pod/one", KUBECTL_TIMEOUT)
     # What kubectl patch --subresource=status sends; 1.20 does not know the flag.
     status, _ = kubectl.plane.curl(
         f"/api/v1/namespaces/{namespace}/pods/one/status", "-X", "PATCH", "-H", "Content-Type: application/merge-patch+json",
@@ -309,7 +311,7 @@ def test_tokens_roles_and_who_somebody_is(kubectl, namespace):
 
 def test_what_a_simulated_pod_lacks_is_said(kubectl, namespace):
     kubectl("-n", namespace, "run", "one", "--image=x", "--restart=Never")
-    kubectl("-n", namespace, "wait", "--for=condition=Ready", "pod/one", "--timeout=60s")
+    kubectl("-n", namespace, "wait", "--for=condition=Ready", "pod/one", KUBECTL_TIMEOUT)
     assert "A real node would run x" in kubectl("-n", namespace, "logs", "one")
     for words in (["exec", "one", "--", "ls"], ["port-forward", "one", ":80"], ["attach", "one"]):
         said = kubectl.run("-n", namespace, *words)
@@ -328,6 +330,6 @@ def test_a_namespace_goes_with_all_that_is_in_it(kubectl, namespace):
     within("ingress", "i", "--rule=a.com/*=web:80")
     within("service", "nodeport", "n", "--tcp=80:80")
     rollout(kubectl, namespace)
-    kubectl("delete", "namespace", namespace, "--wait=true", "--timeout=60s")
+    kubectl("delete", "namespace", namespace, "--wait=true", KUBECTL_TIMEOUT)
     assert "NotFound" in kubectl.run("get", "namespace", namespace).stderr
     kubectl("create", "namespace", namespace)

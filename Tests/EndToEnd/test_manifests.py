@@ -7,6 +7,7 @@ import pytest
 from conftest import KUBECTLS, eventually
 from machine import Machine
 from plane import ControlPlane
+from waiting import PATIENCE_SECONDS
 
 
 @pytest.fixture
@@ -70,5 +71,5 @@ def test_a_ca_that_an_earlier_start_left_is_not_trusted(machine):
         *server, "get", "configmap", "-n", "kube-system", "extension-apiserver-authentication", "-o", "json")
     assert json.loads(trusted)["data"] == {"client-ca-file": (pki / "ca.crt").read_text()}
     refused = subprocess.run([KUBECTLS["new"], "--kubeconfig", earlier.kubeconfig, *server, "get", "nodes"],
-                             capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
+                             capture_output=True, text=True, timeout=PATIENCE_SECONDS, stdin=subprocess.DEVNULL)
     assert "system:anonymous" in refused.stderr or "logged in" in refused.stderr, refused.stderr

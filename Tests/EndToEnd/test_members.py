@@ -1,9 +1,11 @@
 """A cluster of three members on this machine, as its clients see it."""
 import concurrent.futures
+import contextlib
 import http.client
 import json
 import os
 import re
+import signal
 import subprocess
 import time
 
@@ -13,11 +15,14 @@ import members as cluster
 from conftest import KUBECTLS, Kubectl, eventually
 from members import COLLECTION, Members, ask, connect, free_ports
 from plane import BIN, ControlPlane
+from production import is_populated
+from waiting import PATIENCE_SECONDS
 
 
 @pytest.fixture(scope="module")
 def three(tmp_path_factory):
     members = Members(tmp_path_factory.mktemp("members"), 3, "--simulated-nodes", "1").start()
+    eventually(lambda: is_populated(members.planes[0], "default"))
     yield members
     assert all(status == 0 for status in members.stop())
 
@@ -93,7 +98,7 @@ def test_a_watch_goes_on_at_another_member_when_the_leader_is_killed(three):
 
 def wait_for_write(plane, name):
     """Writes until it succeeds: there may be an election first."""
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + PATIENCE_SECONDS
     while True:
         status, answer = write(plane, name, "x")
         if status in (201, 409):  # An attempt whose outcome was unknown may have succeeded.
@@ -105,7 +110,7 @@ def test_controllers_go_on_where_the_new_leader_is(three):
     leader = three.leader()
     three.planes[leader].kill()
     survivor = three.planes[(leader + 1) % 3]
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + PATIENCE_SECONDS
     while ask(connect(survivor), "POST", "/api/v1/namespaces", {
             "metadata": {"name": "taken-over"}})[0] not in (201, 409):
         assert time.monotonic() < deadline
@@ -176,10 +181,7 @@ def roles(plane):
 
 
 def wait_for(plane, condition):
-    deadline = time.monotonic() + 120
-    while not condition(found := roles(plane)):
-        assert time.monotonic() < deadline, found
-        time.sleep(0.05)
+    eventually(lambda: condition(roles(plane)))
 
 
 def test_a_member_joins_a_running_cluster_gets_the_log_and_votes(three, tmp_path):
@@ -202,16 +204,16 @@ def test_a_member_joins_a_running_cluster_gets_the_log_and_votes(three, tmp_path
     again = subprocess.run(
         [BIN / "martlet", "serve", "--name", "n4", "--data-dir", tmp_path / "again", "--join", join,
          "--join-token", token, "--peer-listen", f"127.0.0.1:{free_ports(1)[0]}", "--listen", "127.0.0.1:0"],
-        capture_output=True, text=True, timeout=60)
+        capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert again.returncode == 64 and again.stderr.startswith("--join-token"), again.stderr
     status, _, errors = store(other, "member", "promote", "n4")
     assert status == 1 and "is not a learner" in errors, "the leader's own words"
     assert store(other, "member", "remove", "n4")[0] == 0
     wait_for(leader, lambda found: "n4" not in found)
-    assert fourth.process.wait(timeout=30) == 0
+    assert fourth.process.wait(timeout=PATIENCE_SECONDS) == 0
     assert "this member was removed from the cluster" in (fourth.folder / "stderr.txt").read_text()
     again = subprocess.run([BIN / "martlet", "serve", "--name", "n4", "--data-dir", fourth.data],
-                           capture_output=True, text=True, timeout=60)
+                           capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert again.returncode == 64 and "it is of a member that was removed" in again.stderr, again.stderr
 
 
@@ -259,9 +261,7 @@ def test_the_leader_tells_which_members_are_in_step(three):
         return {line.split()[0]: line for line in lines if " up to date " in line or " unreachable " in line}
 
     def wait_for_state(word):
-        deadline = time.monotonic() + 120
-        while word not in (found := states()).get(other.folder.name, ""):
-            assert time.monotonic() < deadline, found
+        eventually(lambda: word in states()[other.folder.name])
 
     wait_for_state("up to date")
     other.kill()
@@ -291,7 +291,7 @@ def test_a_member_that_was_away_for_long_gets_the_log_of_another(three):
         status, answer = ask(connection, "PUT", f"{COLLECTION}/grown", body)
         assert status == 200, answer
     full = log_bytes(leader)
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + PATIENCE_SECONDS
     while log_bytes(leader) >= full:
         assert store(leader, "compact")[0] == 0 and time.monotonic() < deadline
         assert ask(connection, "PUT", f"{COLLECTION}/grown", body)[0] == 200
@@ -325,21 +325,8 @@ def numbers(plane):
 def wait_until_let_in(members, plane, number):
     """Until a member whose log was damaged votes again under another number, and has all."""
     name, other = plane.folder.name, next(one for one in members.planes if one is not plane)
-    deadline = time.monotonic() + 120
-    while numbers(other).get(name) == number or roles(other).get(name) == "learner":
-        assert time.monotonic() < deadline, (plane.folder / "stderr.txt").read_text()[-2000:]
-        time.sleep(0.05)
-    while not shows_the_same(plane, other):
-        assert time.monotonic() < deadline
-        time.sleep(0.05)
-
-
-def shows_the_same(plane, other):
-    """Nothing does while it begins anew."""
-    try:
-        return cluster.listed(plane) == cluster.listed(other)
-    except (OSError, http.client.HTTPException):
-        return False
+    eventually(lambda: numbers(other)[name] != number and roles(other)[name] != "learner")
+    eventually(lambda: cluster.listed(plane) == cluster.listed(other))
 
 
 def test_a_member_with_a_damaged_log_gets_it_from_the_others(three):
@@ -366,7 +353,8 @@ def test_a_member_whose_log_rots_while_it_runs_is_let_in_anew(three, leads):
     assert ask(connect(plane), "GET", f"{COLLECTION}/{name}")[0] == 200
     number = numbers(other)[plane.folder.name]
     flip(plane, name)
-    assert ask(connect(plane), "GET", f"{COLLECTION}/{name}")[0] >= 500
+    with contextlib.suppress(OSError, http.client.HTTPException):  # It may restart before it has responded.
+        assert ask(connect(plane), "GET", f"{COLLECTION}/{name}")[0] >= 500
     wait_until_let_in(three, plane, number)
     status, answer = ask(connect(plane), "GET", f"{COLLECTION}/{name}")
     assert status == 200 and answer["data"] == {"text": "x"}, answer
@@ -379,6 +367,21 @@ def test_leadership_goes_where_the_operator_wants_it(three):
     status, _, errors = store(target, "transfer", name)
     assert status == 0, errors
     wait_for(target, lambda found: found.get(name) == "leader")
+
+
+def test_a_paused_leader_is_replaced_after_the_election_timeout(three):
+    leader = three.planes[three.leader()]
+    began = time.monotonic()
+    # Every follower hears from the leader after this time.
+    for plane in three.planes:
+        wait_for_write(plane, f"heard-by-{plane.folder.name}")
+    leader.process.send_signal(signal.SIGSTOP)
+    try:
+        eventually(lambda: any(cluster.is_leader(plane) for plane in three.planes if plane is not leader))
+    finally:
+        leader.process.send_signal(signal.SIGCONT)
+    assert time.monotonic() - began > 1.5, "the default timeout is at most a second"
+    wait_for_write(leader, "resumed")
 
 
 def test_who_may_not_look_at_the_store_is_told_so(three):
@@ -397,7 +400,7 @@ def test_members_are_killed_in_turn_while_clients_write(tmp_path):
 def test_a_member_that_waits_for_a_majority_ends_when_it_is_told_to(tmp_path):
     alone = Members(tmp_path, 3).planes[0]
     alone.launch()
-    deadline = time.monotonic() + cluster.PATIENCE_SECONDS
+    deadline = time.monotonic() + PATIENCE_SECONDS
     while not (alone.data / "log/member").exists() and time.monotonic() < deadline:
         time.sleep(0.01)
     assert alone.stop() == 0

@@ -4,6 +4,7 @@ import json
 import pytest
 
 from conftest import eventually
+from waiting import KUBECTL_TIMEOUT
 
 
 @pytest.fixture
@@ -15,7 +16,7 @@ def pods(kubectl, namespace):
                "metadata": {"name": name, "labels": {"size": name}, "annotations": usage},
                "spec": {"containers": [{"name": "main", "image": "example.com/app"}]}}
         kubectl("-n", namespace, "create", "-f", "-", stdin=json.dumps(pod))
-    kubectl("-n", namespace, "wait", "--for=condition=ready", "pods", "--all", "--timeout=60s")
+    kubectl("-n", namespace, "wait", "--for=condition=ready", "pods", "--all", KUBECTL_TIMEOUT)
 
     def top(*words):
         return [line.split() for line in kubectl("-n", namespace, "top", *words, "--no-headers").splitlines()]

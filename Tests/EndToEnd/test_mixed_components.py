@@ -97,7 +97,8 @@ def exercise(cluster, name):
     )
     leaf = cluster.must("POST", f"{core}/configmaps", owned("ConfigMap", "v1", tree, "leaf"))
     cluster.until(lambda: cluster.must("POST", f"{widgets}/widgets", owned("Widget", VERSION, leaf, "owned")))
-    cluster.must("POST", f"{widgets}/widgets", {"apiVersion": VERSION, "kind": "Widget", "metadata": {"name": "free"}})
+    free = {"apiVersion": VERSION, "kind": "Widget", "metadata": {"name": "free"}}
+    cluster.until(lambda: cluster.must("POST", f"{widgets}/widgets", free))
     template = {"metadata": {"labels": {"app": "a"}}, "spec": {"containers": [{"name": "a", "image": "a"}]}}
     cluster.must(
         "POST",

@@ -114,7 +114,7 @@ def test_users_of_an_issuer_get_in(issuer, own_plane):
 
     user = json.loads(as_jane("auth", "whoami", "-o", "json").stdout)["status"]["userInfo"]
     assert (user["username"], user["groups"]) == ("jane", ["oidc:devs", "system:authenticated"])
-    assert as_jane("get", "pods").returncode == 0
+    eventually(lambda: as_jane("get", "pods").returncode == 0)  # A controller fills the role view.
     assert 'User "jane" cannot create resource "configmaps"' in as_jane("create", "configmap", "mine").stderr
 
     expired, foreign = issuer.token("first", exp=1), issuer.token("first", aud="other")

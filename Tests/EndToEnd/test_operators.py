@@ -7,6 +7,7 @@ import sys
 import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
 
 PONDS = """
 apiVersion: apiextensions.k8s.io/v1
@@ -38,7 +39,7 @@ metadata: {name: garden}
 def kubectl(plane):
     kubectl = Kubectl(KUBECTLS["new"], plane)
     kubectl("apply", "-f", "-", stdin=PONDS)
-    kubectl("wait", "--for=condition=established", "crd/ponds.example.com", "--timeout=30s")
+    kubectl("wait", "--for=condition=established", "crd/ponds.example.com", KUBECTL_TIMEOUT)
     return kubectl
 
 
@@ -62,11 +63,11 @@ def test_an_operator_of_kopf_follows_its_objects(plane, kubectl, tmp_path):
         assert pond["metadata"]["finalizers"] == ["kopf.zalando.org/KopfFinalizerMarker"]
         kubectl("patch", "pond", "small", "-n", "garden", "--type=merge", "-p", '{"spec":{"frogs":5}}')
         eventually(lambda: frogs() == 5)
-        kubectl("delete", "pond", "small", "-n", "garden", "--timeout=60s")
+        kubectl("delete", "pond", "small", "-n", "garden", KUBECTL_TIMEOUT)
         assert "drained" in (tmp_path / "operator.log").read_text()
     finally:
         operator.terminate()
-        operator.wait(120)
+        operator.wait(PATIENCE_SECONDS)
 
 
 def test_clients_that_read_discovery_find_custom_kinds(plane, kubectl):

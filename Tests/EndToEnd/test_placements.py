@@ -7,6 +7,8 @@ import pytest
 from conftest import KUBECTLS, Kubectl, eventually
 from members import Members
 from plane import BIN
+from production import is_populated
+from waiting import PATIENCE_SECONDS
 
 
 def pod(name, **spec):
@@ -76,7 +78,7 @@ def test_simulations_and_replays_write_nothing(kubectl, namespace, tmp_path):
     backup = tmp_path / "backup.snap"
     for words in (["store", "snapshot", backup, "--kubeconfig", kubectl.plane.kubeconfig],
                   ["scheduler", "replay", "--from", backup, "--strategy", "bin-packing", "--json"]):
-        done = subprocess.run([BIN / "martlet", *words], capture_output=True, text=True, timeout=120)
+        done = subprocess.run([BIN / "martlet", *words], capture_output=True, text=True, timeout=PATIENCE_SECONDS)
         assert done.returncode == 0, done.stderr
     replayed = json.loads(done.stdout)
     assert replayed["strategy"] == "bin-packing"
@@ -93,6 +95,7 @@ def test_every_member_answers(tmp_path):
         pytest.skip("no kubectl could be fetched")
     members = Members(tmp_path, 3, "--simulated-nodes", "1").start()
     try:
+        eventually(lambda: is_populated(members.planes[0], "default"))
         clients = [Kubectl(program, plane) for plane in members.planes for program in programs]
         clients[0]("create", "-f", "-", stdin=json.dumps(pod("large")))
         for client in clients:

@@ -8,6 +8,7 @@ import pytest
 from conftest import KUBECTLS, eventually
 from console import install_strategies
 from plane import BIN, ControlPlane
+from waiting import PATIENCE_SECONDS
 
 SCHEDULING = "/apis/scheduling.martlet.dev/v1"
 SIMULATIONS = f"{SCHEDULING}/schedulingsimulations"
@@ -48,7 +49,7 @@ def plane(tmp_path_factory):
 
 def advise(plugins, *flags, stdin=""):
     words = [BIN / "martlet", "scheduler", "advise", "--plugin-dir", plugins, "--strategy=spread", *flags]
-    return subprocess.run(words, input=stdin, capture_output=True, text=True, timeout=120)
+    return subprocess.run(words, input=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 
 @pytest.mark.parametrize(

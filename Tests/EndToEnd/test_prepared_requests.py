@@ -1,10 +1,9 @@
 """A connection that repeats the heads of its requests gets the same responses as new connections."""
 
-import http.client
 import json
 import random
-import ssl
 
+from members import connect
 from plane import ControlPlane
 
 CORE, RBAC = "/api/v1/namespaces/default", "/apis/rbac.authorization.k8s.io/v1/namespaces/default"
@@ -17,8 +16,7 @@ NAMES = ["a", "b", "status", "missing", "%61", "a/status", "a/b", "..", "a?prett
 
 class Client:
     def __init__(self, plane, token):
-        context = ssl._create_unverified_context()
-        self.connection = http.client.HTTPSConnection(plane.url.removeprefix("https://"), context=context, timeout=120)
+        self.connection = connect(plane)
         self.token = token
 
     def send(self, method, path, body=None):

@@ -55,7 +55,7 @@ def check_watches_end_and_resume(plane, bulk, cut, mend):
     assert "recv GOAWAY" in subprocess.run(command, capture_output=True, text=True, check=True).stdout
     assert [plane.curl(path)[0] for path in ("/readyz", "/livez", f"{COLLECTION}?resourceVersion=0")] == [500, 200, 200]
     assert metric(plane, "martlet_store_cut_off") == 1
-    assert "ends its watches" in said(plane)
+    eventually(lambda: "ends its watches" in said(plane))
 
     mend()
     eventually(lambda: plane.curl("/readyz")[0] == 200 and create(plane, "after")[0] == 201)
@@ -142,7 +142,7 @@ def test_a_loop_of_updates_does_not_fill_the_disk(tmp_path):
             body = response.read()
             assert response.status == 200, body
         assert metric(plane, "martlet_store_early_compactions_total") > 0
-        assert "compacted early" in said(plane)
+        eventually(lambda: "compacted early" in said(plane))
         assert plane.stop() == 0
 
 

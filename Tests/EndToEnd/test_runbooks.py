@@ -9,6 +9,7 @@ import pytest
 
 from etcd import Etcd
 from machine import Machine
+from plane import ELECTION_TIMEOUT
 from ports import free_ports
 from runbook import Runbook, Shell, replaced
 from waiting import PATIENCE_SECONDS, eventually
@@ -35,7 +36,8 @@ def voters(status):
 
 
 def test_add_and_remove_members(tmp_path):
-    with Shell(tmp_path, local("10.0.0.1:6443", "10.0.0.1:6480"), KUBECONFIG="n1/admin.kubeconfig") as shell:
+    places = {"--peer-listen": f"{ELECTION_TIMEOUT} --peer-listen", **local("10.0.0.1:6443", "10.0.0.1:6480")}
+    with Shell(tmp_path, places, KUBECONFIG="n1/admin.kubeconfig") as shell:
         single = shell.serve("martlet serve --data-dir n1 --listen 127.0.0.1:0")
         kept = shell.run(CREATE)
         single.stop()
@@ -63,7 +65,7 @@ class Pair:
         self.shell, self.servers = shell, {}
         ports = local("n1", "n2")
         self.flags = {
-            name: f"--data-dir {name} --name {name} --listen 127.0.0.1:0 --peer-listen {peer} "
+            name: f"--data-dir {name} --name {name} --listen 127.0.0.1:0 --peer-listen {peer} {ELECTION_TIMEOUT} "
             f"--disable controllers,scheduler --encryption-provider-config {name}.yaml"
             for name, peer in ports.items()
         }
@@ -118,11 +120,11 @@ def test_rotate_all_keys(tmp_path):
         pair.restart_in_turn(authority.take() + "martlet serve", encryption.take(), kept)
         assert not any(accepts(shell, server, token) for server in pair.servers.values())
         authority.run()
-        published = pair.ask(
+        published = (
             "kubectl -n kube-system get configmap extension-apiserver-authentication "
             "-o jsonpath='{.data.client-ca-file}'"
         )
-        assert published.strip() == (tmp_path / "new-ca.crt").read_text().strip()
+        eventually(lambda: shell.run(published).strip() == (tmp_path / "new-ca.crt").read_text().strip())
 
 
 @pytest.fixture

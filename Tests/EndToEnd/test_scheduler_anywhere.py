@@ -11,6 +11,7 @@ import yaml
 from plane import ROOT
 from ports import free_ports
 from upstream import KUBERNETES, SCHEDULER, SERVER, MixedCluster, needs_kubernetes
+from waiting import PATIENCE_SECONDS
 
 pytestmark = needs_kubernetes
 
@@ -37,7 +38,7 @@ def cluster(shared):
     yield shared
     process = shared.running.pop(SCHEDULER)
     process.process.terminate()
-    assert process.process.wait(60) == 0
+    assert process.process.wait(PATIENCE_SECONDS) == 0
     shared.must("DELETE", f"{PODS}?gracePeriodSeconds=0")
 
 

@@ -8,6 +8,7 @@ import pytest
 from conftest import KUBECTLS, Kubectl
 from members import free_ports
 from plane import BIN, ControlPlane, make_key_and_certificate
+from waiting import PATIENCE_SECONDS
 
 
 def serve(*flags):
@@ -69,7 +70,7 @@ def test_a_server_that_is_gone_is_told_in_plain_words(plane, tmp_path):
     kubeconfig = tmp_path / "kubeconfig"
     kubeconfig.write_text(pathlib.Path(plane.kubeconfig).read_text().replace(plane.url, f"https://127.0.0.1:{port}"))
     done = subprocess.run([BIN / "martlet", "store", "status", "--kubeconfig", kubeconfig],
-                          capture_output=True, text=True, timeout=60)
+                          capture_output=True, text=True, timeout=PATIENCE_SECONDS)
     assert (done.returncode, done.stderr) == (1, f"127.0.0.1:{port} gave no answer: Connection refused\n")
 
 
@@ -82,7 +83,7 @@ def test_a_signal_that_wants_a_core_file_ends_it(tmp_path):
     plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler")
     for number in (signal.SIGABRT, signal.SIGSEGV):
         plane.start().process.send_signal(number)
-        assert plane.process.wait(60) == -number
+        assert plane.process.wait(PATIENCE_SECONDS) == -number
     assert plane.start().stop() == 0
 
 

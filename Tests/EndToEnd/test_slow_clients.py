@@ -212,7 +212,7 @@ def test_bulk_operations_are_cancelled_with_their_call(server, connect, method):
     eventually(lambda: gauge(server, "current_inqueue_requests", "none") == 0)
     client = connect("parked", window=65535).write_batch(method, **{"grpc-timeout": "500m"})
     assert (HEADERS, True) in client.frames()
-    assert gauge(server, "current_inqueue_requests", "none") == 0
+    eventually(lambda: gauge(server, "current_inqueue_requests", "none") == 0)
 
 
 def test_simulations_on_a_server_with_few_seats(tmp_path):

@@ -4,6 +4,7 @@ import json
 import pytest
 
 from conftest import CLIENTS, KUBECTLS, Kubectl, eventually
+from waiting import KUBECTL_TIMEOUT
 
 DATABASE = """
 apiVersion: v1
@@ -85,7 +86,7 @@ def pod(name, claim):
 
 def test_a_database_is_scaled_updated_and_rolled_back(here):
     here("apply", "-f", "-", stdin=DATABASE)
-    here("rollout", "status", "statefulset/db", "--timeout=60s")
+    here("rollout", "status", "statefulset/db", KUBECTL_TIMEOUT)
     assert names(here, "pods") == ["db-0", "db-1", "db-2"]
     claims = here.json("get", "pvc")["items"]
     assert {claim["status"]["phase"] for claim in claims} == {"Bound"}
@@ -93,14 +94,14 @@ def test_a_database_is_scaled_updated_and_rolled_back(here):
     before = here.json("get", "pvc", "data-db-1")["spec"]["volumeName"]
 
     here("scale", "statefulset/db", "--replicas=5")
-    here("rollout", "status", "statefulset/db", "--timeout=60s")
+    here("rollout", "status", "statefulset/db", KUBECTL_TIMEOUT)
     here("scale", "statefulset/db", "--replicas=3")
     eventually(lambda: names(here, "pods") == ["db-0", "db-1", "db-2"])
     assert len(names(here, "pvc")) == 5, "claims outlive their pods"
 
     here("set", "image", "statefulset/db", "db=example.com/db:2")
     here("delete", "pod", "db-1", "--wait=false", "--ignore-not-found")
-    here("rollout", "status", "statefulset/db", "--timeout=60s")
+    here("rollout", "status", "statefulset/db", KUBECTL_TIMEOUT)
     images = {pod["spec"]["containers"][0]["image"] for pod in here.json("get", "pods")["items"]}
     assert images == {"example.com/db:2"}
     assert here.json("get", "pvc", "data-db-1")["spec"]["volumeName"] == before
@@ -108,20 +109,20 @@ def test_a_database_is_scaled_updated_and_rolled_back(here):
     history = here("rollout", "history", "statefulset/db")
     assert "1 " in history and "2 " in history
     here("rollout", "undo", "statefulset/db")
-    here("rollout", "status", "statefulset/db", "--timeout=60s")
+    here("rollout", "status", "statefulset/db", KUBECTL_TIMEOUT)
     images = {pod["spec"]["containers"][0]["image"] for pod in here.json("get", "pods")["items"]}
     assert images == {"example.com/db:1"}
 
 
 def test_agents_run_on_every_node_and_are_rolled_out(here, kubectl):
     here("apply", "-f", "-", stdin=AGENT)
-    here("rollout", "status", "daemonset/agent", "--timeout=60s")
+    here("rollout", "status", "daemonset/agent", KUBECTL_TIMEOUT)
     nodes = sorted(pod["spec"]["nodeName"] for pod in here.json("get", "pods")["items"])
     assert nodes == sorted(node["metadata"]["name"] for node in kubectl.json("get", "nodes")["items"])
     here("set", "image", "daemonset/agent", "agent=example.com/agent:2")
-    here("rollout", "status", "daemonset/agent", "--timeout=60s")
+    here("rollout", "status", "daemonset/agent", KUBECTL_TIMEOUT)
     here("rollout", "undo", "daemonset/agent")
-    here("rollout", "status", "daemonset/agent", "--timeout=60s")
+    here("rollout", "status", "daemonset/agent", KUBECTL_TIMEOUT)
     images = {pod["spec"]["containers"][0]["image"] for pod in here.json("get", "pods")["items"]}
     assert images == {"example.com/agent:1"}
 
@@ -132,7 +133,7 @@ def test_a_claim_may_wait_for_its_first_pod(here, kubectl):
         eventually(lambda: "WaitForFirstConsumer" in here("get", "events"))
         assert here.json("get", "pvc", "late")["status"]["phase"] == "Pending"
         here("create", "-f", "-", stdin=pod("first", "late"))
-        here("wait", "--for=condition=Ready", "pod/first", "--timeout=60s")
+        here("wait", "--for=condition=Ready", "pod/first", KUBECTL_TIMEOUT)
         claim = here.json("get", "pvc", "late")
         node = here.json("get", "pod", "first")["spec"]["nodeName"]
         assert claim["metadata"]["annotations"]["volume.kubernetes.io/selected-node"] == node
@@ -157,10 +158,10 @@ def test_a_pod_says_that_it_waits_for_a_claim_that_nobody_binds(here):
 def test_a_claim_grows_and_its_volume_goes_with_it(here, kubectl):
     claim = LATE.split("---")[1].replace("storageClassName: late", "storageClassName: standard")
     here("create", "-f", "-", stdin=claim)
-    here("wait", "--for=jsonpath={.status.phase}=Bound", "pvc/late", "--timeout=60s")
+    here("wait", "--for=jsonpath={.status.phase}=Bound", "pvc/late", KUBECTL_TIMEOUT)
     here("patch", "pvc", "late", "-p", '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}')
-    here("wait", "--for=jsonpath={.status.capacity.storage}=2Gi", "pvc/late", "--timeout=60s")
+    here("wait", "--for=jsonpath={.status.capacity.storage}=2Gi", "pvc/late", KUBECTL_TIMEOUT)
     volume = here.json("get", "pvc", "late")["spec"]["volumeName"]
     assert kubectl.json("get", "pv", volume)["spec"]["capacity"]["storage"] == "2Gi"
     here("delete", "pvc", "late")
-    eventually(lambda: not kubectl("get", f"pv/{volume}", "--ignore-not-found"), 60)
+    eventually(lambda: not kubectl("get", f"pv/{volume}", "--ignore-not-found"))

@@ -5,6 +5,7 @@ import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
 from plane import ControlPlane
+from waiting import KUBECTL_TIMEOUT
 
 VERSION = "storagemigration.k8s.io/v1beta1"
 
@@ -31,7 +32,7 @@ def definition(stored):
 def test_objects_are_stored_in_the_new_version(kubectl_with_migrations):
     kubectl = kubectl_with_migrations
     kubectl("apply", "-f", "-", stdin=json.dumps(definition("v1")))
-    kubectl("wait", "--for=condition=Established", "crd/ponds.example.com")
+    kubectl("wait", "--for=condition=Established", "crd/ponds.example.com", KUBECTL_TIMEOUT)
     pond = {"apiVersion": "example.com/v1", "kind": "Pond", "metadata": {"name": "deep"}, "depth": 3}
     kubectl("create", "-f", "-", stdin=json.dumps(pond))
     kubectl("apply", "-f", "-", stdin=json.dumps(definition("v2")))
@@ -41,7 +42,7 @@ def test_objects_are_stored_in_the_new_version(kubectl_with_migrations):
     migration = {"apiVersion": VERSION, "kind": "StorageVersionMigration", "metadata": {"name": "ponds"},
                  "spec": {"resource": {"group": "example.com", "resource": "ponds"}}}
     kubectl("create", "-f", "-", stdin=json.dumps(migration))
-    kubectl("wait", "--for=condition=Succeeded", "storageversionmigration/ponds")
+    kubectl("wait", "--for=condition=Succeeded", "storageversionmigration/ponds", KUBECTL_TIMEOUT)
     eventually(lambda: kubectl.json("get", "crd", "ponds.example.com")["status"]["storedVersions"] == ["v2"])
     after = kubectl.json("get", "pond", "deep")
     assert after["metadata"]["resourceVersion"] != before["metadata"]["resourceVersion"]

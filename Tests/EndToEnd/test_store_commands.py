@@ -13,11 +13,12 @@ import pytest
 
 from members import COLLECTION, Client, Members, ask, connect, free_ports, listed
 from plane import BIN, ControlPlane
+from waiting import PATIENCE_SECONDS
 
 
 def martlet(*words, stdin=""):
     return subprocess.run([BIN / "martlet", "store", *map(str, words)], input=stdin,
-                          capture_output=True, text=True, timeout=120)
+                          capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 
 def succeed(*words, stdin=""):
@@ -97,7 +98,7 @@ class Writers:
         return sum(client.writes for client in self.clients)
 
     def wait_for(self, count):
-        goal, deadline = self.written() + count, time.monotonic() + 60
+        goal, deadline = self.written() + count, time.monotonic() + PATIENCE_SECONDS
         while self.written() < goal:
             assert time.monotonic() < deadline
             time.sleep(0.01)
@@ -196,10 +197,10 @@ def test_restore_into_three_members(backed_up, tmp_path):
     # It is a cluster like any other: one may be killed.
     members.planes[members.leader()].kill()
     alive = [plane for plane in members.planes if plane.process.poll() is None]
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + PATIENCE_SECONDS
     while True:
         status, answer = ask(connect(alive[0]), "POST", COLLECTION, {"metadata": {"name": "newer"}})
-        if status == 201:
+        if status in (201, 409):  # An attempt whose outcome was unknown may have succeeded.
             break
         assert status >= 500 and time.monotonic() < deadline, answer
     assert all(status == 0 for status in members.stop())
@@ -383,7 +384,7 @@ def test_what_can_be_read_of_a_damaged_log_goes_on(tmp_path):
     flipped[whole.index(b"the newest state") + 4] ^= 1
     log.write_bytes(flipped)
     plane.launch()
-    assert plane.process.wait(timeout=30) == 65
+    assert plane.process.wait(timeout=PATIENCE_SECONDS) == 65
     said = (plane.folder / "stderr.txt").read_text()
     command = re.search(r"martlet (store salvage --data-dir \S+)", said)[1]
     assert re.search(r"0000000001.log, offset \d+: a record does not agree", said), said
@@ -402,7 +403,7 @@ def test_what_can_be_read_of_a_damaged_log_goes_on(tmp_path):
     row = re.search(r"(\S+/c7) +(\d+) +(\d+) +1\n", asked.stdout)
     assert row and row[2] == before["c7"][0] and int(row[3]) < int(row[2]), asked.stdout
     plane.launch()
-    assert plane.process.wait(timeout=30) == 65
+    assert plane.process.wait(timeout=PATIENCE_SECONDS) == 65
     damaged = log.read_bytes()
     said = succeed(*command.split()[1:], stdin="yes\n")
     assert "Start it with: martlet serve" in said
@@ -460,7 +461,7 @@ def test_a_slow_reader_of_a_large_store_costs_the_server_little_memory(tmp_path)
     for thread in threads:
         thread.join()
     before = resident_kilobytes(plane)
-    connection = connect(plane, 60)
+    connection = connect(plane)
     connection.request("GET", "/martlet/store/snapshot", headers={"Authorization": "Bearer admin-token"})
     answer = connection.getresponse()
     total = int(answer.getheader("martlet-snapshot-bytes"))

@@ -6,6 +6,7 @@ import pytest
 
 from conftest import KUBECTLS, Kubectl
 from plane import ControlPlane
+from waiting import eventually
 
 
 @pytest.fixture(scope="module")
@@ -48,4 +49,4 @@ def test_a_full_store_is_read_and_emptied_and_takes_more_at_once(full):
     full("patch", "configmap", "large-0", "--type=merge", "-p", '{"metadata":{"finalizers":null}}')
     assert not is_full(full)
     assert create(full, "again", 1_000).returncode == 0
-    assert "the store takes everything again" in (full.plane.folder / "stderr.txt").read_text()
+    eventually(lambda: "the store takes everything again" in (full.plane.folder / "stderr.txt").read_text())

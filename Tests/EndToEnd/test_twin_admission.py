@@ -14,6 +14,7 @@ from conftest import eventually
 from plane import BIN, ControlPlane
 from twins import JSON, MERGE, Twins
 from upstream import KUBERNETES, SERVER, needs_kubernetes
+from waiting import PATIENCE_SECONDS
 
 NAMESPACES = "/api/v1/namespaces"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
@@ -105,7 +106,9 @@ def same(twins, method, path, body=None, user=None):
     """Returns the status, after comparing the error message or what the plugins can change."""
     results = []
     for cluster in twins.clusters:
-        connection = http.client.HTTPSConnection("127.0.0.1", cluster.port, context=cluster.tls, timeout=120)
+        connection = http.client.HTTPSConnection(
+            "127.0.0.1", cluster.port, context=cluster.tls, timeout=PATIENCE_SECONDS
+        )
         headers = {"Content-Type": MERGE if method == "PATCH" else JSON} | ({"Impersonate-User": user} if user else {})
         connection.request(method, path, body and json.dumps(body), headers)
         response = connection.getresponse()
@@ -270,7 +273,7 @@ def write(plane, method, path, body):
 
 def apply_in_bulk(plane, manifest, *flags):
     words = [BIN / "martlet-wire", "submit", "--apply", "--kubeconfig", plane.kubeconfig, *flags, "-f", "-"]
-    return subprocess.run(words, input=json.dumps(manifest), capture_output=True, text=True, timeout=120)
+    return subprocess.run(words, input=json.dumps(manifest), capture_output=True, text=True, timeout=PATIENCE_SECONDS)
 
 
 def config_map(namespace):
@@ -364,5 +367,5 @@ def test_a_failing_backend_denies_by_default_with_the_oldest_file_format(tmp_pat
 def test_a_guard_that_cannot_work_stops_the_server(tmp_path, name, entry, problem):
     plane = ControlPlane(tmp_path, f"--enable-admission-plugins={name}", file_flag(tmp_path, {"name": name, **entry}))
     plane.launch()
-    assert plane.process.wait(120) == 64
+    assert plane.process.wait(PATIENCE_SECONDS) == 64
     assert problem in (tmp_path / "stderr.txt").read_text()

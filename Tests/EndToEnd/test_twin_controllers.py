@@ -123,7 +123,7 @@ def test_seeded_changes(twins, group, name, specs):
         else:
             twins.must("PATCH", f"{path}/{name}", {"spec": history[-1]}, MERGE)
         recent.clear()
-        eventually(have_settled, 180)
+        eventually(have_settled)
 
 
 def add_family(cluster, name):
@@ -172,7 +172,7 @@ def test_wrong_owner_references(twins, policy):
         assert differences(theirs, ours) == []
         return not theirs.keys() & set(roles)
 
-    eventually(lambda: agree_without("other-namespace", "other-kind", "other-name"), 180)
+    eventually(lambda: agree_without("other-namespace", "other-kind", "other-name"))
     assert {"owner", "right", "cluster-scoped", "unknown-kind"} <= owners(twins.clusters[1], paths).keys()
     twins.must("DELETE", paths["owner"], {"propagationPolicy": policy})
-    eventually(lambda: agree_without("owner", *(["right"] if policy != "Orphan" else [])), 180)
+    eventually(lambda: agree_without("owner", *(["right"] if policy != "Orphan" else [])))

@@ -12,7 +12,7 @@ from plane import ControlPlane
 from production import ADMISSION, EXAMPLE, write_encryption
 from runbook import Runbook, Shell
 from test_store_commands import martlet, succeed
-from waiting import eventually
+from waiting import KUBECTL_TIMEOUT, eventually
 
 PAGE = "docs/backup.md"
 CORE = "/api/v1/namespaces/default"
@@ -29,10 +29,10 @@ VERSION = {
 class Cluster:
     def __init__(self, plane, folder):
         self.plane, self.file = plane, folder / "monday.snap.gz"
-        self.kubectl, self.connection = Kubectl(KUBECTLS["new"], plane), connect(plane)
+        self.kubectl = Kubectl(KUBECTLS["new"], plane)
 
     def must(self, method, path, body=None):
-        status, response = ask(self.connection, method, path, body)
+        status, response = ask(connect(self.plane), method, path, body)
         assert status < 300, response
         return response
 
@@ -44,7 +44,7 @@ class Cluster:
         return self.must("POST", path, {"metadata": metadata, **fields})
 
     def is_gone(self, path):
-        return ask(self.connection, "GET", path)[0] == 404
+        return ask(connect(self.plane), "GET", path)[0] == 404
 
     def delete(self, path, *dependents):
         self.must("DELETE", path)
@@ -82,13 +82,13 @@ def fill_shop(cluster):
     names = {"plural": "widgets", "kind": "Widget"}
     spec = {"group": "example.com", "scope": "Namespaced", "names": names, "versions": [VERSION]}
     cluster.create(DEFINITIONS, "widgets.example.com", spec=spec)
-    kubectl("wait", "crd/widgets.example.com", "--for=condition=Established", "--timeout=120s")
+    kubectl("wait", "crd/widgets.example.com", "--for=condition=Established", KUBECTL_TIMEOUT)
     widgets = "/apis/example.com/v1/namespaces/shop/widgets"
     widget = cluster.create(widgets, "w", apiVersion="example.com/v1", kind="Widget")
     cluster.must("PUT", f"{widgets}/w/status", widget | {"status": {"externalID": "i-123"}})
     cluster.create("/api/v1/namespaces/shop/secrets", "generated", widget, stringData={"password": "x"})
-    kubectl("wait", "-nshop", "job/migrate", "--for=condition=Complete", "--timeout=120s")
-    kubectl("wait", "-nshop", "pvc", "--all", "--for=jsonpath={.status.phase}=Bound", "--timeout=120s")
+    kubectl("wait", "-nshop", "job/migrate", "--for=condition=Complete", KUBECTL_TIMEOUT)
+    kubectl("wait", "-nshop", "pvc", "--all", "--for=jsonpath={.status.phase}=Bound", KUBECTL_TIMEOUT)
 
 
 def contents_of_shop(cluster):

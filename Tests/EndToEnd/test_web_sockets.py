@@ -6,12 +6,14 @@ import ssl
 import pytest
 import websocket
 
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
+
 
 def connect(plane, path, *protocols, token="admin-token", **options):
     """A WebSocket whose token is one of its protocols, since browsers can't set other fields."""
     encoded = base64.urlsafe_b64encode(token.encode()).decode().rstrip("=")
     return websocket.create_connection(
-        plane.url.replace("https", "wss") + path, timeout=60, sslopt={"cert_reqs": ssl.CERT_NONE},
+        plane.url.replace("https", "wss") + path, timeout=PATIENCE_SECONDS, sslopt={"cert_reqs": ssl.CERT_NONE},
         subprotocols=[f"base64url.bearer.authorization.k8s.io.{encoded}", *protocols], **options)
 
 
@@ -31,7 +33,7 @@ def test_each_event_of_a_watch_is_a_message(kubectl, namespace, plane):
 
 def test_a_log_comes_in_messages(kubectl, namespace, plane):
     kubectl("-n", namespace, "run", "told", "--image=example.com/told")
-    kubectl("-n", namespace, "wait", "--for=condition=ready", "pod/told", "--timeout=60s")
+    kubectl("-n", namespace, "wait", "--for=condition=ready", "pod/told", KUBECTL_TIMEOUT)
     text = kubectl("-n", namespace, "logs", "told")
     socket = connect(plane, f"/api/v1/namespaces/{namespace}/pods/told/log", "binary.k8s.io")
     assert socket.recv().decode() == text

@@ -6,6 +6,7 @@ import pytest
 import yaml
 
 from plane import BIN, ROOT
+from waiting import PATIENCE_SECONDS
 
 DEMO = ROOT / "docs/demo/three-tiers.yaml"
 POD = b"apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n"
@@ -14,7 +15,7 @@ pytestmark = pytest.mark.smoke
 
 
 def wire(*words, stdin=b""):
-    return subprocess.run([BIN / "martlet-wire", *words], input=stdin, capture_output=True, timeout=60)
+    return subprocess.run([BIN / "martlet-wire", *words], input=stdin, capture_output=True, timeout=PATIENCE_SECONDS)
 
 
 def out(*words, stdin=b""):

@@ -9,6 +9,7 @@ from xml.etree import ElementTree
 import pytest
 
 from plane import BIN, ROOT
+from waiting import PATIENCE_SECONDS
 
 BROKEN = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n'd<a>,%\x22': {}\nimutable: true\n"
 CUSTOM = "apiVersion: example.com/v1\nkind: Boat\nmetadata: {name: b}\n"
@@ -26,7 +27,7 @@ def validate(directory: pathlib.Path, *words: str, stdin: str = "") -> subproces
         env={"TMPDIR": str(temporary)},
         capture_output=True,
         text=True,
-        timeout=120,
+        timeout=PATIENCE_SECONDS,
     )
     assert not list(temporary.iterdir())
     return done

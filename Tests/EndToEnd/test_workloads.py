@@ -10,6 +10,7 @@ import pytest
 from conftest import CLIENTS, KUBECTLS, Kubectl, eventually
 from members import connect
 from plane import ControlPlane
+from waiting import KUBECTL_TIMEOUT
 
 NODES = 3
 ROLLED = ["deployment/web", "deployment/careful", "statefulset/db", "daemonset/agent", "daemonset/doubled"]
@@ -175,12 +176,12 @@ def test_an_update_keeps_enough_pods_available_at_every_moment(kubectl, namespac
         return kubectl("-n", namespace, *words, **more)
     here("apply", "-f", "-", stdin=text(long_running("200ms")))
     for name in ROLLED:
-        here("rollout", "status", name, "--timeout=120s")
+        here("rollout", "status", name, KUBECTL_TIMEOUT)
     path = f"/api/v1/namespaces/{namespace}/pods"
     before = plane.get(path)
     here("set", "image", *ROLLED, "*=example.com/main:2")
     for name in ROLLED:
-        here("rollout", "status", name, "--timeout=120s")
+        here("rollout", "status", name, KUBECTL_TIMEOUT)
     after = int(plane.get(path)["metadata"]["resourceVersion"])
 
     # The history of all changes in between, each of which is a moment.
@@ -240,7 +241,7 @@ def test_a_pod_starts_when_its_volume_is_attached(kubectl, namespace):
         eventually(lambda: "ContainerCreating" in here("get", "pod", "reader"))
         kubectl("patch", "volumeattachment", attachment["metadata"]["name"], "--subresource=status", "--type=merge",
                 "-p", '{"status": {"attached": true}}')
-        here("wait", "--for=condition=ready", "pod/reader", "--timeout=60s")
+        here("wait", "--for=condition=ready", "pod/reader", KUBECTL_TIMEOUT)
         eventually(lambda: "AttachVolume.Attach succeeded for volume \"remote\"" in here("get", "events"))
         here("delete", "pod", "reader")
         eventually(lambda: kubectl.json("get", "volumeattachments")["items"] == [])

@@ -18,7 +18,6 @@ def test_a_pod_may_follow_its_namespace_at_once(kubectl, tmp_path):
         young["metadata"]["namespace"] = name
         both = [{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}, young]
         kubectl("apply", "-f", "-", stdin=json.dumps({"apiVersion": "v1", "kind": "List", "items": both}))
-    kubectl("delete", "namespace", *names, "--wait=false")
 
 
 def test_a_pod_with_the_longest_grace_does_not_hide_the_others(kubectl, namespace):

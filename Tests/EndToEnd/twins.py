@@ -6,6 +6,7 @@ import re
 from typing import NamedTuple
 
 from upstream import SERVER, MixedCluster
+from waiting import PATIENCE_SECONDS
 
 JSON, PROTOBUF = "application/json", "application/vnd.kubernetes.protobuf"
 MERGE, APPLY = "application/merge-patch+json", "application/apply-patch+yaml"
@@ -33,7 +34,7 @@ class Response(NamedTuple):
 
 
 def send(cluster, request):
-    connection = http.client.HTTPSConnection("127.0.0.1", cluster.port, context=cluster.tls, timeout=120)
+    connection = http.client.HTTPSConnection("127.0.0.1", cluster.port, context=cluster.tls, timeout=PATIENCE_SECONDS)
     body = request.body if request.body is None or isinstance(request.body, bytes) else json.dumps(request.body)
     headers = {"Content-Type": request.content_type, "Accept": request.accept, "User-Agent": "twins"}
     connection.request(request.method, request.path, body, headers)

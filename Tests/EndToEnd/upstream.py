@@ -17,6 +17,7 @@ from machine import Machine
 from members import free_ports
 from plane import BIN, CLIENTS, hand_over, ordinary_user
 from test_encryption import write
+from waiting import PATIENCE_SECONDS
 
 KUBERNETES = pathlib.Path(os.environ.get("MARTLET_KUBERNETES") or CLIENTS / "kubernetes/bin")
 SERVER, CONTROLLERS, SCHEDULER = COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -108,7 +109,8 @@ class MixedCluster(Machine):
 
     def is_ready(self):
         try:
-            return self.request("GET", "/readyz")[0] == 200
+            # kube-apiserver creates its namespaces in the background.
+            return all(self.request("GET", path)[0] == 200 for path in ("/readyz", "/api/v1/namespaces/default"))
         except OSError:
             return False
 
@@ -129,10 +131,10 @@ class MixedCluster(Machine):
                     pytest.fail(f"{process.words[0]} has exited: {error}")
             return check()
 
-        return eventually(revived_and_checked, 180)
+        return eventually(revived_and_checked)
 
     def request(self, method, path, body=None):
-        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls, timeout=60)
+        connection = http.client.HTTPSConnection("127.0.0.1", self.port, context=self.tls, timeout=PATIENCE_SECONDS)
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
         connection.request(method, path, body and json.dumps(body), {"Content-Type": kind})
         response = connection.getresponse()
@@ -164,7 +166,7 @@ class MixedCluster(Machine):
             input=text,
             capture_output=True,
             text=True,
-            timeout=120,
+            timeout=PATIENCE_SECONDS,
         )
         assert done.returncode == 0, done.stderr
 
