@@ -119,6 +119,12 @@ class Browser:
         assert "exceptionDetails" not in result, result["exceptionDetails"]
         return result["result"].get("value")
 
+    def clocks(self):
+        """The CPU time of the page's thread and the wall time, in seconds."""
+        self.call("Performance.enable")
+        metrics = {one["name"]: one["value"] for one in self.call("Performance.getMetrics")["metrics"]}
+        return metrics["ThreadTime"], metrics["Timestamp"]
+
     def text(self, selector="body"):
         """The text that people see."""
         return self.run(f"document.querySelector({json.dumps(selector)})?.innerText ?? ''")

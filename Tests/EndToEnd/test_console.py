@@ -385,6 +385,7 @@ def test_without_rights_without_nodes_and_without_changes(page, tmp_path):
 def test_five_thousand_nodes_move_smoothly(shown):
     """The model and the picture alone: to fill a cluster of this size takes minutes."""
     shown.go("cluster")
+    before = shown.clocks()
     result = shown.run("""(async () => {
       const [{ Cluster }, { Picture }, { grouped }] = await Promise.all(
         ["/model/cluster.js", "/picture/picture.js", "/picture/grid.js"].map((file) => import(file)));
@@ -418,7 +419,8 @@ def test_five_thousand_nodes_move_smoothly(shown):
       picture.element.remove();
       return { first, frame: times.sort((a, b) => a - b)[10], boxes: picture.grid.boxes.length };
     })()""")
-    print(result)
+    cpu, wall = (end - start for start, end in zip(before, shown.clocks()))
+    print(result, cpu, wall)
     assert result["boxes"] == 5000
-    # A busy machine takes several times as long as the goals, 3 s and 33 ms.
-    assert result["first"] < 15_000 and result["frame"] < 300
+    # Waiting for a core does not count. A slow machine takes several times as long as the goals, 3 s and 33 ms.
+    assert 0 < result["first"] * cpu / wall < 15_000 and result["frame"] * cpu / wall < 300
