@@ -1,11 +1,12 @@
 """What users see of the scheduler: rules between pods, the exchange of its strategy, and strategies that fail."""
 import json
 import shutil
+import subprocess
 
 import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
-from plane import BIN, ControlPlane
+from plane import BIN, ROOT, ControlPlane
 from production import has_settled
 
 SELF = {"matchLabels": {"app": "web"}}
@@ -117,10 +118,15 @@ def plane_with_strategies(tmp_path):
         pytest.skip("no kubectl could be fetched")
     plugins = tmp_path / "plugins"
     plugins.mkdir(mode=0o755)
-    for strategy in ["spread", "bin-packing", "misbehaving"]:
+    for strategy in ["spread", "bin-packing"]:
         library = f"libmartlet-{strategy}.so"
         shutil.copyfile(BIN / library, plugins / library)
         (plugins / library).chmod(0o755)
+    # SwiftPM links this library to Swift's runtime, which the confined worker of a release build cannot open.
+    subprocess.run(
+        ["clang", "-shared", "-fPIC", f"-I{ROOT}/Sources/SchedulerPlugins/CSchedulerABI/include",
+         ROOT / "Tests/Support/CMisbehavingPlugin/misbehaving.c",
+         "-o", plugins / "libmartlet-misbehaving.so"], check=True, umask=0o022)
     plane = ControlPlane(tmp_path, "--simulated-nodes", "3", "--plugin-dir", plugins).start()
     eventually(lambda: has_settled(plane))
     yield plane, Kubectl(program, plane)

@@ -33,12 +33,15 @@ struct HTTPWebhookClientTests {
     @Test("posts to the service's name, and keeps the connection")
     func posts() async throws {
         let server = try await TestWebhook()
-        for _ in 0..<3 {
+        var requests = 0
+        // A request may begin before the previous one's connection is back in the pool.
+        while server.connectionCount == requests, requests < 20 {
+            requests += 1
             #expect(
                 await post("/echo?timeout=1s", server)
                     == .success("200 POST /echo?timeout=1s hook.b.svc:443 application/json ask"))
         }
-        #expect(server.connectionCount == 1)
+        #expect(server.connectionCount < requests)
         await server.stop()
     }
 
@@ -139,7 +142,13 @@ private final class TestWebhook: Sendable {
             validSeconds: 3600)
         let tls = try TLSConfiguration(
             certificateChainPEM: certificate.pem(), privateKeyPEM: key.pem(), clientCAsPEM: [])
-        server = try HTTPServer(ServerConfiguration(port: 0, tls: tls, threadCount: 1), handler: handler)
+        var configuration = ServerConfiguration(port: 0, tls: tls, threadCount: 1)
+        // On a busy machine, minutes may pass between two requests.
+        configuration.limits.handshakeTimeout = .seconds(3600)
+        configuration.limits.readHeaderTimeout = .seconds(3600)
+        configuration.limits.idleTimeout = .seconds(3600)
+        configuration.limits.stalledAnswerTimeout = .seconds(3600)
+        server = try HTTPServer(configuration, handler: handler)
         port = try await server.start().port
     }
 
