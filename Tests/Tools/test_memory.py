@@ -50,3 +50,17 @@ def test_the_soak_test_tells_growth_from_noise_and_peaks(growth: float, is_level
     samples = [Sample(step / 4, 50 + growth * step / 4 + chance.uniform(-0.5, 0.5) + (30 if step == 90 else 0))
                for step in range(96)]
     assert levels_off(samples) == is_level
+
+
+@pytest.mark.parametrize(("growth", "is_level"), [(0, True), (0.1, False), (0.3, False)])
+def test_the_soak_test_tells_growth_from_swings(growth: float, is_level: bool) -> None:
+    """Memory alternates between 42 and 53 MB, and stays at each level for two to eight minutes."""
+    for seed in range(50):
+        chance = random.Random(seed)
+        levels = [level for level in (42, 53) * 12 for _ in range(chance.randint(4, 16))]
+        samples = [Sample(step / 2, levels[step] + growth * step / 2 + chance.uniform(-0.5, 0.5)) for step in range(96)]
+        assert levels_off(samples) == is_level, seed
+
+
+def test_the_soak_test_detects_a_leak_that_grows_in_steps() -> None:
+    assert not levels_off([Sample(step / 2, 50 + 2 * (step // 30)) for step in range(96)])

@@ -1,0 +1,34 @@
+"""The verdict of `tools/simulate --mutations`, with a simulator whose results are scripted."""
+
+import pathlib
+import subprocess
+
+import pytest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+FOUND, MISSED, USAGE, TRAPPED, KILLED = 0, 1, 64, 132, 137
+# A defect's name ends with the exit status of its run.
+SIMULATOR = """#!/bin/sh
+if [ "$2" = --list ]; then exec cat "$0.defects"; fi
+echo 7 >"$2"
+exit "${5##*-}"
+"""
+
+
+@pytest.mark.parametrize(("statuses", "passes", "line"), [
+    ([FOUND] * 81 + [MISSED] * 3, True, "81 of 84 found; 81 are needed"),
+    ([FOUND] * 80 + [MISSED] * 4, False, "80 of 84 found; 81 are needed"),
+    ([TRAPPED], True, "seed 7      trapped"),
+    ([FOUND] * 30 + [KILLED], False, "exited with status 137"),
+    ([USAGE], False, "exited with status 64"),
+    ([], False, "0 of 0 found"),
+])
+def test_nearly_all_defects_must_be_detected(tmp_path, statuses, passes, line):
+    simulator = tmp_path / "simulator"
+    simulator.write_text(SIMULATOR)
+    simulator.chmod(0o755)
+    names = [f"defect{number}-{status}\n" for number, status in enumerate(statuses)]
+    simulator.with_suffix(".defects").write_text("".join(names))
+    done = subprocess.run([ROOT / "tools/mutation-score", simulator], capture_output=True, text=True)
+    assert done.returncode == (0 if passes else 1), done.stdout + done.stderr
+    assert line in done.stdout
