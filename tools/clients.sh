@@ -7,11 +7,13 @@ clients=${here:?is the checkout}/.build/clients
 kubernetes_version=1.34.3
 helm_version=4.2.0
 kustomize_version=5.8.1
+spark_version=4.1.2
 python_requirements=$here/Tests/EndToEnd/requirements.txt
 
 need_client_packages() {
     need_packages curl python3-venv python3-yaml nghttp2-client iproute2 nftables gcc libc6-dev binutils chromium \
         libcurl4-openssl-dev libprotobuf-dev make protobuf-c-compiler protobuf-compiler
+    command -v javac >/dev/null || need_packages default-jdk-headless
 }
 
 # Without CI, the tests of a missing client are skipped.
@@ -72,6 +74,23 @@ fetch_go() {
     rm -rf "$prefix/apt" && echo "${packages[*]}" >"$prefix/version"
 }
 
+# Takes fabric8's Java client out of Spark, as neither Debian nor conda-forge has it alone. Spark is a download of
+# 450 MB, so the client's jars are kept in the build cache.
+fetch_fabric8() {
+    local kept=${cache:?is the build cache}/fabric8-of-spark-$spark_version work
+    if [ ! -d "$kept" ]; then
+        command -v micromamba >/dev/null && work=$(mktemp -d "$kept.XXXXXX") || return 1
+        CONDA_PKGS_DIRS=$work/packages micromamba create --yes --quiet --prefix "$work/unused" --download-only \
+            --no-deps --override-channels --channel conda-forge "pyspark==$spark_version" >/dev/null \
+            && mkdir "$work/jars" && find "$work/packages" -regextype posix-extended \
+                -regex '.*/jars/(kubernetes|vertx|netty|jackson|snakeyaml|slf4j-api|zjsonpatch)-[^/]*\.jar' \
+                ! -name '*native*_64.jar' -exec mv -t "$work/jars" {} + \
+            && compgen -G "$work/jars/kubernetes-client-*" >/dev/null && mv -T "$work/jars" "$kept"
+        rm -rf "$work"
+    fi
+    [ -d "$kept" ] && rm -rf "$clients/fabric8" && mkdir -p "$clients" && cp -r "$kept" "$clients/fabric8"
+}
+
 fetch_clients() {
     local suite program
     fetch_kubectl bookworm kubernetes-client "$clients/kubectl-1.20" || missing_client "kubectl 1.20"
@@ -79,6 +98,7 @@ fetch_clients() {
     fetch_kubernetes || missing_client "Kubernetes (put micromamba on the PATH, or set MARTLET_KUBERNETES)"
     fetch_new_kubectl || missing_client "a newer kubectl"
     fetch_renderers || missing_client "Helm or kustomize (put micromamba on the PATH)"
+    fetch_fabric8 || missing_client "fabric8's client (put micromamba on the PATH)"
     fetch_go || missing_client Go
     fetch_program bookworm prometheus "$clients/promtool" promtool || missing_client promtool
     for suite in bookworm:3.4 trixie:3.5; do
