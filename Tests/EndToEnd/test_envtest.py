@@ -13,6 +13,7 @@ import pytest
 from conftest import KUBECTLS
 from members import free_ports
 from plane import BIN
+from waiting import eventually
 
 
 def openssl(*words):
@@ -100,7 +101,7 @@ class Environment:
             f"--listen-client-urls={self.etcd_url}", f"--listen-peer-urls={self.peer_url}", "--unsafe-no-fsync=true",
         ], f"{self.etcd_url}/health"))
 
-    def start_server(self):
+    def start_server(self, *flags):
         assert not has_flag(self.programs / "kube-apiserver", "insecure-port")
         self.processes.append(start_until_healthy([
             self.programs / "kube-apiserver", "--allow-privileged=true", "--authorization-mode=RBAC",
@@ -110,7 +111,7 @@ class Environment:
             f"--secure-port={self.port}", f"--service-account-issuer={self.url}/",
             f"--service-account-key-file={self.certificates}/sa-signer.crt",
             f"--service-account-signing-key-file={self.certificates}/sa-signer.key",
-            "--service-cluster-ip-range=10.0.0.0/24",
+            "--service-cluster-ip-range=10.0.0.0/24", *flags,
         ], f"{self.url}/healthz"))
 
     def stop(self):
@@ -131,14 +132,19 @@ class Environment:
 
 
 @pytest.fixture
-def environment(programs, tmp_path):
+def unstarted(programs, tmp_path):
     if not KUBECTLS["new"].exists():
         pytest.skip("kubectl could not be fetched")
     environment = Environment(programs, tmp_path)
-    environment.start_etcd()
-    environment.start_server()
     yield environment
     environment.stop()
+
+
+@pytest.fixture
+def environment(unstarted):
+    unstarted.start_etcd()
+    unstarted.start_server()
+    return unstarted
 
 
 PRIVILEGED_POD = """
@@ -181,6 +187,83 @@ def test_a_second_server_finds_the_objects_of_the_first(environment):
     server.stderr.close()
     environment.start_server()
     assert environment.kubectl("get", "configmap", "kept", "-o", "name") == "configmap/kept\n"
+
+
+DOOMED = """
+apiVersion: v1
+kind: Namespace
+metadata: {name: doomed}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data, namespace: doomed}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: orphan, ownerReferences: [{apiVersion: v1, kind: Secret, name: gone, uid: gone}]}
+"""
+
+
+def test_a_variable_adds_garbage_collection_and_namespace_deletion(unstarted, monkeypatch):
+    monkeypatch.setenv("MARTLET_ENVTEST_CONTROLLERS", "garbagecollector,namespace")
+    unstarted.start_etcd()
+    unstarted.start_server()
+    unstarted.kubectl("create", "deployment", "web", "--image=web")
+    unstarted.kubectl("create", "--validate=false", "-f", "-", stdin=DOOMED)
+    unstarted.kubectl("delete", "namespace", "doomed", "--wait=false")
+    eventually(lambda: unstarted.kubectl("get", "namespace/doomed", "configmap/orphan", "--ignore-not-found") == "")
+    assert unstarted.kubectl("get", "replicasets,nodes") == ""
+
+
+def test_all_controllers_run_although_clients_cannot_use_some_apis(unstarted, monkeypatch):
+    monkeypatch.setenv("MARTLET_ENVTEST_CONTROLLERS", "all")
+    unstarted.start_etcd()
+    unstarted.start_server("--runtime-config=resource.k8s.io/v1beta2=true,resource.k8s.io/v1=false",
+                           "--runtime-config=batch/v1/cronjobs=false")
+    kubectl = unstarted.kubectl
+    kubectl("create", "deployment", "web", "--image=web")
+    eventually(lambda: kubectl("get", "deployment/web", "-o", "jsonpath={.status.readyReplicas}") == "1")
+    names = kubectl("api-resources", "-o", "name")
+    assert "\njobs.batch" in names and "cronjobs" not in names and "resource.k8s.io" not in names
+    for path in ("/apis/batch/v1/cronjobs", "/apis/resource.k8s.io/v1", "/apis/resource.k8s.io/v1/deviceclasses"):
+        with pytest.raises(AssertionError, match="NotFound"):
+            kubectl("get", "--raw", path)
+
+
+def test_the_flags_of_fabric8s_junit_extension_are_accepted(unstarted, tmp_path):
+    etcd, peer, folder = unstarted.etcd_url, unstarted.peer_url, unstarted.certificates
+    unstarted.processes.append(start_until_healthy([
+        unstarted.programs / "etcd", "-data-dir", unstarted.data, "-wal-dir", tmp_path, "--listen-client-urls", etcd,
+        "--advertise-client-urls", etcd, "--initial-cluster", f"default={peer}",
+        "--initial-advertise-peer-urls", peer, "--listen-peer-urls", peer], f"{etcd}/health"))
+    # The client's certificate is its own CA, and the serving key signs tokens.
+    unstarted.admin = (tmp_path / "self-signed.crt", unstarted.admin[1])
+    openssl("req", "-x509", "-key", unstarted.admin[1], "-subj", "/O=system:masters/CN=java",
+            "-addext", "basicConstraints=CA:FALSE", "-out", unstarted.admin[0])
+    key = folder / "apiserver.key"
+    unstarted.processes.append(start_until_healthy([
+        unstarted.programs / "kube-apiserver", "--cert-dir", folder, "--secure-port", unstarted.port,
+        "--etcd-servers", etcd, "--authorization-mode", "RBAC", "--service-account-issuer", "https://localhost",
+        *["--service-account-signing-key-file", key] * 2, "--service-account-key-file", key,
+        "--service-account-issuer", folder / "apiserver.crt", "--disable-admission-plugins", "ServiceAccount",
+        "--client-ca-file", unstarted.admin[0], "--service-cluster-ip-range", "10.0.0.0/24", "--allow-privileged",
+    ], f"{unstarted.url}/readyz"))
+    assert unstarted.kubectl("get", "namespace/default", "-o", "name") == "namespace/default\n"
+    assert (unstarted.data / "log").exists()
+
+
+def test_settings_that_cannot_be_followed_stop_the_start(unstarted):
+    unstarted.start_etcd()
+    with pytest.raises(AssertionError, match='--controllers takes all, or .*"gc" is not'):
+        unstarted.start_server("--controllers=gc")
+    done = subprocess.run([unstarted.programs / "etcd", f"-listen-client-urls={unstarted.etcd_url}", "-cert-file=a"],
+                          capture_output=True, text=True)
+    assert (done.returncode, done.stderr) == (64, "--cert-file is not supported: use an http URL without TLS\n")
+
+
+def test_the_version_is_that_of_kubernetes(programs):
+    assert subprocess.check_output([programs / "kube-apiserver", "--version"]).startswith(b"Kubernetes v1.36.")
 
 
 @pytest.mark.parametrize("flags, said", [
