@@ -173,8 +173,8 @@ struct UnchangedPartsTests {
             var tree = write.new
             tree.setResourceVersion(7)
             var spliced = try stored(tree)
-            // An object whose bytes are not canonical is decoded when it is read.
-            let wasEncoded = spliced["metadata"]?.asMessage?.isEncoded == true
+            // Metadata without other fields has no bytes to keep.
+            let isBare = write.new["metadata"]?.asMessage?.isEmpty != false
             for source in [write.new, write.old, Message(tree.type)] {
                 let managed = ManagedFields(
                     creationOf: source, by: manager, at: Timestamp(seconds: 1), ignoring: FieldSet())
@@ -184,7 +184,9 @@ struct UnchangedPartsTests {
                 tree.removeResourceVersion()
                 spliced.removeResourceVersion()
                 #expect(spliced == tree && spliced.resourceVersion.isEmpty)
-                #expect(!wasEncoded || spliced["metadata"]?.asMessage?.isEncoded != false)
+                #expect(
+                    isBare || spliced["metadata"]?.asMessage?.isEncoded == true,
+                    "\(String(decoding: ObjectCodec.encode(tree, .json), as: UTF8.self))")
             }
         }
     }
