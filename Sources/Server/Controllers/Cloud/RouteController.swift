@@ -29,7 +29,7 @@ public struct RouteController: Controller {
         // Nodes may have been deleted while nobody led.
         do throws(CloudError) { for route in try await cloud.routes() { loop.add(ObjectKey(name: route.node)) } } catch
         {
-            context.logger.warning("the cloud's routes are not known: \(error.message)")
+            if !Task.isCancelled { context.logger.warning("the cloud's routes are not known: \(error.message)") }
         }
         await loop.run { key throws(APIError) in
             let node = nodes.view(CoreV1.Node.self, key)

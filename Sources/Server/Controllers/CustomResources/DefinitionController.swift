@@ -56,7 +56,11 @@ public struct DefinitionController: Sendable {
     private func findServices() async {
         do throws(APIError) {
             for group in try await services.load() { names.add(Self.key(ofGroup: group)) }
-        } catch { logger.warning("the API services of custom resources are not known: \(error.message)") }
+        } catch {
+            if !Task.isCancelled {
+                logger.warning("the API services of custom resources are not known: \(error.message)")
+            }
+        }
     }
 
     private func enqueue(_ old: Definition?, _ new: Definition?) {

@@ -75,8 +75,8 @@ struct SchedulingWriter: Sendable {
             if let node = rejection.nominatedNode { current.status.nominatedNodeName = node }
             guard current.status != before else { return }
             _ = try await client.update(current.tree, at: address, WriteOptions())
-        } catch  where error.isNotFound || error.isConflict {
-            // The pod was deleted or changed, so a newer decision will follow.
+        } catch  where error.isNotFound || error.isConflict || Task.isCancelled {
+            // The pod was deleted or changed, so a newer decision will follow, or the scheduler is stopping.
         } catch {
             logger.warning(
                 "a pod could not be told why it waits",
@@ -135,8 +135,8 @@ struct SchedulingWriter: Sendable {
             for refusal in [report.refusal, report.shadowRefusal].compactMap({ $0 }) {
                 events.record(EventNote(.warning, about: changed, "StrategyNotUsed", refusal.reason))
             }
-        } catch  where error.isNotFound {
-            // The policy was deleted.
+        } catch  where error.isNotFound || Task.isCancelled {
+            // The policy was deleted, or the scheduler is stopping.
         } catch {
             logger.warning(
                 "the scheduling policy's status could not be written",

@@ -173,8 +173,8 @@ extension SchedulingWriter {
                 (claim.status.allocation, claim.status.reservedFor, claim.status.devices) = (nil, [], [])
                 return true
             }
-        } catch  where error.isNotFound {
-            // It was deleted.
+        } catch  where error.isNotFound || Task.isCancelled {
+            // It was deleted, or the scheduler is stopping.
         } catch {
             logger.warning(
                 "the devices of a claim could not be taken back",

@@ -13,8 +13,8 @@ extension SchedulingWriter {
             try await changeStatus(of: report.group) { (group: inout SchedulingV1alpha2.PodGroup) in
                 group.metadata.uid == report.uid && group.record(report, now: now)
             }
-        } catch  where error.isNotFound {
-            // The group was deleted.
+        } catch  where error.isNotFound || Task.isCancelled {
+            // The group was deleted, or the scheduler is stopping.
         } catch {
             logger.warning(
                 "a group of pods was not told whether it has nodes",
