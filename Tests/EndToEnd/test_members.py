@@ -266,7 +266,7 @@ def test_the_leader_tells_which_members_are_in_step(three):
     wait_for_state("up to date")
     other.kill()
     wait_for_state("unreachable")
-    assert "up to date" in states()[leader.folder.name]
+    eventually(lambda: "up to date" in states()[leader.folder.name])
     lines = store(third, "status")[1].splitlines()
     assert any(other.folder.name in line and "unreachable" in line for line in lines), "it asks the leader"
     other.start()
