@@ -43,10 +43,19 @@ uint32_t martlet_crc32c(uint32_t crc, const void *bytes, size_t count) {
     return __builtin_cpu_supports("sse4.2") ? by_instruction(crc, bytes, count)
                                             : martlet_crc32c_by_table(crc, bytes, count);
 }
-#elif defined(__aarch64__) && defined(__ARM_FEATURE_CRC32)
+#elif defined(__aarch64__)
 #include <arm_acle.h>
+#include <sys/auxv.h>
 
-uint32_t martlet_crc32c(uint32_t crc, const void *bytes, size_t count) {
+// The instructions are optional in ARMv8.0, which the compiler targets.
+static int has_instruction;
+
+__attribute__((constructor)) static void find_instruction(void) {
+    has_instruction = (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+}
+
+__attribute__((target("+crc")))
+static uint32_t by_instruction(uint32_t crc, const void *bytes, size_t count) {
     const uint8_t *next = bytes;
     crc = ~crc;
     for (; count >= 8; count -= 8, next += 8) {
@@ -56,6 +65,10 @@ uint32_t martlet_crc32c(uint32_t crc, const void *bytes, size_t count) {
     }
     for (; count > 0; count--) crc = __crc32cb(crc, *next++);
     return ~crc;
+}
+
+uint32_t martlet_crc32c(uint32_t crc, const void *bytes, size_t count) {
+    return has_instruction ? by_instruction(crc, bytes, count) : martlet_crc32c_by_table(crc, bytes, count);
 }
 #else
 uint32_t martlet_crc32c(uint32_t crc, const void *bytes, size_t count) {
