@@ -180,6 +180,8 @@ targets += group(
         cModule("CSignalStacks"),
         cModule("CCommit", headers: ".", [.define("MARTLET_REFLOG", to: "\"\(reflogPath())\"")]),
         cModule("CNoCommit", headers: "."),
+        cModule("CNotices"),
+        cModule("CPortability", uses: "COpenSSL", headers: "."),
         module("BuildInfo", uses: "CNoCommit", [.enableExperimentalFeature("Extern")]),
         module("Monitoring"),
         module("PKI", uses: "COpenSSL CSodium Encodings"),
@@ -376,7 +378,8 @@ targets += directory(
             AuthorizationWebhooks BuildInfo Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
             KubeClient Kubernetes Logging Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix
             Registry Scheduler SchedulerEngine SimulatedNodes
-            CStrategyTemplates Doctor Store StoreCore StrategyHost Transport Validation Webhooks Wire WireProgram
+            CNotices CStrategyTemplates Doctor Store StoreCore StrategyHost Transport Validation Webhooks Wire
+            WireProgram
             """, onCallersExecutor, linker: standalone))
 
 // MARK: Test support and benchmarks
@@ -553,8 +556,8 @@ let strategies: KeyValuePairs = [
 ]
 
 var products: [Product] = strategies.map { .library(name: "martlet-\($0.key)", type: .dynamic, targets: [$0.value]) }
-products += ["martlet", "martlet-wire"].map { .executable(name: $0, targets: [$0, "CCommit"]) }
-products += ["martlet-nodes", "record-history"].map { .executable(name: $0, targets: [$0]) }
+products += ["martlet", "martlet-wire"].map { .executable(name: $0, targets: [$0, "CCommit", "CPortability"]) }
+products += ["martlet-nodes", "record-history"].map { .executable(name: $0, targets: [$0, "CPortability"]) }
 products += ["PKI", "Transport"].map { .library(name: $0, targets: [$0]) }
 products.append(.library(name: "Fuzzing", type: .static, targets: ["Fuzzing"]))
 

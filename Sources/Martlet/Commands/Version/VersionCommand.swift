@@ -1,8 +1,27 @@
 import ArgumentParser
+import CNotices
+import ControlPlane
 
-/// `martlet version`: the same as `martlet --version`, for those who are used to `kubectl version`.
+/// `martlet version`: without a flag, the same as `martlet --version`.
 struct VersionCommand: ParsableCommand {
-    static let configuration = CommandConfiguration(commandName: "version", abstract: "Show the version and commit.")
+    static let configuration = CommandConfiguration(
+        commandName: "version", abstract: "Show the version and commit, the licenses, or the bill of materials.")
 
-    func run() throws { throw CleanExit.message(Martlet.configuration.version) }
+    @Flag(help: "List the third-party components with their versions, licenses and notices.")
+    var licenses = false
+
+    @Flag(help: "Print the software bill of materials as CycloneDX JSON.")
+    var sbom = false
+
+    func run() throws {
+        guard licenses || sbom else { throw CleanExit.message(Martlet.configuration.version) }
+        guard licenses != sbom else { throw SettingError("--sbom", "cannot be combined with --licenses") }
+        let text: String = unsafe String(cString: licenses ? martlet_licenses() : martlet_bill_of_materials())
+        guard !text.isEmpty else {
+            throw SettingError(
+                licenses ? "--licenses" : "--sbom",
+                "is not available after a plain swift build: build with tools/run or tools/install")
+        }
+        print(text, terminator: "")
+    }
 }
