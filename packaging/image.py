@@ -15,11 +15,19 @@ import subprocess
 import sys
 import tarfile
 
+import notices
+from components import Entry
+
 COMPONENTS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 MEDIA_TYPE = "application/vnd.oci.image"
 #: The Debian packages whose files the image has.
-PACKAGES = ["ca-certificates", "libc6", "libgcc-s1", "tzdata"]
+PACKAGES = [
+    Entry("ca-certificates", "MPL-2.0", ""),
+    Entry("libc6", "LGPL-2.1-or-later", ""),
+    Entry("libgcc-s1", "GPL-3.0-or-later WITH GCC-exception-3.1", ""),
+    Entry("tzdata", "LicenseRef-public-domain", ""),
+]
 WRITABLE = ["tmp", "var/run/kubernetes"]
 SMALL_FILES = {
     "etc/passwd": "root:x:0:0::/:/sbin/nologin\nnobody:x:65534:65534::/:/sbin/nologin\n",
@@ -70,6 +78,20 @@ def libraries(programs: list[pathlib.Path]) -> list[pathlib.Path]:
     return sorted(found | {libgcc})
 
 
+def add_notices(root: Archive, prefix: pathlib.Path) -> None:
+    """Adds the binary's notices and bill of materials, and those of the image's other files."""
+    root.copy(prefix / "share/martlet/THIRD-PARTY-NOTICES.txt", "usr/share/doc/martlet/copyright")
+    root.copy(notices.COMMON_LICENSES, "usr/share/common-licenses")
+    document = json.loads((prefix / "share/martlet/sbom.cdx.json").read_bytes())
+    for entry in PACKAGES:
+        package = notices.debian_package(entry, entry.name)
+        root.add(f"usr/share/doc/{entry.name}/copyright", package.text.encode())
+        document["components"].append(package.described())
+        document["dependencies"][0]["dependsOn"].append(entry.name)
+    document["metadata"]["component"]["type"] = "container"
+    root.add("usr/local/share/martlet/sbom.cdx.json", json.dumps(document, indent=2).encode())
+
+
 def layer(prefix: pathlib.Path) -> bytes:
     root = Archive()
     program, plugins = prefix / "bin/martlet", prefix / "lib/martlet/plugins"
@@ -86,9 +108,7 @@ def layer(prefix: pathlib.Path) -> bytes:
     # This machine's bundle may have private CAs too.
     authorities = sorted(pathlib.Path("/usr/share/ca-certificates/mozilla").glob("*.crt"))
     root.add("etc/ssl/certs/ca-certificates.crt", b"".join(path.read_bytes() for path in authorities))
-    for package in PACKAGES:
-        root.copy(pathlib.Path(f"/usr/share/doc/{package}/copyright"), f"usr/share/doc/{package}/copyright")
-    root.copy(pathlib.Path(__file__).parent.parent / "LICENSE", "usr/share/doc/martlet/copyright")
+    add_notices(root, prefix)
     for name, text in SMALL_FILES.items():
         root.add(name, text.encode())
     for name in WRITABLE:

@@ -22,22 +22,22 @@ build_release() {
 }
 
 build_static() {
-    local static=$PWD/static library module
+    local static=$PWD/static link_map=$PWD/martlet.map libraries library module
     mkdir -p "$static"
-    for library in ssl crypto nghttp2 sodium z yaml protobuf-c stdc++; do
-        ln -sfn "$(clang -print-file-name="lib$library.a")" "$static/lib$library.a"
-    done
+    libraries=$("$here/packaging/components.py" archives)
+    while read -r library; do ln -sf "$library" "$static"; done <<<"$libraries"
     # SwiftPM asks pkg-config's files for the folder of each library, and the linker takes what it finds there.
     for module in openssl libssl libcrypto libnghttp2 libsodium zlib yaml-0.1 libprotobuf-c; do
         sed -E "s|^(shared)?libdir=.*|\1libdir=$static|" \
             "$(pkg-config --variable=pcfiledir "$module")/$module.pc" >"$static/$module.pc"
     done
     PKG_CONFIG_PATH=$static build_martlet release swift_build -c release
+    "$here/packaging/components.py" inputs "$link_map" >"$here/.build/release/martlet.inputs"
 }
 
 strategy_header=Sources/SchedulerPlugins/CSchedulerABI/include/martlet_scheduler.h
 # The files keep their relative paths, so that the links between them work.
-documents=(README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md LICENSE SECURITY.md docs examples proto)
+documents=(README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md LICENSE NOTICE SECURITY.md docs examples proto)
 
 install_documents() { # prefix
     local to=$1/share/doc/martlet
@@ -60,6 +60,8 @@ install_release() { # release prefix
     "$here/tools/install-plugins" "$release" "$prefix/lib/martlet/plugins"
     install -D -m 0644 -t "$prefix/share/martlet" "$here"/packaging/kubernetes/*.yaml
     install_documents "$prefix"
+    "$prefix/bin/martlet" version --licenses >"$prefix/share/martlet/THIRD-PARTY-NOTICES.txt"
+    "$prefix/bin/martlet" version --sbom >"$prefix/share/martlet/sbom.cdx.json"
     # For Kubernetes' envtest: KUBEBUILDER_ASSETS=PREFIX/lib/martlet/envtest.
     mkdir -p "$prefix/lib/martlet/envtest"
     ln -sfn ../../../bin/martlet "$prefix/lib/martlet/envtest/etcd"

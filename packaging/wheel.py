@@ -9,6 +9,7 @@ import base64
 import csv
 import hashlib
 import io
+import json
 import os
 import pathlib
 import stat
@@ -17,19 +18,22 @@ import sys
 import tempfile
 import zipfile
 
+import glibc
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 SOURCES = ROOT / "packaging/python"
 #: What the wheel has of the prefix. Wheels cannot have symbolic links, so entry points provide the other names.
 INSTALLED = ["bin/martlet", "include", "lib/martlet/plugins", "share/martlet", "share/doc/martlet"]
-#: The binary needs glibc 2.36, and no other library.
-TAG = f"py3-none-manylinux_2_36_{os.uname().machine}"
+TAG = f"py3-none-manylinux_{glibc.OLDEST[0]}_{glibc.OLDEST[1]}_{os.uname().machine}"
 METADATA = """\
 Metadata-Version: 2.4
 Name: martlet
 Version: {version}
 Summary: A Kubernetes control plane in one binary, with pytest fixtures and a bulk client
-License-Expression: Apache-2.0
+License-Expression: {licenses}
 License-File: LICENSE
+License-File: NOTICE
+License-File: THIRD-PARTY-NOTICES.txt
 Classifier: Framework :: Pytest
 Classifier: Operating System :: POSIX :: Linux
 Classifier: Typing :: Typed
@@ -85,6 +89,15 @@ class Wheel:
         self.add(name, text.getvalue().encode())
 
 
+def license_expression(bill_of_materials: pathlib.Path) -> str:
+    """The licenses of Martlet and of all that its binary contains."""
+    document = json.loads(bill_of_materials.read_bytes())
+    components = [document["metadata"]["component"], *document["components"]]
+    components += [part for component in components for part in component.get("components", [])]
+    terms = {term for component in components for term in component["licenses"][0]["expression"].split(" AND ")}
+    return " AND ".join(sorted(terms))
+
+
 def main(prefix: pathlib.Path, version: str, directory: pathlib.Path) -> None:
     path = directory / f"martlet-{version}-{TAG}.whl"
     info = f"martlet-{version}.dist-info"
@@ -97,10 +110,15 @@ def main(prefix: pathlib.Path, version: str, directory: pathlib.Path) -> None:
         for name in INSTALLED:
             wheel.copy(prefix / name, f"martlet/prefix/{name}")
         description = (SOURCES / "README.md").read_text()
-        wheel.add(f"{info}/METADATA", METADATA.format(version=version, description=description).encode())
+        bill_of_materials = prefix / "share/martlet/sbom.cdx.json"
+        metadata = METADATA.format(
+            version=version, licenses=license_expression(bill_of_materials), description=description)
+        wheel.add(f"{info}/METADATA", metadata.encode())
         wheel.add(f"{info}/WHEEL", WHEEL.encode())
         wheel.add(f"{info}/entry_points.txt", ENTRY_POINTS.encode())
-        wheel.copy(ROOT / "LICENSE", f"{info}/licenses/LICENSE")
+        for file in (ROOT / "LICENSE", ROOT / "NOTICE", prefix / "share/martlet/THIRD-PARTY-NOTICES.txt"):
+            wheel.copy(file, f"{info}/licenses/{file.name}")
+        wheel.copy(bill_of_materials, f"{info}/sboms/martlet.cdx.json")
         wheel.finish(f"{info}/RECORD")
     print(path.name)
 

@@ -75,6 +75,16 @@ copy_commit() {
     cmp -s "$commit_header" - <<<"$text" || printf '%s\n' "$text" >"$commit_header"
 }
 
+# Writes the licenses and the bill of materials that martlet embeds. Their files change only if their content does.
+write_notices() {
+    local log
+    log=$(swift package resolve 2>&1) || fail "$log"
+    "$here/packaging/notices.py" notices.new
+    # The compiler does not record a dependency on a file that was missing.
+    [ -d notices ] || touch Sources/Server/Base/CNotices/notices.c
+    rsync --recursive --checksum notices.new/ notices
+}
+
 # Names the checkout's files in place of their copies, and shortens the progress.
 filter_build_output() {
     local line steps=0
@@ -94,7 +104,7 @@ filter_build_output() {
 # Runs `swift build` in the current directory. CI doesn't trust a failure that earlier results may have caused.
 swift_build() { # argument...
     local is_incremental=''
-    [ ! -d .build ] || is_incremental=yes
+    [ ! -e .build/build.db ] || is_incremental=yes
     swift build "$@" 2>&1 | filter_build_output >&2 && return
     [ -n "${CI:-}" ] && [ -n "$is_incremental" ] || return 1
     say "the incremental build failed: building from nothing"
@@ -119,10 +129,13 @@ copy_products() { # configuration file...
     "$here/tools/install-plugins" "$to"
 }
 
-# Builds martlet and its strategies in the current directory, and copies them to the checkout.
+# Builds martlet and its strategies in the current directory, and copies them to the checkout. If the caller has set
+# `link_map`, the linker lists martlet's inputs in that file.
 build_martlet() { # configuration build-command...
     local product libraries=("${strategies[@]/#/libmartlet-}")
     copy_sources
-    for product in martlet "${strategies[@]/#/martlet-}"; do "${@:2}" --product "$product"; done
+    write_notices
+    "${@:2}" --product martlet ${link_map:+-Xlinker "-Map=$link_map"}
+    for product in "${strategies[@]/#/martlet-}"; do "${@:2}" --product "$product"; done
     copy_products "$1" martlet "${libraries[@]/%/.so}"
 }

@@ -31,7 +31,7 @@ need_swift() {
 
 build_packages=(libprotobuf-c-dev libyaml-dev libssl-dev zlib1g-dev libnghttp2-dev libsodium-dev)
 need_build_packages() {
-    need_packages "${build_packages[@]}" pkg-config rsync
+    need_packages "${build_packages[@]}" pkg-config python3 rsync
 }
 
 # Prints the comment at the beginning of a script.
