@@ -41,8 +41,6 @@ runs:
       shell: bash
       run: '"$GITHUB_ACTION_PATH/packaging/action.sh"'
       env:
-        ACTION_REF: ${{ github.action_ref }}
-        ACTION_REPOSITORY: ${{ github.action_repository }}
         INPUT_VERSION: ${{ inputs.version }}
         INPUT_ARCHIVE: ${{ inputs.archive }}
         INPUT_SHA256: ${{ inputs.sha256 }}

@@ -16,11 +16,15 @@ check_boolean() { # name value
 fetch_archive() {
     archive=${INPUT_ARCHIVE:-}
     if [ -z "$archive" ]; then
-        local tag=${INPUT_VERSION:-${ACTION_REF:-}}
-        [[ $tag =~ ^v?[0-9]+\.[0-9]+\.[0-9]+ && -n ${ACTION_REPOSITORY:-} ]] \
+        # The runner unpacks an action in _actions/OWNER/REPOSITORY/REF. Inside another composite action,
+        # github.action_repository and github.action_ref describe that one instead.
+        [[ $GITHUB_ACTION_PATH =~ .*/_actions/([^/]+/[^/]+)/(.*[^/]) ]] \
+            || fail "set the input archive, because a local action has no releases"
+        local repository=${BASH_REMATCH[1]} tag=${INPUT_VERSION:-${BASH_REMATCH[2]}}
+        [[ $tag =~ ^v?[0-9]+\.[0-9]+\.[0-9]+ ]] \
             || fail "set the input version or archive, or use the action at a release tag such as v1.2.3"
         tag=v${tag#v}
-        archive=$GITHUB_SERVER_URL/$ACTION_REPOSITORY/releases/download/$tag/martlet-${tag#v}-linux-$(uname -m).tar.xz
+        archive=$GITHUB_SERVER_URL/$repository/releases/download/$tag/martlet-${tag#v}-linux-$(uname -m).tar.xz
     fi
     if [[ $archive = *://* ]]; then
         curl --fail --silent --show-error --location --retry 3 --output "$work/archive" "$archive" \
@@ -76,7 +80,7 @@ check_boolean strict "$INPUT_STRICT"
 work=$(mktemp -d "$RUNNER_TEMP/martlet.XXXXXX")
 fetch_archive
 tar -C "$work" --strip-components 1 -xf "$archive" || fail "$archive is not a release archive of Martlet"
-"$work/bin/martlet" --version || fail "Martlet needs glibc 2.36 or newer, as on ubuntu-24.04"
+"$work/bin/martlet" --version || fail "Martlet needs glibc 2.34 or newer, as on Ubuntu 22.04 and later"
 printf '%s\n' "$work/bin" >>"$GITHUB_PATH"
 validate
 [ "$INPUT_START" = false ] || start

@@ -1,21 +1,48 @@
-# For a tag such as v1.2.3: builds the packages, tries them on a machine without Swift, and attaches them to a release.
+# For x86-64 and arm64: runs the unit tests, builds the packages, and tries them on machines without Swift.
+# For a tag such as v1.2.3, it then attaches them to a release. A manual run publishes nothing.
 name: Release
 
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+  workflow_dispatch:
 
 permissions:
   contents: read
 
 jobs:
-  build:
-    runs-on: ubuntu-24.04
-    # Debian 12 has the oldest glibc that the packages support.
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - {runner: ubuntu-24.04, crc: sse4_2}
+          - {runner: ubuntu-24.04-arm, crc: crc32}
+    runs-on: ${{ matrix.runner }}
     container: swift:6.3-bookworm
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - name: Check that the tests will use the processor's CRC instructions
+        run: grep -qw ${{ matrix.crc }} /proc/cpuinfo
+      - name: Run the source checks and the unit tests
+        run: |
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+          tools/test --quick
+
+  build:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    # The static libraries of a newer system need a newer glibc.
+    container: swift:6.3-bookworm
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v7
         with:
           # The Debian revision is the number of commits.
           fetch-depth: 0
@@ -24,23 +51,27 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           tools/package packages
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
-          name: packages
+          name: packages-${{ matrix.runner }}
           path: packages
           if-no-files-found: error
 
   try:
     needs: build
-    runs-on: ubuntu-24.04
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
-          name: packages
+          name: packages-${{ matrix.runner }}
           path: packages
       - name: Install the wheel, and compare its version with the tag
         id: wheel
@@ -48,12 +79,12 @@ jobs:
           python3 -m venv "$RUNNER_TEMP/venv"
           "$RUNNER_TEMP/venv/bin/pip" install packages/*.whl
           version=$("$RUNNER_TEMP/venv/bin/martlet" --version | cut -d " " -f 1)
-          if [ "v$version" != "$GITHUB_REF_NAME" ]; then
+          if [ "$GITHUB_REF_TYPE" = tag ] && [ "v$version" != "$GITHUB_REF_NAME" ]; then
             echo "::error::the tag is $GITHUB_REF_NAME, but the binary has the version $version"
             exit 1
           fi
           "$RUNNER_TEMP/venv/bin/python" -c "import martlet; martlet.Cluster(nodes=12, apply=martlet.DEMO).stop()"
-          echo "archive=packages/martlet-$version-linux-x86_64.tar.xz" >>"$GITHUB_OUTPUT"
+          echo "archive=packages/martlet-$version-linux-$(uname -m).tar.xz" >>"$GITHUB_OUTPUT"
       - uses: ./
         with:
           archive: ${{ steps.wheel.outputs.archive }}
@@ -61,16 +92,27 @@ jobs:
           strict: true
           apply: docs/demo
       - run: kubectl --namespace shop wait deployments --all --for condition=Available --timeout 120s
+      - name: Run the demo on the oldest supported systems
+        run: |
+          mkdir unpacked
+          tar -C unpacked --strip-components 1 -xf packages/*.tar.xz
+          for image in ubuntu:22.04 registry.access.redhat.com/ubi9/ubi amazonlinux:2023; do
+            docker run --rm --volume "$PWD/unpacked:/martlet:ro" --volume "$(command -v kubectl):/usr/bin/kubectl:ro" \
+              "$image" /martlet/bin/martlet dev --simulated-nodes 12 --apply /martlet/share/martlet/demo -- \
+              kubectl --namespace shop wait deployments --all --for condition=Available --timeout 120s
+          done
 
   publish:
-    needs: try
+    if: github.event_name == 'push'
+    needs: [test, try]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v8
         with:
-          name: packages
+          pattern: packages-*
+          merge-multiple: true
       - name: Create the release
         env:
           GH_TOKEN: ${{ github.token }}

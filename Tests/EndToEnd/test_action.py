@@ -40,10 +40,13 @@ class Job:
         assert inputs.keys() <= ACTION["inputs"].keys()
         context = {f"inputs.{name}": str(inputs.get(name, declared.get("default", "")))
                    for name, declared in ACTION["inputs"].items()}
-        context |= {"github.action_ref": ref, "github.action_repository": "owner/martlet"}
+        path = self.directory / "_actions/owner/martlet" / ref if ref else ROOT
+        if not path.exists():
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.symlink_to(ROOT)
         step, = ACTION["runs"]["steps"]
         environment = {name: context[re.fullmatch(r"\$\{\{ (\S+) }}", text)[1]] for name, text in step["env"].items()}
-        environment |= {"PATH": "/usr/bin:/bin", "GITHUB_ACTION_PATH": ROOT, "GITHUB_SERVER_URL": server,
+        environment |= {"PATH": "/usr/bin:/bin", "GITHUB_ACTION_PATH": path, "GITHUB_SERVER_URL": server,
                         "RUNNER_TEMP": self.directory, "TMPDIR": self.directory, **self.files}
         return subprocess.run(["bash", "-e", "-c", step["run"]], cwd=ROOT, env=environment, capture_output=True,
                               text=True, timeout=300)
@@ -108,6 +111,7 @@ def test_findings_become_annotations(job, archive, tmp_path):
 
 @pytest.mark.parametrize("inputs, message", [
     ({"archive": ""}, "set the input version or archive"),
+    ({"archive": "", "ref": "", "version": "1.2.3"}, "a local action has no releases"),
     ({"archive": "README.md"}, "is not a release archive"),
     ({"sha256": "00"}, "checksum of the archive is not 00"),
     ({"strict": "yes"}, "strict takes true or false"),
