@@ -64,7 +64,8 @@ def debian_package(entry: Entry, package: str) -> Component:
     fields = "${Package} ${Version} ${Architecture} ${source:Package} ${source:Version}"
     name, version, architecture, source, source_version = output("dpkg-query", "-W", "-f", fields, package).split()
     system = platform.freedesktop_os_release()
-    qualifiers = {"arch": architecture, "distro": f"{system['ID']}-{system.get('VERSION_ID', 'sid')}", "upstream": source}
+    distribution = f"{system['ID']}-{system.get('VERSION_ID', 'sid')}"
+    qualifiers = {"arch": architecture, "distro": distribution, "upstream": source}
     quote = urllib.parse.quote
     purl = f"pkg:deb/{system['ID']}/{quote(name)}@{quote(version)}?{urllib.parse.urlencode(qualifiers)}"
     site = "launchpad.net/ubuntu/+source" if system["ID"] == "ubuntu" else "snapshot.debian.org/package"
@@ -125,7 +126,8 @@ def licenses(version: str, linked: list[Component], swift_license: str) -> str:
     sections.append(section("Apache-2.0", (ROOT / "LICENSE").read_text(encoding="utf-8")))
     exception = first_match(r"^(## Runtime Library Exception[\s\S]*)", swift_license, "Swift's license exception")
     sections.append(section("Swift-exception", exception))
-    sections += [section(name, (COMMON_LICENSES / file).read_text(encoding="utf-8")) for name, file in COMMON_TEXTS.items()]
+    for name, file in COMMON_TEXTS.items():
+        sections.append(section(name, (COMMON_LICENSES / file).read_text(encoding="utf-8")))
     # Some texts have form feeds.
     return "\n".join(sections).replace("\f", "")
 
