@@ -53,6 +53,23 @@ def test_a_server_with_given_cas_creates_and_trusts_no_others(machine):
     assert [path for path in files if path.suffix in (".crt", ".key", ".kubeconfig")] == []
 
 
+def test_a_server_with_given_keys_needs_no_certificate_directory(machine, monkeypatch):
+    temporary, file = machine.folder / "temporary", machine.folder / "file"
+    temporary.mkdir()
+    file.touch()
+    monkeypatch.setenv("TMPDIR", str(temporary))
+    flags = [*machine.server_flags()[:-1], f"--cert-dir={file}/run"]
+    machine.start("kube-apiserver", *[flag for flag in flags if not flag.startswith("--tls-")])
+    assert machine.processes["kube-apiserver"].wait(PATIENCE_SECONDS) != 0
+    assert "--cert-dir cannot make directory" in (machine.folder / "kube-apiserver.txt").read_text()
+    machine.start("kube-apiserver", *flags)
+    eventually(lambda: machine.healthy(machine.port, "/readyz"))
+    [directory] = temporary.glob("martlet-apiserver-*")
+    assert directory.stat().st_mode & 0o077 == 0
+    assert machine.stop() == [0]
+    assert not directory.exists()
+
+
 def test_a_ca_that_an_earlier_start_left_is_not_trusted(machine):
     """Also without a serving certificate, which is then self-signed, and without a front proxy."""
     earlier = ControlPlane(machine.folder, "--disable", "controllers,scheduler")

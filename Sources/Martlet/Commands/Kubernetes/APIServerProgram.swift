@@ -37,6 +37,8 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
 
     mutating func run() async throws {
         var serve = try Serve.parse([])
+        var directory: WorkingDirectory?
+        defer { directory?.removeIfTemporary() }
         do {
             guard allowPrivileged else { throw SettingError("--allow-privileged", "false is not supported") }
             guard let servers = flags.etcdServers else { throw SettingError("--etcd-servers", "is needed") }
@@ -45,15 +47,19 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             serve.listen = "\(host.contains(":") ? "[\(host)]" : host):\(securePort)"
             serve.flags = flags
             try controllers(isUnderEnvtest: location != nil).apply(to: &serve)
-            serve.dataDir = certDir + "/martlet"
+            let certificate = certDir + "/apiserver.crt"
+            if flags.tlsCertFile == nil, flags.tlsPrivateKeyFile == nil, Files.exists(certificate) {
+                (serve.flags.tlsCertFile, serve.flags.tlsPrivateKeyFile) = (certificate, certDir + "/apiserver.key")
+            }
             if let location {
                 serve.dataDir = location.directory
                 serve.flags.etcdServers = nil
                 serve.flags.unsafeNoFsync = flags.unsafeNoFsync || !location.isDurable
-            }
-            let certificate = certDir + "/apiserver.crt"
-            if flags.tlsCertFile == nil, flags.tlsPrivateKeyFile == nil, Files.exists(certificate) {
-                (serve.flags.tlsCertFile, serve.flags.tlsPrivateKeyFile) = (certificate, certDir + "/apiserver.key")
+            } else {
+                let generatesKeys = serve.flags.tlsCertFile == nil || flags.serviceAccountSigningKeyFile == nil
+                let made = try WorkingDirectory(certDir: certDir, generatesKeys: generatesKeys)
+                serve.dataDir = made.path
+                directory = made
             }
         } catch { throw ExitReason(error) }
         let authorities = [flags.clientCaFile, flags.frontProxy.requestheaderClientCaFile, serve.flags.tlsCertFile]
@@ -62,6 +68,7 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             settings.trust = isGiven ? .givenOnly(certificateDirectory: certDir) : .ownAuthority
             // The addresses of a test's Nodes are made up.
             settings.readsKubeletMetrics = false
+            settings.alwaysChecksFlowSchemas = true
         }
     }
 
