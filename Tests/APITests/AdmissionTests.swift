@@ -80,7 +80,7 @@ struct AdmissionTests {
             .post(
                 "/apis/node.k8s.io/v1/runtimeclasses",
                 #"""
-                {"metadata":{"name":"vm"},"handler":"vm","overhead":{"podFixed":{"cpu":"1"}},"scheduling":
+                {"metadata":{"name":"vm"},"handler":"vm","overhead":{"podFixed":{"cpu":"100u"}},"scheduling":
                  {"nodeSelector":{"vm":"yes"},"tolerations":[{"key":"vm","operator":"Exists"},
                  {"key":"own","operator":"Equal","value":"a","effect":"NoSchedule"}]}}
                 """#))
@@ -92,6 +92,7 @@ struct AdmissionTests {
         }
         for (spec, why) in [
             (#""overhead":{"cpu":"1"}"#, "Pod Overhead set without corresponding RuntimeClass defined Overhead"),
+            (#""overhead":{}"#, "Pod Overhead set without corresponding RuntimeClass defined Overhead"),
             (
                 #""runtimeClassName":"vm","overhead":{"cpu":"2"}"#,
                 "Pod's Overhead doesn't match RuntimeClass's defined Overhead"
@@ -101,7 +102,7 @@ struct AdmissionTests {
             #expect(try await world.ask(pod(spec))["message"] == #"pods "p" is forbidden: pod rejected: \#(why)"#)
         }
         let made = try await world.must(pod(#""runtimeClassName":"vm","tolerations":\#(tolerations)"#))
-        #expect(made["spec.overhead.cpu"] == "1" && made["spec.nodeSelector.vm"] == "yes")
+        #expect(made["spec.overhead.cpu"] == "1m" && made["spec.nodeSelector.vm"] == "yes")
         let keys = made.each("key", in: "spec.tolerations").filter { !$0.hasPrefix("node.kubernetes.io/") }
         #expect(keys == ["own", "vm"])
     }

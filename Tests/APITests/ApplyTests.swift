@@ -190,10 +190,10 @@ struct ApplyTests {
         #expect(made["data.key-69999-x"] == "")
     }
 
-    @Test("an apply that makes an object too large to be read is refused")
+    @Test("an apply that makes an object too large with its managed fields is refused")
     func growth() async throws {
         let world = try await World()
-        let data = { (from: Int) in (from..<from + 50_000).map { #""key-\#($0)-x":"""# }.joined(separator: ",") }
+        let data = { (from: Int) in (from..<from + 25_000).map { #""key-\#($0)-x":"""# }.joined(separator: ",") }
         let body = { (from: Int) in
             #"{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"m"},"data":{\#(data(from))}}"#
         }

@@ -21,12 +21,30 @@ struct BindingTests {
         #expect(pod["status.conditions.0.status"] == "True")
     }
 
+    @Test("also works through the resource bindings")
+    func olderPath() async throws {
+        let world = try await World()
+        func bind(_ pod: String) async throws -> Int {
+            let body = #"{"metadata":{"name":"\#(pod)"},"target":{"name":"n1"}}"#
+            return try await world.ask(.post("/api/v1/namespaces/a/bindings", body)).status
+        }
+        try await world.pod("p")
+        #expect(try await bind("p") == 201)
+        #expect(try await world.must(.get("\(pods)/p"))["spec.nodeName"] == "n1")
+        #expect(try await bind("p") == 409)
+        #expect(try await bind("absent") == 404)
+        #expect(try await bind("") == 400)
+    }
+
     @Test("happens once, to the pod that is meant, and not while it goes")
     func refusals() async throws {
         let world = try await World()
         try await world.pod("p")
         #expect(try await world.ask(bind("p", "n1", #","uid":"other""#)).status == 409)
-        try await world.must(bind("p", "n1"))
+        let stale = try await world.ask(bind("p", "n1", #","resourceVersion":"1""#))
+        #expect(stale.status == 409 && stale["message"]?.contains("ResourceVersion in precondition: 1,") == true)
+        let version = try #require(try await world.must(.get("\(pods)/p"))["metadata.resourceVersion"])
+        try await world.must(bind("p", "n1", #","resourceVersion":"\#(version)""#))
         #expect(try await world.ask(bind("p", "n2")).status == 409)
         #expect(try await world.ask(bind("none", "n1")).status == 404)
         try await world.pod("q", finalizers: #"["x.io/f"]"#)

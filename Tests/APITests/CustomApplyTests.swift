@@ -63,6 +63,33 @@ struct CustomApplyTests {
         #expect(refused["details.causes.0.message"]?.contains("\"one\"") == true)
     }
 
+    @Test("fails while a manager has a removed version, until another write drops the managed fields")
+    func removedVersion() async throws {
+        let world = try await World()
+        try await define(in: world)
+        try await world.must(.apply(path("v2"), rack("{color: red}", "v2"), by: "one"))
+        try await world.must(
+            .merge("\(definitions)/racks.example.com", #"[{"op":"remove","path":"/spec/versions/1"}]"#)
+                .with("content-type", "application/json-patch+json"))
+        for manager in ["one", "two"] {
+            let refused = try await world.ask(.apply(path(), rack("{color: red}"), by: manager))
+            #expect(refused.status == 500)
+            #expect(refused["message"] == "request to convert CR to an invalid group/version: example.com/v2")
+        }
+        #expect(try await world.must(.merge(path(), #"{"spec":{"size":1}}"#))["metadata.managedFields"] == nil)
+        try await world.must(.apply(path(), rack("{color: red}"), by: "one"))
+    }
+
+    @Test("sets the replicas of a Scale at the definition's path")
+    func appliedScale() async throws {
+        let world = try await World()
+        try await define(in: world)
+        try await world.must(.apply(path(), rack("{color: red}"), by: "one"))
+        let scale = "{apiVersion: autoscaling/v1, kind: Scale, metadata: {name: r}, spec: {replicas: 3}}"
+        #expect(try await world.must(.apply("\(path())/scale", scale, by: "two"))["spec.replicas"] == "3")
+        #expect(try await world.must(.get(path()))["spec.size"] == "3")
+    }
+
     @Test("merges lists by their keys, sets by value, and replaces other lists")
     func lists() async throws {
         let world = try await World()

@@ -33,7 +33,7 @@ struct MeantObjectTests {
         #expect(answer["metadata.uid"] == uid && answer["metadata.name"] == "default")
     }
 
-    @Test("a scale, by an update and by a patch")
+    @Test("a scale, by an update, a patch and an apply")
     func scale() async throws {
         let world = try await World()
         let deployments = "/apis/apps/v1/namespaces/a/deployments"
@@ -61,6 +61,27 @@ struct MeantObjectTests {
         #expect(try await world.must(.put("\(deployments)/web/scale", body(uid)))["spec.replicas"] == "2")
         let elsewhere = body(uid).replacing(#""a""#, with: #""b""#)
         #expect(try await world.ask(.put("\(deployments)/web/scale", elsewhere)).status == 400)
+        func apply(_ metadata: String) async throws -> Int {
+            let scale = "{apiVersion: autoscaling/v1, kind: Scale, metadata: {\(metadata)}, spec: {replicas: 2}}"
+            return try await world.ask(.apply("\(deployments)/web/scale", scale, by: "kubectl")).status
+        }
+        for (metadata, status) in [
+            ("name: b", 400), ("namespace: b", 400), ("uid: b", 409), ("resourceVersion: '1'", 409),
+        ] {
+            #expect(try await apply(metadata) == status, "\(metadata)")
+        }
+        #expect(try await apply("name: web, labels: {x: z}, finalizers: [a.b/c]") == 200)
+        let scaled = try await world.must(.get("\(deployments)/web"))
+        #expect(scaled["metadata.labels"] == nil && scaled["metadata.finalizers"] == nil, "only replicas are applied")
+    }
+
+    @Test("a status needs the object's name")
+    func status() async throws {
+        let world = try await World()
+        try await world.pod("p")
+        #expect(
+            try await world.ask(.put("/api/v1/namespaces/a/pods/p/status", #"{"status":{}}"#))["message"]
+                == "the name of the object (p based on URL) was undeterminable: name must be provided")
     }
 
     @Test("an eviction and a binding in another namespace")

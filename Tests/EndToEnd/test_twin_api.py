@@ -206,6 +206,20 @@ FIXED = {
     "binding of another pod": Request(
         "POST", f"{PODS}/stored/binding?dryRun=All", {"metadata": {"name": "b"}, "target": {"name": "a"}}
     ),
+    "binding of an old version": Request(
+        "POST",
+        f"{PODS}/stored/binding?dryRun=All",
+        {"metadata": {"name": "stored", "resourceVersion": "1"}, "target": {"name": "a"}},
+    ),
+    "binding of an absent pod": create("/api/v1/namespaces/default/bindings", target={"name": "a"}),
+    "status without a name": Request("PUT", f"{PODS}/stored/status?dryRun=All", {"spec": SPEC}),
+    "custom deletion in the second format": Request("DELETE", f"{TREES}/stored?dryRun=All", accept=ACCEPTS[0]),
+    "custom scale in the second format": Request("GET", f"{TREES}/stored/scale", accept=ACCEPTS[0]),
+    "watch with continue": Request("GET", f"{WATCH}&continue=a"),
+    "ReplicaSets by replicas": Request("GET", "/apis/apps/v1/replicasets?fieldSelector=status.replicas=1"),
+    "pods by host": Request("GET", f"{PODS}?fieldSelector=spec.host=absent"),
+    "empty overhead": create(PODS, spec={**SPEC, "overhead": {}}),
+    "small overhead": create("/apis/node.k8s.io/v1/runtimeclasses", handler="a", overhead={"podFixed": {"cpu": "1u"}}),
     "eviction without a name": Request(
         "POST", f"{PODS}/stored/eviction?dryRun=All", {"apiVersion": "policy/v1", "kind": "Eviction"}
     ),

@@ -29,7 +29,7 @@ struct UnchangedValueTests {
     }
 
     /// Returns the errors of a write, and the steps that it took.
-    private func write(_ spec: String, over old: String?) throws -> (errors: [String], steps: Int) {
+    private func write(_ spec: String, over old: String?) throws -> (errors: [String], steps: Int, warnings: [String]) {
         func object(_ spec: String, count: Int64) throws -> CustomObject {
             let status = Value.map(ValueMap([("count", .int(count))]))
             let content = ValueMap([("spec", try Value(yaml: Array(spec.utf8))), ("status", status)])
@@ -42,7 +42,7 @@ struct UnchangedValueTests {
         Budget.counting(steps: &steps) {
             CustomObjectRules.check(new, old: stored, schema, subresource: spec == old ? "status" : nil, &errors)
         }
-        return (errors.all.map(\.description), steps)
+        return (errors.all.map(\.description), steps, errors.ratcheted.map(\.description))
     }
 
     @Test("cost nothing once they have passed", arguments: ["a", "b"])
@@ -54,6 +54,15 @@ struct UnchangedValueTests {
             return try write("{note: \(note), parts: \(Array(1...200))}", over: old).steps
         }
         #expect(steps.contains { $0 < 200 })
+    }
+
+    @Test("get a warning for each ratcheted rule, in every write")
+    func warnings() throws {
+        for note in ["a", "b", "b", "a"] {
+            let written = try write("{note: \(note), parts: [2000]}", over: "{note: a, parts: [2000]}")
+            #expect(written.errors == [])
+            #expect(written.warnings == ["spec.parts[0]: Invalid value: 2000: failed rule: 1000 / self > 0"])
+        }
     }
 
     @Test("are ratcheted, except for transition rules and rules that fail to evaluate")

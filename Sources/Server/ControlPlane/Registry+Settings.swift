@@ -26,6 +26,8 @@ extension Registry {
         environment.recipeUse = settings.recipeUse
         environment.encryption = settings.encryption?.encryption
         environment.otherMembers = members
+        // An etcd enforces its own limit, which may be higher.
+        if settings.etcd != nil { environment.ownedBytesMax = .max }
         try self.init(
             store: store, environment: environment, serviceRange: settings.services ?? .standard,
             nodePorts: settings.nodePorts,

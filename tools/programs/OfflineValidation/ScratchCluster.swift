@@ -45,6 +45,8 @@ final class ScratchCluster {
             now: { SystemTime().now }, makeUID: SecureRandom.uuid, random: SecureRandom.number,
             isTimeZone: { TimeZones.find($0) != nil }, sleep: { _ in })
         environment.recipeUse = .never
+        // The size is only a warning, since the limit depends on the cluster.
+        environment.ownedBytesMax = .max
         var admission = AdmissionSettings()
         admission.disabledPlugins = Self.disabledPlugins
         admission.podSecurity.latestMinor = settings.target.version.minor

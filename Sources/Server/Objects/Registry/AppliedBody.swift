@@ -47,12 +47,14 @@ struct AppliedBody: Sendable {
         isForced = operation.write.isForced
     }
 
-    /// Converts a Scale to an applied configuration of the scaled object.
+    /// Converts a Scale to an applied configuration of the scaled object. Only its replicas reach the object.
     private static func scaling(
         _ scale: ValueMap, _ type: MessageType
     ) throws(AppliedConfiguration.Failure) -> AppliedConfiguration {
-        var written = scale
-        written["status"] = nil
+        var written = ValueMap()
+        if let replicas = scale.value(at: ".spec.replicas") {
+            written.set(replicas, at: type.structure?.scale?.specReplicas ?? ".spec.replicas")
+        }
         return try AppliedConfiguration(json: Value.map(written).json, written, as: type)
     }
 
@@ -102,13 +104,26 @@ struct AppliedBody: Sendable {
 }
 
 extension AppliedBody {
+    /// Returns metadata with the name, namespace, uid and resourceVersion of the body, as far as it has them.
+    func identity(over current: MetaV1.ObjectMeta) -> MetaV1.ObjectMeta {
+        var metadata = current
+        metadata.name = written.value(at: ".metadata.name")?.text ?? current.name
+        metadata.namespace = written.value(at: ".metadata.namespace")?.text ?? current.namespace
+        metadata.uid = written.value(at: ".metadata.uid")?.text ?? current.uid
+        metadata.resourceVersion = written.value(at: ".metadata.resourceVersion")?.text ?? current.resourceVersion
+        return metadata
+    }
+
     /// Applies the configuration to an object and updates its managed fields.
     ///
     /// - Parameter current: The object in the version of the request; nil if it does not exist.
-    /// - Throws: 409 for conflicts with other managers, unless the request is forced.
+    /// - Throws: 409 for conflicts with other managers, unless the request is forced. 500 if a manager's version is
+    ///   gone.
     func applied(
         to current: Message?, at now: Timestamp, _ versions: inout ObjectVersions
     ) throws(APIError) -> Message {
+        let isOfScale: Bool = manager.subresource == "scale"
+        if let current, !isOfScale { try versions.checkOwners(of: current) }
         var managed = ManagedFields()
         do throws(ManagedFieldsError) {
             if let current { managed = try ManagedFields(of: current, isStored: true) }
@@ -128,7 +143,7 @@ extension AppliedBody {
                 object = try apply(current, &managed, force: true, now, &versions)
             } catch { throw APIError(error) }
         }
-        LastApplied.update(&object, to: written, by: manager)
+        if !isOfScale { LastApplied.update(&object, to: written, by: manager) }
         managed.write(into: &object)
         if let current { object.shareUnchangedParts(with: current) }
         return object

@@ -48,12 +48,23 @@ extension APIError {
 
     /// 400: the name of an object differs from the one in the path.
     static func nameMismatch(_ given: String, path: String) -> APIError {
-        .badRequest("the name of the object (\(given)) does not match the name on the URL (\(path))")
+        if given.isEmpty {
+            return .badRequest(
+                "the name of the object (\(path) based on URL) was undeterminable: name must be provided")
+        }
+        return .badRequest("the name of the object (\(given)) does not match the name on the URL (\(path))")
     }
 
     /// 409: the uid in an update differs from the object's. The message is that of Kubernetes' store.
     static func uidMismatch(
         _ resource: GroupResource, namespace: String?, name: String, given: String, actual: String
+    ) -> APIError {
+        failedPrecondition("UID", resource, namespace: namespace, name: name, given: given, actual: actual)
+    }
+
+    /// 409: the stored object has another `UID` or `ResourceVersion` than the request requires.
+    static func failedPrecondition(
+        _ field: String, _ resource: GroupResource, namespace: String?, name: String, given: String, actual: String
     ) -> APIError {
         let place = [namespace, name].compactMap { $0 }.joined(separator: "/")
         return .conflict(
@@ -61,7 +72,7 @@ extension APIError {
             because:
                 "StorageError: invalid object, Code: 4, Key: /registry/\(resource.resource)/\(place), "
                 + "ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: "
-                + "UID in precondition: \(given), UID in object meta: \(actual)")
+                + "\(field) in precondition: \(given), \(field) in object meta: \(actual)")
     }
 
     /// 403: no objects can be created in a namespace that is being deleted.

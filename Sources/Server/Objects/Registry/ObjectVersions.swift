@@ -1,4 +1,5 @@
 import APIErrors
+import Kubernetes
 import Wire
 
 /// Converts objects to other apiVersions, in which managers own fields.
@@ -15,6 +16,23 @@ struct ObjectVersions {
 
     /// Whether a webhook converts the objects.
     var takesWebhook: Bool { kind?.webhook != nil }
+
+    /// Whether an entry of managed fields in an apiVersion that the kind lacks is an error. Otherwise the entry is dropped.
+    ///
+    /// - Source: Kubernetes drops the entries that its scheme reports as not registered. A custom kind has no scheme.
+    func rejects(unknown apiVersion: String) -> Bool {
+        kind != nil || apiVersion.utf8.count { $0 == UInt8(ascii: "/") } > 1
+    }
+
+    /// - Throws: 500 if the managed fields of a custom object name a version that its definition no longer has.
+    func checkOwners(of object: Message) throws(APIError) {
+        guard let kind else { return }
+        for entry in object.metadata.managedFields {
+            let apiVersion: String = entry.apiVersion
+            guard !kind.types.values.contains(where: { $0.apiVersion == apiVersion }) else { continue }
+            throw .failure("request to convert CR to an invalid group/version: \(apiVersion)")
+        }
+    }
 
     /// Returns an object in another apiVersion; nil if its kind does not have that version.
     mutating func convert(_ object: Message, to apiVersion: String) -> Message? {

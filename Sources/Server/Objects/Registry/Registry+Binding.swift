@@ -3,7 +3,8 @@ import Kubernetes
 import Wire
 
 extension Registry {
-    /// Binds a pod to a node. This is the only way to set the node of an existing pod.
+    /// Binds a pod to a node. This is the only way to set the node of an existing pod. The resource `bindings` is an older
+    /// path of the same operation.
     func bind(_ operation: Operation) async throws(APIError) -> Outcome {
         guard operation.verb == .create else { throw .methodNotAllowed }
         var sent = try await admitted(sent: decode(operation), operation)
@@ -15,8 +16,10 @@ extension Registry {
             throw .badRequest("name in URL does not match name in Binding object")
         }
         try checkTarget(binding.target)
+        guard !name.isEmpty else { throw .badRequest("Name parameter required.") }
         try setNamespace(of: &sent, operation)
         var pods = operation
+        if operation.subresource == nil { pods.aimAtBindingOfPod() }
         pods.verb = .update
         pods.write.fieldManager = ""  // As in Kubernetes, no manager owns the pod's node.
         pods.name = name
@@ -56,12 +59,14 @@ extension Registry {
         var pod = pod
         let name = pod.metadata.name
         let resource = GroupResource(resource: "pods/binding")
-        let given = binding.metadata.uid
-        if !given.isEmpty, given != pod.metadata.uid {
-            throw .conflict(
-                resource, name,
-                because:
-                    "Precondition failed: UID in precondition: \(given), UID in object meta: \(pod.metadata.uid)")
+        let preconditions: [(field: String, given: String, actual: String)] = [
+            ("UID", binding.metadata.uid, pod.metadata.uid),
+            ("ResourceVersion", binding.metadata.resourceVersion, pod.metadata.resourceVersion),
+        ]
+        for (field, given, actual) in preconditions where !given.isEmpty && given != actual {
+            throw .failedPrecondition(
+                field, GroupResource(resource: "pods"), namespace: pod.metadata.namespace, name: name, given: given,
+                actual: actual)
         }
         if pod.metadata.deletionTimestamp != nil {
             throw .conflict(resource, name, because: "pod \(name) is being deleted, cannot be assigned to a host")
@@ -87,5 +92,15 @@ extension Registry {
                 $0.lastTransitionTime = now
             })
         return pod
+    }
+}
+
+extension Operation {
+    fileprivate mutating func aimAtBindingOfPod() {
+        type = CoreV1.Pod.messageType
+        guard let pods = type.resource else { preconditionFailure("pods are a resource") }
+        resource = pods
+        subresource = pods.subresources.first { $0.name == "binding" }
+        definition = nil
     }
 }

@@ -65,10 +65,14 @@ extension Registry {
         let seen = conversion?.validated(tree) ?? tree
         let seenBefore = old.map { conversion?.validated($0) ?? $0 }
         let hooks = tree.type.hooks
+        var ratcheted: [FieldError] = []
         let errors =
             try (hooks?.errors(in: tree, replacing: old, operation, self) ?? [])
-            + ObjectRules.validate(seen, old: seenBefore, subresource: subresource, context)
+            + ObjectRules.validate(seen, old: seenBefore, subresource: subresource, context, ratcheted: &ratcheted)
         try Budget.chargeRequest()
+        for failure in ratcheted {
+            operation.warnings.add(Diagnostic(.suspicious, field: failure.field, text: failure.description))
+        }
         guard errors.isEmpty else {
             let (kind, group) = ObjectRules.qualifiedKind(of: seen.type)
             throw .invalid(

@@ -64,15 +64,26 @@ extension Registry {
             return managed.write(into: &object)
         }
         var changesByVersion: [(version: String, changes: FieldChanges)] = []
+        var isUnconvertible: Bool = false
         let hasChanged = managed.record(updateBy: manager, at: environment.now().wholeSeconds) { version in
             if let known = changesByVersion.first(where: { $0.version == version }) { return known.changes }
-            guard let after = versions.convert(object, to: version) else { return nil }
+            guard let after = versions.convert(object, to: version) else {
+                if versions.rejects(unknown: version) { isUnconvertible = true }
+                return nil
+            }
             var changes = FieldChanges(from: old.flatMap { versions.convert($0, to: version) }, to: after)
             changes.ignore(ignored)
             changesByVersion.append((version, changes))
             return changes
         }
-        if hasChanged || isGiven { managed.write(into: &object) } else { object.managedFields = known }
+        if isUnconvertible, manager.subresource != "scale" {
+            // As in Kubernetes, the write succeeds without managed fields. A Scale only drops the entry.
+            object.managedFields = nil
+        } else if hasChanged || isGiven {
+            managed.write(into: &object)
+        } else {
+            object.managedFields = known
+        }
     }
 
     /// Returns the managed fields in the request if they are valid, else the stored ones.

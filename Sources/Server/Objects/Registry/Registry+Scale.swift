@@ -38,8 +38,11 @@ extension Registry {
             let body = try AppliedBody(operation)
             return try await setScale(main) { (current: Message) async throws(APIError) in
                 let applied = try await apply(body, to: current, operation)
-                try Self.check(Self.scale(of: applied, main), rulesContext(operation))
-                return applied
+                var wanted = try Self.scale(of: applied, main)
+                wanted.metadata = body.identity(over: wanted.metadata)
+                try setNamespace(of: &wanted.tree, operation)
+                try Self.checkName(of: wanted, operation)
+                return try meant(applied, by: wanted, operation)
             }
         case .patch:
             let patch = try PatchBody(operation)
@@ -77,10 +80,7 @@ extension Registry {
     func scaled(
         _ current: Message, _ wanted: AutoscalingV1.Scale, _ operation: Operation
     ) async throws(APIError) -> Message {
-        try Self.check(wanted, rulesContext(operation))
-        try checkIsMeant(current.metadata, by: wanted, operation)
-        var new = current
-        if !wanted.metadata.namesNoVersion { new.metadata.resourceVersion = wanted.metadata.resourceVersion }
+        var new = try meant(current, by: wanted, operation)
         let replicas = Value.int(Int64(wanted.spec.replicas))
         if let paths = operation.type.structure?.scale {
             new.content.set(replicas, at: paths.specReplicas)
@@ -89,6 +89,17 @@ extension Registry {
         }
         await recordOwners(of: &new, replacing: current, operation)
         return new
+    }
+
+    /// Validates a Scale, and returns its object with the resourceVersion that it requires.
+    private func meant(
+        _ object: Message, by scale: AutoscalingV1.Scale, _ operation: Operation
+    ) throws(APIError) -> Message {
+        try Self.check(scale, rulesContext(operation))
+        try checkIsMeant(object.metadata, by: scale, operation)
+        var object = object
+        if !scale.metadata.namesNoVersion { object.metadata.resourceVersion = scale.metadata.resourceVersion }
+        return object
     }
 
     /// Checks that a Scale with a uid has the object's. A client can know an earlier object of the same name.

@@ -4,11 +4,6 @@ import StoreCore
 import Wire
 
 extension Registry {
-    /// The size up to which objects are stored with their managed fields. Server-side apply always stores them.
-    ///
-    /// - Source: etcd accepts requests of 1.5 MiB, and kube-apiserver omits the managed fields of larger objects.
-    private static let ownedBytesMax = 1536 * 1024
-
     /// Stores a complete object. Writes nothing if the object is unchanged. Deletes the object if this update removes
     /// its last finalizer.
     ///
@@ -105,22 +100,37 @@ extension Registry {
                 key, expecting: revision, with: companions(ofDeleted: current.tree, operation))
             return .stored(object)
         }
-        if object.bytes.count > Self.ownedBytesMax, new.managedFields != nil, operation.write.patch != .apply {
+        let companions = companions(of: new, replacing: current?.tree, reservation, operation)
+        let isApply: Bool = operation.write.patch == .apply
+        let result: ObjectStorage.WriteResult
+        do throws(StoreError) {
+            // An earlier version may have stored a larger object, which can still be applied.
+            let isExempt: Bool = isApply && current?.stored.bytes.count ?? 0 > environment.ownedBytesMax
+            if object.bytes.count > environment.ownedBytesMax, new.managedFields != nil, !isExempt { throw .tooLarge }
+            result = try await put(limited: object, at: key, with: companions, for: operation)
+        } catch {
+            // As in Kubernetes, other writes than an apply give up the managed fields.
+            guard case .tooLarge = error, !isApply, new.managedFields != nil else { throw error }
             var smaller = new
             smaller.managedFields = nil
             object = EncodedObject(smaller, revision: revision)
+            result = try await put(limited: object, at: key, with: companions, for: operation)
         }
-        // Text that JSON escapes can be longer in the store than in the body. Reads have the same limit.
-        guard object.bytes.count <= InputLimits.objectBytesMax else { throw .tooLarge }
-        switch try await put(
-            object, at: key, with: companions(of: new, replacing: current?.tree, reservation, operation), for: operation
-        )
-        {
+        switch result {
         case .written(let revision): object.revision = revision
         case .isTaken: return .isTaken
         case .exceedsQuota(let why): return .exceedsQuota(why)
         }
         return .stored(object)
+    }
+
+    private func put(
+        limited object: EncodedObject, at key: [UInt8], with companions: ObjectStorage.Companions,
+        for operation: Operation
+    ) async throws(StoreError) -> ObjectStorage.WriteResult {
+        // Text that JSON escapes can be longer in the store than in the body. Reads have the same limit.
+        guard object.bytes.count <= InputLimits.objectBytesMax else { throw .tooLarge }
+        return try await put(object, at: key, with: companions, for: operation)
     }
 
     /// Writes an object over the version with its revision.

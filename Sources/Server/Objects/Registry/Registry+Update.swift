@@ -14,7 +14,10 @@ extension Registry {
         }
         let name = operation.name ?? ""
         var tree = try decode(operation)
-        if tree.metadata.name.isEmpty, operation.subresource != nil { tree.metadata.name = name }
+        // The body of a bulk operation on a subresource needs neither kind nor name.
+        if tree.metadata.name.isEmpty, operation.subresource != nil, !operation.write.requiresKind {
+            tree.metadata.name = name
+        }
         guard tree.metadata.name == name else {
             throw .nameMismatch(tree.metadata.name, path: name)
         }
@@ -76,6 +79,7 @@ extension Registry {
             var creation = operation
             creation.verb = .create
             creation.body = .tree(tree)
+            creation.write.hasEmptyOverhead = tree.type === CoreV1.Pod.messageType && operation.sendsEmptyOverhead
             try authorizer.permit(Attributes(of: creation), under: policy.current)
             do throws(APIError) {
                 return .object(try await create(creation), status: 201)

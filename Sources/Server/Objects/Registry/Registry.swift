@@ -54,6 +54,10 @@ public final class Registry: Sendable {
         ///
         /// - Source: kube-apiserver's `--request-timeout`. The shorter limit of other changes does not apply.
         public var collectionDeletionMax = Duration.seconds(60)
+        /// The size up to which objects are stored with their managed fields.
+        ///
+        /// - Source: etcd accepts requests of 1.5 MiB by default.
+        public var ownedBytesMax: Int = 1536 * 1024
         public var recipeUse: RecipeUse = .repeated
         /// Decrypts the entries of snapshots.
         package var encryption: EncryptionAtRest?

@@ -48,6 +48,15 @@ public enum ObjectRules {
     public static func validate(
         _ new: Message, old: Message?, subresource: String? = nil, _ context: ValidationContext
     ) -> [FieldError] {
+        var ratcheted: [FieldError] = []
+        return validate(new, old: old, subresource: subresource, context, ratcheted: &ratcheted)
+    }
+
+    /// The same, and sets `ratcheted` to the failures of CEL rules in unchanged values, which are only warnings.
+    public static func validate(
+        _ new: Message, old: Message?, subresource: String?, _ context: ValidationContext,
+        ratcheted: inout [FieldError]
+    ) -> [FieldError] {
         var errors = ErrorCollector(context)
         let rules = KindRules.of(new.type)
         guard let old else {
@@ -71,8 +80,8 @@ public enum ObjectRules {
         errors.at("metadata") {
             MetadataChecks.changed(metadata(of: new), metadata(of: old), of: new.type, &$0)
         }
-        guard isRelease(new, of: old) else { return adding(to: errors, new, old, subresource, context) }
-        return Budget.separate { adding(to: errors, new, old, subresource, context) } ?? errors.all
+        guard isRelease(new, of: old) else { return adding(to: errors, new, old, subresource, &ratcheted) }
+        return Budget.separate { adding(to: errors, new, old, subresource, &ratcheted) } ?? errors.all
     }
 
     /// Whether an update changes nothing but finalizers and owners. A deletion needs such updates, so they succeed even if
@@ -92,11 +101,13 @@ public enum ObjectRules {
 
     /// Adds the errors of an update that the rules of its kind find.
     private static func adding(
-        to errors: ErrorCollector, _ new: Message, _ old: Message, _ subresource: String?, _ context: ValidationContext
+        to errors: ErrorCollector, _ new: Message, _ old: Message, _ subresource: String?,
+        _ ratcheted: inout [FieldError]
     ) -> [FieldError] {
         var errors = errors
         let rules = KindRules.of(new.type)
         errors.custom(new, old: old, subresource: subresource)
+        ratcheted = errors.ratcheted
         if subresource == "status" {
             if rules.checksStatus, case .message(let status)? = new["status"] {
                 errors.at("status") { check(status, &$0) }
@@ -109,7 +120,7 @@ public enum ObjectRules {
         rules.checkUpdate?(new, old, subresource, &errors)
         if errors.all.isEmpty { return [] }
         // Errors that the stored object already has are ignored: an earlier version had fewer checks.
-        var known = ErrorCollector(context)
+        var known = ErrorCollector(errors.context)
         check(old, &known)
         let before = Set(known.all)
         return errors.all.filter { !before.contains($0) }

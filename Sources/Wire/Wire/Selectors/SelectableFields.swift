@@ -83,7 +83,7 @@ extension SelectableFields {
         "kubernetes.core.v1.Pod": [
             "spec.nodeName", "spec.restartPolicy", "spec.schedulerName", "spec.serviceAccountName",
             "spec.hostNetwork", "status.phase", "status.podIP", "status.podIPs",
-            "status.nominatedNodeName",
+            "status.nominatedNodeName", "spec.host",
         ],
         "kubernetes.core.v1.Node": ["spec.unschedulable"],
         "kubernetes.core.v1.Namespace": ["status.phase"],
@@ -100,7 +100,6 @@ extension SelectableFields {
             "regarding.apiVersion", "regarding.resourceVersion", "regarding.fieldPath", "reason",
             "reportingController", "type",
         ],
-        "kubernetes.apps.v1.ReplicaSet": ["status.replicas"],
         "kubernetes.batch.v1.Job": ["status.successful"],
         "kubernetes.certificates.v1.CertificateSigningRequest": ["spec.signerName"],
         "kubernetes.resource.v1.ResourceSlice": ["spec.nodeName", "spec.driver"],
@@ -109,6 +108,7 @@ extension SelectableFields {
     /// The source of a selectable field, if its path differs from its name.
     private static let otherSources: [String: [String]] = [
         "kubernetes.core.v1.Event source": ["source.component", "reportingComponent"],
+        "kubernetes.core.v1.Pod spec.host": ["spec.nodeName"],
         "kubernetes.core.v1.Pod status.podIP": ["status.podIPs.ip", "status.podIP"],
         "kubernetes.batch.v1.Job status.successful": ["status.succeeded"],
     ]

@@ -125,28 +125,15 @@ private func mediaType(_ header: String) -> String {
 }
 
 extension ResponseFormat {
-    /// - Throws: 406 if the client accepts no supported format, or only protobuf for custom objects. These support
-    ///   it only for their metadata.
+    /// - Throws: 406 if the client accepts no supported format. Custom kinds have protobuf only for their metadata.
     init(_ request: APIRequest, for route: Router.Route) throws(APIError) {
-        self = try ResponseFormat(request, shapes: route.shapes)
-        if route.verb == .watch, encoding == .yaml {
-            guard let next = ResponseFormat(accept: request.header("accept"), shapes: route.shapes, hasYAML: false)
-            else { throw .notAcceptable() }
-            self = next
-        }
+        let accept = request.header("accept")
+        guard
+            let form = ResponseFormat(
+                accept: accept, shapes: route.shapes, hasProtobuf: !route.type.isCustom, hasYAML: route.verb != .watch)
+        else { throw ResponseFormat.names(servedType: accept) ? .notAcceptable() : Self.notAcceptable }
+        self = form
         if shape == .metadata { try checkMetadata(for: route.verb) }
-        guard route.type.isCustom, route.subresource?.name != "scale", shape == .object,
-            encoding == .protobuf, route.verb != .delete
-        else { return }
-        if let next = ResponseFormat(accept: request.header("accept"), shapes: route.shapes, hasProtobuf: false) {
-            self = next
-            return
-        }
-        let object = [.list, .deletecollection].contains(route.verb) ? "UnstructuredList" : "Unstructured"
-        throw APIError(
-            code: 406, reason: .notAcceptable,
-            message: "object *unstructured.\(object) does not implement the protobuf marshalling "
-                + "interface and cannot be encoded to a protobuf message")
     }
 
     /// - Throws: 406 if the metadata of a list is requested for one object, or the reverse.
@@ -158,15 +145,6 @@ extension ResponseFormat {
             ? "you requested PartialObjectMetadata, but the requested object is a list"
             : "you requested PartialObjectMetadataList, but the requested object is not a list"
         throw APIError(code: 406, reason: .notAcceptable, message: message)
-    }
-
-    /// - Throws: 406 if the client accepts no supported format.
-    private init(_ request: APIRequest, shapes: [Shape]) throws(APIError) {
-        let accept = request.header("accept")
-        guard let form = ResponseFormat(accept: accept, shapes: shapes) else {
-            throw ResponseFormat.names(servedType: accept) ? .notAcceptable() : Self.notAcceptable
-        }
-        self = form
     }
 
     /// 406 for a request that accepts no supported format.

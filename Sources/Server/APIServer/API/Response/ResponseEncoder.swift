@@ -145,10 +145,9 @@ struct ResponseEncoder: Sendable {
 
     /// Encodes an error in a format that the client accepts, or as JSON if there is none.
     static func encode(_ error: APIError, accept: String) -> APIResponse {
-        let accepted = ResponseFormat(accept: accept, shapes: [.object, .table, .metadata]) ?? .json
         var response = tree(
-            error.status.tree, status: error.code == 0 ? 500 : error.code,
-            form: ResponseFormat(encoding: accepted.encoding, shape: .object))
+            error.status.tree, status: error.code == 0 ? 500 : error.code, form: ResponseFormat(accept: accept) ?? .json
+        )
         if let seconds = error.details?.retryAfterSeconds, seconds > 0 {
             response.headers.append(("retry-after", "\(seconds)"))
         }

@@ -16,10 +16,10 @@ struct RuntimeClassPlugin: MutatingPlugin {
             let runtime = try runtimeClass(of: pod, request)
         else { return }
         if let overhead = runtime.overhead {
-            guard pod.spec.overhead.isEmpty || pod.spec.overhead == overhead.podFixed else {
+            guard pod.spec.overhead.isEmpty || overhead.matches(pod.spec.overhead) else {
                 throw request.refusal(Self.otherOverhead)
             }
-            pod.spec.overhead = overhead.podFixed
+            pod.spec.overhead = overhead.ofPod
         }
         if let scheduling = runtime.scheduling { try apply(scheduling, to: &pod, request) }
         request.object = pod.tree
@@ -29,10 +29,12 @@ struct RuntimeClassPlugin: MutatingPlugin {
     func validate(_ request: AdmissionRequest) throws(APIError) {
         guard let pod = CoreV1.Pod(request.object) else { return }
         guard let overhead = try runtimeClass(of: pod, request)?.overhead else {
-            if pod.spec.overhead.isEmpty { return }
+            // The patch of a webhook makes an empty overhead an absent one.
+            let isSentEmpty: Bool = !request.webhookReinvocation.isNeeded && request.operation.sendsEmptyOverhead
+            if pod.spec.overhead.isEmpty, !isSentEmpty { return }
             throw request.refusal("pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead")
         }
-        guard pod.spec.overhead == overhead.podFixed else { throw request.refusal(Self.otherOverhead) }
+        guard overhead.matches(pod.spec.overhead) else { throw request.refusal(Self.otherOverhead) }
     }
 
     private static let otherOverhead = "pod rejected: Pod's Overhead doesn't match RuntimeClass's defined Overhead"
@@ -61,5 +63,17 @@ struct RuntimeClassPlugin: MutatingPlugin {
         }
         pod.spec.nodeSelector = selector
         pod.spec.tolerations = TolerationSet.merge(pod.spec.tolerations + scheduling.tolerations)
+    }
+}
+
+extension NodeV1.Overhead {
+    /// The amounts as a pod stores them: rounded up to a thousandth.
+    fileprivate var ofPod: [String: Quantity] {
+        podFixed.mapValues { $0.milliunits == .max ? $0 : Quantity(milli: Int($0.milliunits), format: $0.format) }
+    }
+
+    /// Compares the values, not their units.
+    fileprivate func matches(_ amounts: [String: Quantity]) -> Bool {
+        ofPod.mapValues(\.amount) == amounts.mapValues(\.amount)
     }
 }

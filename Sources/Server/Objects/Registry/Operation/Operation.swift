@@ -117,6 +117,8 @@ public struct WriteParameters: Sendable {
     public var fieldValidation = FieldValidation.warn
     /// Whether a custom object must name its kind and apiVersion. The bulk service takes them from the target.
     package var requiresKind: Bool = false
+    /// ``Operation/sendsEmptyOverhead`` of the apply whose result this creates.
+    var hasEmptyOverhead: Bool = false
     /// Whether the response is the whole object in JSON.
     package var wantsJSON: Bool = false
     /// Whether the writer reads the warnings about its object. Components of this process do not.

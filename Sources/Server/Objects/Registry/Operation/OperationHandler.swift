@@ -34,6 +34,7 @@ package enum OperationHandler: Equatable {
 
     /// The kinds whose objects are not stored.
     private static let ofTypes: [MessageType: OperationHandler] = [
+        CoreV1.Binding.messageType: .registry(.binding),
         AuthenticationV1.TokenReview.messageType: .review,
         AuthenticationV1.SelfSubjectReview.messageType: .review,
         AuthorizationV1.SelfSubjectAccessReview.messageType: .review,

@@ -24,56 +24,58 @@ extension ListParameters {
         }
     }
 
+    private static let matchField: String = "resourceVersionMatch"
+
+    private static func forbiddenMatch(_ detail: String) -> FieldError {
+        FieldError(.forbidden, field: matchField, detail: detail)
+    }
+
     private func listErrors() -> [FieldError] {
+        var errors: [FieldError] = []
+        if !resourceVersionMatch.isEmpty {
+            if resourceVersion.isEmpty {
+                errors.append(
+                    Self.forbiddenMatch("resourceVersionMatch is forbidden unless resourceVersion is provided"))
+            }
+            errors += continueErrors()
+            if !["Exact", "NotOlderThan"].contains(resourceVersionMatch) {
+                errors.append(.unsupported(Self.matchField, resourceVersionMatch, ["Exact", "NotOlderThan", ""]))
+            }
+            if resourceVersionMatch == "Exact", resourceVersion == "0" {
+                errors.append(
+                    Self.forbiddenMatch("resourceVersionMatch \"exact\" is forbidden for resourceVersion \"0\""))
+            }
+        }
         if sendsInitialEvents != nil {
-            return [.init(.forbidden, field: "sendInitialEvents", detail: "sendInitialEvents is forbidden for list")]
+            errors.append(
+                FieldError(.forbidden, field: "sendInitialEvents", detail: "sendInitialEvents is forbidden for list"))
         }
-        guard !resourceVersionMatch.isEmpty else { return [] }
-        let field = "resourceVersionMatch"
-        if resourceVersion.isEmpty {
-            return [
-                .init(
-                    .forbidden, field: field,
-                    detail: "resourceVersionMatch is forbidden unless resourceVersion is provided")
-            ]
-        }
-        if !continueToken.isEmpty {
-            return [
-                .init(.forbidden, field: field, detail: "resourceVersionMatch is forbidden when continue is provided")
-            ]
-        }
-        guard ["Exact", "NotOlderThan"].contains(resourceVersionMatch) else {
-            return [.unsupported(field, resourceVersionMatch, ["Exact", "NotOlderThan", ""])]
-        }
-        if resourceVersionMatch == "Exact", resourceVersion == "0" {
-            return [
-                .init(
-                    .forbidden, field: field,
-                    detail: "resourceVersionMatch \"exact\" is forbidden for resourceVersion \"0\"")
-            ]
-        }
-        return []
+        return errors
     }
 
     private func watchErrors() -> [FieldError] {
-        let field = "resourceVersionMatch"
-        guard sendsInitialEvents != nil else {
-            return resourceVersionMatch.isEmpty
-                ? []
-                : [
-                    .init(
-                        .forbidden, field: field,
-                        detail: "resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided")
-                ]
+        var errors: [FieldError] = []
+        if sendsInitialEvents != nil, resourceVersionMatch != "NotOlderThan" {
+            errors.append(
+                Self.forbiddenMatch("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan"))
         }
-        guard resourceVersionMatch == "NotOlderThan" else {
-            return [
-                .init(
-                    .forbidden, field: field,
-                    detail: "sendInitialEvents requires setting resourceVersionMatch to NotOlderThan")
-            ]
+        guard !resourceVersionMatch.isEmpty else {
+            // Kubernetes gives a watch that begins with the current objects a default resourceVersionMatch.
+            return sendsInitialEvents == nil && ["", "0"].contains(resourceVersion) ? continueErrors() : errors
         }
-        return []
+        if sendsInitialEvents == nil {
+            errors.append(
+                Self.forbiddenMatch("resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided"))
+        }
+        if resourceVersionMatch != "NotOlderThan" {
+            errors.append(.unsupported(Self.matchField, resourceVersionMatch, ["NotOlderThan"]))
+        }
+        return errors + continueErrors()
+    }
+
+    private func continueErrors() -> [FieldError] {
+        continueToken.isEmpty
+            ? [] : [Self.forbiddenMatch("resourceVersionMatch is forbidden when continue is provided")]
     }
 }
 

@@ -10,7 +10,10 @@ struct CustomExpressions {
     private static let messageBytesMax = 5 * 1024
 
     private let rules: CompiledRules
-    private var errors: [FieldError] = []
+    private(set) var errors: [FieldError] = []
+    /// The first failures that are accepted, because the update does not change their values.
+    private(set) var ratcheted: [FieldError] = []
+    private var ratchetedCount: Int = 0
     private var costLeft: Int = CustomExpressions.costMax
     /// Nil if all rules run.
     private let outcomes: RuleOutcomes?
@@ -26,12 +29,12 @@ struct CustomExpressions {
     static func check(
         _ value: Value, old: Value?, _ node: SchemaNode, isResource: Bool = true, base: String = "",
         skipsUnchanged: Bool = false
-    ) -> [FieldError] {
+    ) -> CustomExpressions {
         let derived = node.schema.derived { _ in SchemaDerivatives() }
         var check = CustomExpressions(rules: derived.rules, outcomes: skipsUnchanged ? derived.outcomes : nil)
         let unchanged = old.map { $0 == value } ?? false
         check.check(value, old: old, node, Place(path: base, isResource: isResource, isUnchanged: unchanged))
-        guard check.skippedCost > 0, check.skippedCost > check.costLeft else { return check.errors }
+        guard check.skippedCost > 0, check.skippedCost > check.costLeft else { return check }
         // Only running all rules shows whether one exceeds the limit, and which.
         return Self.check(value, old: old, node, isResource: isResource, base: base)
     }
@@ -101,14 +104,15 @@ struct CustomExpressions {
         let knownCost: Int = Int(known?.cost ?? 0)
         skippedCost += knownCost
         if place.isUnchanged, known?.coversTransitions == true { return }
-        let errorCount: Int = errors.count
+        let failureCount: Int = errors.count + ratchetedCount
         let costLeftBefore: Int = costLeft
         hasOldPassed = known != nil
         check(field.value, old: old, node, place)
         hasOldPassed = false
         // The bound grows with each change. Without a record, the next write finds the exact cost.
         let cost: Int = knownCost + costLeftBefore - costLeft
-        guard errors.count == errorCount, costLeft >= 0, cost <= Self.costMax / 8, Budget.spend() else { return }
+        guard errors.count + ratchetedCount == failureCount, costLeft >= 0, cost <= Self.costMax / 8, Budget.spend()
+        else { return }
         outcomes.record(
             RuleOutcomes.Outcome(cost: Int32(cost), coversTransitions: place.isUnchanged),
             of: outcomes.key(field.key, field.value))
@@ -150,9 +154,13 @@ struct CustomExpressions {
             }
             return spend(cost, place, node)
         }
-        guard costLeft >= 0, rule.usesOldSelf || !place.isUnchanged else { return }
+        let isRatcheted: Bool = place.isUnchanged && !rule.usesOldSelf
+        if isRatcheted { ratchetedCount += 1 }
+        guard costLeft >= 0, !isRatcheted || ratchetedCount <= InputLimits.issuesMax else { return }
         let message = message(of: rule, variables) ?? rule.message
-        errors.append(Self.error(rule, at: rule.fieldPath.map(place.field) ?? place.path, value, node, message))
+        let error: FieldError = Self.error(
+            rule, at: rule.fieldPath.map(place.field) ?? place.path, value, node, message)
+        if isRatcheted { ratcheted.append(error) } else { errors.append(error) }
     }
 
     static func variables(_ value: Value, old: Value?, _ node: SchemaNode, isResource: Bool, isOptional: Bool)

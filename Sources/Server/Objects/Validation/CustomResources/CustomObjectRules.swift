@@ -121,9 +121,13 @@ enum CustomObjectRules {
                     detail: "some validation rules were not checked because the object was invalid; "
                         + "correct the existing errors to complete validation"))
         } else {
-            errors.addSkippingUnchanged(since: old) {
-                CustomExpressions.check(value, old: oldValue, schema.root, skipsUnchanged: $0)
+            var ratcheted: [FieldError] = []
+            errors.addSkippingUnchanged(since: old) { skips in
+                let checked = CustomExpressions.check(value, old: oldValue, schema.root, skipsUnchanged: skips)
+                if skips { ratcheted = checked.ratcheted }
+                return checked.errors
             }
+            errors.ratcheted = ratcheted
         }
     }
 

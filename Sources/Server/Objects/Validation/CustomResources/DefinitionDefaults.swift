@@ -105,8 +105,8 @@ struct DefinitionDefaults {
         for error in check.report.errors { errors.add(error) }
         guard check.report.errors.isEmpty, node.schema.hasRules else { return }
         let broken =
-            CustomExpressions.check(value, old: value, node, isResource: false, base: errors.path())
-            + CustomExpressions.check(value, old: nil, node, isResource: false, base: errors.path())
+            CustomExpressions.check(value, old: value, node, isResource: false, base: errors.path()).errors
+            + CustomExpressions.check(value, old: nil, node, isResource: false, base: errors.path()).errors
         for error in broken { errors.add(error) }
     }
 

@@ -1,3 +1,4 @@
+import APIErrors
 internal import Wire
 
 extension String {
@@ -33,6 +34,7 @@ extension ErrorCollector {
     /// Checks a CIDR block.
     ///
     /// - Parameter isGated: Whether the field is older than the strict rules, so that a feature gate decides about them.
+    ///   Newer fields must also be in canonical form.
     mutating func addressBlock(_ field: String?, _ text: String, isGated: Bool = true) {
         let problem: String
         if let block = AddressRange(text, isLenient: true), text.hasSuffix("/\(block.prefixLength)") {
@@ -40,6 +42,8 @@ extension ErrorCollector {
                 problem = "must not have an IPv4-mapped IPv6 address"
             } else if block.masked != block {
                 problem = "must not have bits set beyond the prefix length"
+            } else if !isGated, block.description != text {
+                problem = "must be in canonical form (\(block.description.goQuoted))"
             } else {
                 return
             }

@@ -89,7 +89,8 @@ enum EnvironmentChecks {
             if name.isEmpty {
                 errors.required("\(field).name")
             } else {
-                errors.invalid("\(field).name", name, Syntax.dnsSubdomain(name))
+                // Kubernetes checks these names as prefixes.
+                errors.invalid("\(field).name", name, Syntax.dnsSubdomain(MetadataChecks.masked(name)))
             }
         }
     }

@@ -194,7 +194,7 @@ enum MetadataChecks {
     }
 
     /// Returns the text without a trailing dash, which is valid in a prefix.
-    private static func masked(_ name: String) -> String {
+    static func masked(_ name: String) -> String {
         name.utf8.count > 1 && name.hasSuffix("-") ? String(name.dropLast(2)) + "a" : name
     }
 }

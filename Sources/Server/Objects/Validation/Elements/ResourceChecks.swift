@@ -171,7 +171,10 @@ enum ResourceChecks {
             errors.invalid(nil, quantity.text, "must be greater than or equal to 0")
         }
         let isCount = whole.contains(name) || name.hasPrefix("count/") || isExtended(name)
-        if isCount, quantity.compare(Quantity(Int(quantity.units))) != 0 {
+        guard isCount else { return }
+        // As in Kubernetes, an amount whose thousandths overflow counts as an integer.
+        let milli: Int64 = quantity.milliunits
+        if milli % 1000 != 0, milli != .max, milli != .min {
             errors.invalid(nil, quantity.text, "must be an integer")
         }
     }

@@ -105,17 +105,21 @@ enum VolumeChecks {
         }
     }
 
+    /// An iSCSI volume with its own initiator gets an interface that is named after the volume and the portal.
+    static func portalProblems(_ portal: String, volume: String) -> [String] {
+        guard volume.utf8.count + 1 + portal.utf8.count > 64 else { return [] }
+        return [
+            "Total length of <volume name>:<iscsi.targetPortal> must be under "
+                + "64 characters if iscsi.initiatorName is specified."
+        ]
+    }
+
     private static func check(
         _ source: CoreV1.VolumeSource, of name: String, _ errors: inout ErrorCollector
     ) {
         ObjectRules.check(source.tree, &errors)
-        if let target = source.iscsi, target.initiatorName != nil,
-            name.utf8.count + 1 + target.targetPortal.utf8.count > 64
-        {
-            errors.invalid(
-                "name", name,
-                "Total length of <volume name>:<iscsi.targetPortal> must be under "
-                    + "64 characters if iscsi.initiatorName is specified.")
+        if let target = source.iscsi, target.initiatorName != nil {
+            errors.invalid("name", name, portalProblems(target.targetPortal, volume: name))
         }
         if source.ephemeral != nil, let pod = errors.pod.name, !pod.isEmpty, !name.isEmpty {
             let claim = "\(pod)-\(name)"

@@ -8,6 +8,8 @@ struct ErrorCollector {
     }
 
     private(set) var all: [FieldError] = []
+    /// Failures of a custom object's CEL rules that are accepted, because an update does not change their values.
+    var ratcheted: [FieldError] = []
     /// Whether the validation is in a preferred node affinity, which allows any values.
     var isInPreference: Bool = false
     private var steps: [Step] = []

@@ -103,6 +103,8 @@ enum AutoscalerMetric {
                 if text.isEmpty { errors.required(field) }
                 errors.invalid(field, text, Syntax.pathSegment(text))
             }
+            errors.invalid(
+                "apiVersion", object.apiVersion, AutoscalerRules.problems(object.apiVersion, needsGroup: false))
         }
     }
 

@@ -5,7 +5,7 @@ internal import Wire
 enum EndpointSliceRules {
     static let kinds = [
         KindRules(DiscoveryV1.EndpointSlice.self) { slice in
-            slice.generation = .changes(.labels)
+            slice.generation = generation
             slice.defaults = [
                 defaults(DiscoveryV1.EndpointPort.self, ["name": "", "protocol": "TCP"])
             ]
@@ -17,10 +17,17 @@ enum EndpointSliceRules {
             ]
             slice.immutableFields = ["addressType"]
             slice.prepareForCreate = { slice, _ in dropTopology(&slice, old: []) }
-            slice.prepareForUpdate = { new, old, _, _ in dropTopology(&new, old: old.endpoints) }
+            slice.prepareForUpdate = { new, old, _, _ in
+                // The generation counts the endpoints as they were sent, even if only their topology is new.
+                guard !new.tree.hasSame("endpoints", as: old.tree) else { return }
+                dropTopology(&new, old: old.endpoints)
+                if !generation.grows(from: old.tree, to: new.tree) { new.metadata.generation += 1 }
+            }
             slice.warnings = NetworkWarnings.endpointSlice
         }
     ]
+
+    private static let generation: Generation = .changes(.labels)
 
     /// Only v1beta1 could write the topology. A node that it named moves to `nodeName` when the endpoints change.
     private static func dropTopology(_ slice: inout DiscoveryV1.EndpointSlice, old: [DiscoveryV1.Endpoint]) {

@@ -157,10 +157,15 @@ enum AutoscalerRules {
                     errors.invalid(field, text, Syntax.pathSegment(text))
                 }
             }
-            if !apiVersion.contains("/"), kind != "ReplicationController" {
-                errors.invalid("apiVersion", apiVersion, "apiVersion must specify API group")
-            }
+            errors.invalid("apiVersion", apiVersion, problems(apiVersion, needsGroup: kind != "ReplicationController"))
         }
+    }
+
+    /// Checks the apiVersion of a reference to another object.
+    static func problems(_ apiVersion: String, needsGroup: Bool) -> [String] {
+        let parts = apiVersion.utf8.split(separator: UInt8(ascii: "/"), maxSplits: 2, omittingEmptySubsequences: false)
+        if parts.count > 2 { return ["unexpected GroupVersion string: \(apiVersion)"] }
+        return needsGroup && (parts.count < 2 || parts[0].isEmpty) ? ["apiVersion must specify API group"] : []
     }
 
     private static func toZero(_ errors: inout ErrorCollector) {

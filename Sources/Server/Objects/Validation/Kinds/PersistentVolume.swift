@@ -16,7 +16,7 @@ enum PersistentVolumeRules {
                 defaults(CoreV1.PersistentVolumeStatus.self, ["phase": "Pending"]),
             ]
             volume.checks = [
-                checks(CoreV1.PersistentVolume.self, .each("spec")),
+                checks(CoreV1.PersistentVolume.self, .each("spec"), .rule(portal)),
                 checks(
                     CoreV1.PersistentVolumeSpec.self,
                     .required("accessModes"), .rule(checkSpec),
@@ -75,6 +75,15 @@ enum PersistentVolumeRules {
             path.hasPrefix("/"), spec.persistentVolumeReclaimPolicy == "Recycle"
         {
             errors.forbidden("persistentVolumeReclaimPolicy", "may not be 'recycle' for a hostPath mount of '/'")
+        }
+    }
+
+    @Sendable private static func portal(_ volume: CoreV1.PersistentVolume, _ errors: inout ErrorCollector) {
+        guard let target = volume.spec.persistentVolumeSource.iscsi, target.initiatorName != nil else { return }
+        errors.about("spec.iscsi.targetPortal") {
+            $0.invalid(
+                "spec.iscsi.targetportal", target.targetPortal,
+                VolumeChecks.portalProblems(target.targetPortal, volume: volume.metadata.name))
         }
     }
 
@@ -164,7 +173,9 @@ enum PersistentVolumeRules {
         for mode in modes where !accessModes.contains(mode) {
             errors.notSupported("accessModes", mode, accessModes)
         }
-        if modes.contains("ReadWriteOncePod"), modes.count > 1 {
+        if modes.contains("ReadWriteOncePod"),
+            modes.contains(where: { $0 != "ReadWriteOncePod" && accessModes.contains($0) })
+        {
             errors.forbidden(
                 "accessModes",
                 "may not use ReadWriteOncePod with other access modes")

@@ -42,8 +42,7 @@ enum StatefulSetRules {
                         var template = spec.template
                         (template.spec.hostname, template.spec.subdomain) = ("", "")
                         WorkloadTemplate.template(template, spec.selector, "StatefulSet", claims: claims, &errors)
-                    }.reading("selector", "template", "volumeClaimTemplates"),
-                    .atLeast(0, "revisionHistoryLimit")),
+                    }.reading("selector", "template", "volumeClaimTemplates")),
                 checks(
                     AppsV1.StatefulSetStatus.self,
                     .atLeast(

@@ -114,7 +114,7 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
             }
             plans[table.type] = plan
         }
-        for type in Schema.messageTypes {
+        for type in Schema.messageTypes where type.roundsAmounts {
             let amounts = type.fields.filter { $0.isMap && $0.kind == .quantity }
             if amounts.isEmpty { continue }
             let plan = plans[type] ?? DefaultPlan()
@@ -161,6 +161,13 @@ final class DefaultPlan: @unchecked Sendable {  // written only while the table 
                 grew = true
             }
         }
+    }
+}
+
+extension MessageType {
+    /// Kubernetes rounds only the core group's lists of resources. A device's amounts are exact.
+    fileprivate var roundsAmounts: Bool {
+        name.hasPrefix("kubernetes.core.v1.") && name != "kubernetes.core.v1.NodeAllocatableResourceClaimStatus"
     }
 }
 
