@@ -55,6 +55,24 @@ struct InformerTests {
         }
     }
 
+    @Test("waits for the removal of an object that is being deleted")
+    func removal() async throws {
+        var held = pod("a")
+        held.metadata.finalizers = ["example.com/a"]
+        let uid = try await api.create(held).metadata.uid
+        try await api.delete(CoreV1.Pod.self, namespace: "default", name: "a", DeleteOptions(gracePeriodSeconds: 0))
+        try await running {
+            let waiting = Task { [informer] in
+                await informer.waitUntilGone(ObjectKey(namespace: "default", name: "a"), uid: uid)
+                return informer.count
+            }
+            var released = try await api.get(CoreV1.Pod.self, namespace: "default", name: "a")
+            released.metadata.finalizers = []
+            _ = try await api.update(released)
+            #expect(await waiting.value == 0)
+        }
+    }
+
     @Test("reads lists of many pages")
     func pages() async throws {
         for number in 0..<1201 { _ = try await api.create(pod("p\(number)")) }

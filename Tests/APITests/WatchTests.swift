@@ -142,7 +142,7 @@ struct WatchTests {
         try await world.pod("lonely")
         try await world.pod("q", node: "n2")
         try await world.must(.delete("/api/v1/namespaces/a/pods/p?gracePeriodSeconds=0"))
-        #expect(try await told(watches[0], 2) == ["added p", "deleted p"])
+        #expect(try await told(watches[0], 3) == ["added p", "modified p", "deleted p"])
         #expect(try await told(watches[1], 1) == ["added q"])
     }
 

@@ -90,6 +90,10 @@ def test_a_full_disk_refuses_writes_while_reads_and_deletes_go_on(tmp_path):
     with small_disk(tmp_path / "data", 48) as data:
         plane = ControlPlane(tmp_path, *STORE_ONLY).start()
         assert create(plane, "early")[0] == 201
+        pods = "/api/v1/namespaces/default/pods"
+        mirror = {"name": "mirror", "annotations": {"kubernetes.io/config.mirror": "a"}}
+        pod = {"metadata": mirror, "spec": {"nodeName": "a", "containers": [{"name": "a", "image": "a"}]}}
+        assert ask(connect(plane), "POST", pods, pod)[0] == 201
         ballast = fill(data)
         count, status, answer = create_until_refused(plane, "filled")
         assert (status, answer["message"]) == (500, "etcdserver: mvcc: database space exceeded"), answer
@@ -99,6 +103,9 @@ def test_a_full_disk_refuses_writes_while_reads_and_deletes_go_on(tmp_path):
         assert ask(connect(plane), "PUT", f"{COLLECTION}/early", config_map("early", "y"))[0] == 500
         assert ask(connect(plane), "DELETE", f"{COLLECTION}/filled-0")[0] == 200
         assert ask(connect(plane), "GET", f"{COLLECTION}/filled-0")[0] == 404
+        # There is no space for the pod's deletion timestamp.
+        assert ask(connect(plane), "DELETE", f"{pods}/mirror?gracePeriodSeconds=0")[0] == 200
+        assert ask(connect(plane), "GET", f"{pods}/mirror")[0] == 404
         # It starts again on a full disk, and holds the same.
         plane.kill()
         plane.start()

@@ -1,4 +1,5 @@
 import APIClient
+import Controllers
 import Kubernetes
 import Wire
 
@@ -292,6 +293,7 @@ struct SimulatedPod: Sendable {
 
     /// Stops running containers, immediately or after the requested delay, and then removes the pod.
     private func end() -> Step {
+        if let pause = pod.timeForRemoval(at: now) { return .rest(pause) }
         if let pause = timeUntilStop(), pause > .zero { return .rest(pause) }
         var status = pod.status
         let isStarted = status.startTime != nil

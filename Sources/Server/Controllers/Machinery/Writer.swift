@@ -168,6 +168,10 @@ extension Writer {
             let revision = ResourceVersion(object.objectMeta.resourceVersion)
             guard let revision, let informer = informers.existing(object.type) else { return }
             await informer.waitUntil(revision)
+            // An update that removes a pod can return the revision before its removal. A Job would count that pod twice.
+            if CoreV1.Pod(object)?.isBeingRemoved == true {
+                await informer.waitUntilGone(ObjectKey(of: object), uid: object.objectMeta.uid)
+            }
         case .deleted(let object):
             guard let informer = informers.existing(object.type) else { return }
             await informer.waitUntilDoomed(ObjectKey(of: object), uid: object.objectMeta.uid)

@@ -74,6 +74,7 @@ public final class PodCollector: Controller {
                 }
                 if key.namespace.isEmpty { return try await collect(key) }
                 if let pod = pods.view(CoreV1.Pod.self, key), pod.spec.nodeName.isEmpty, pod.awaitsDeletion {
+                    if let pause = pod.timeForRemoval(at: context.time.now) { return pause }
                     try await writer.perform(Self.deletion(of: pod))
                 }
                 return nil
@@ -154,6 +155,7 @@ public final class PodCollector: Controller {
 extension CoreV1.Pod {
     /// Whether the pod is being deleted, and waits for more than its finalizers.
     fileprivate var awaitsDeletion: Bool {
-        metadata.isBeingDeleted && !(hasEnded && metadata.deletionGracePeriodSeconds == 0)
+        metadata.isBeingDeleted
+            && !(hasEnded && metadata.deletionGracePeriodSeconds == 0 && !metadata.finalizers.isEmpty)
     }
 }

@@ -30,6 +30,20 @@ extension CoreV1.Pod {
         }
     }
 
+    /// Whether the pod is being deleted, and has neither a grace period nor finalizers left.
+    var isBeingRemoved: Bool {
+        metadata.deletionGracePeriodSeconds == 0 && metadata.isBeingDeleted && metadata.finalizers.isEmpty
+    }
+
+    /// How long to leave a pod to the API server, which removes it right after it has stored a grace period of 0. Nil
+    /// for other pods, and if that removal must have failed.
+    package func timeForRemoval(at now: Timestamp) -> Duration? {
+        guard isBeingRemoved, let marked = metadata.deletionTimestamp else { return nil }
+        let (waited, timeMax) = (now - marked, Duration.seconds(5))
+        // The server's clock may be ahead of this one.
+        return (.zero - timeMax..<timeMax).contains(waited) ? timeMax - waited : nil
+    }
+
     /// The highest restart count of its containers.
     var restartsMax: Int { status.containerStatuses.map(\.restartCount).max() ?? 0 }
 

@@ -9,7 +9,9 @@ enum DeletionStep: Equatable {
     /// Store the object with a deletion timestamp. It is removed when it has no finalizers and its grace period is
     /// over.
     case mark(Message)
-    case remove(Message)
+    /// Store a pod whose grace period becomes 0, then remove it. Watchers get both changes.
+    case markAndRemove(Message)
+    case remove
 
     /// - Parameter now: In whole seconds.
     init(of object: Message, _ options: DeletionParameters, now: Timestamp) {
@@ -29,10 +31,10 @@ enum DeletionStep: Equatable {
         switch grace {
         case .given(let seconds, let end):
             marked.markAsDeleted(at: end, gracePeriodSeconds: seconds)
-            self = isHeld || seconds > 0 ? .mark(marked) : .remove(marked)
+            self = isHeld || seconds > 0 ? .mark(marked) : .markAndRemove(marked)
         case .none, .pending:
             guard isHeld else {
-                self = .remove(marked)
+                self = .remove
                 return
             }
             let before = object.metadata.deletionTimestamp ?? now

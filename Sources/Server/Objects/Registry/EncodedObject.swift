@@ -15,6 +15,8 @@ public struct EncodedObject: Sendable {
     public internal(set) var isCanonical = false
     /// Whether the bytes of a custom object are known to be decodable. They never count as canonical.
     private(set) var isValidCustom = false
+    /// Whether a write has just removed the object, at a later revision.
+    var isRemoved = false
     /// The response with the object in JSON, if the write that made it has it at hand.
     package var json: [UInt8]?
 

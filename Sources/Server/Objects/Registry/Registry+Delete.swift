@@ -47,30 +47,65 @@ extension Registry {
     private func apply(
         _ step: DeletionStep, _ stored: EncodedObject, _ tree: Message, _ operation: Operation
     ) async throws(StoreError) -> Outcome {
-        let key = key(operation, name: tree.metadata.name)
         let acceptance = operation.write.delete.isAcceptedIfPending ? 202 : 200
         switch step {
         case .wait: return .object(stored, status: acceptance)
-        case .mark(let marked):
-            let object = EncodedObject(marked, revision: stored.revision)
-            guard writes(operation) else { return .object(object, status: acceptance) }
-            // Without a change of quotas, the object cannot be refused.
-            guard case .written(let revision) = try await storage.put(key, object.bytes, expecting: stored.revision)
-            else { throw .conflict(current: stored.revision) }
-            return .object(
-                EncodedObject(type: object.type, bytes: object.bytes, revision: revision), status: acceptance)
-        case .remove(let removed):
-            var revision = stored.revision
-            if writes(operation) {
-                revision = try await storage.delete(
-                    key, expecting: stored.revision, with: companions(ofDeleted: tree, operation))
-            }
+        case .mark(let marked): return .object(try await mark(stored, tree, as: marked, operation), status: acceptance)
+        case .markAndRemove(let marked):
+            return .object(try await markAndRemove(stored, tree, as: marked, operation), status: 200)
+        case .remove:
+            let removed = try await remove(stored, tree, operation)
             guard tree.type.traits.contains(.deletionReturnsObject) else {
                 return .tree(deleted(tree, operation), status: 200)
             }
-            let object = EncodedObject(removed, revision: .none)
-            return .object(
-                EncodedObject(type: object.type, bytes: object.bytes, revision: revision), status: 200)
+            return .object(removed, status: 200)
+        }
+    }
+
+    /// Stores an object with its deletion timestamp. Quotas stop counting a pod's resources when its grace period is over.
+    private func mark(
+        _ stored: EncodedObject, _ tree: Message, as marked: Message, _ operation: Operation
+    ) async throws(StoreError) -> EncodedObject {
+        var object = EncodedObject(marked, revision: stored.revision)
+        guard writes(operation) else { return object }
+        let usage = ObjectStorage.Companions(usage: usage(from: tree, to: marked, operation))
+        // The object uses no more of any quota, so it cannot be refused.
+        guard
+            case .written(let revision) = try await put(
+                object, at: key(operation, name: tree.metadata.name), with: usage)
+        else { throw .conflict(current: stored.revision) }
+        object.revision = revision
+        return object
+    }
+
+    /// Returns the object with the revision of its removal.
+    private func remove(
+        _ stored: EncodedObject, _ tree: Message, _ operation: Operation
+    ) async throws(StoreError) -> EncodedObject {
+        guard writes(operation) else { return stored }
+        var removed = stored
+        removed.revision = try await storage.delete(
+            key(operation, name: tree.metadata.name), expecting: stored.revision,
+            with: companions(ofDeleted: tree, operation))
+        return removed
+    }
+
+    /// Makes two writes, as Kubernetes does, so that the marked pod is in clients' caches for a moment.
+    ///
+    /// If the second write fails, the next deletion or update removes the pod. Its node or a controller sends one.
+    private func markAndRemove(
+        _ stored: EncodedObject, _ tree: Message, as marked: Message, _ operation: Operation
+    ) async throws(StoreError) -> EncodedObject {
+        let object: EncodedObject
+        do throws(StoreError) { object = try await mark(stored, tree, as: marked, operation) } catch {
+            // A full disk takes only deletions, which must go on to free space.
+            guard error == .noSpace || error == .tooLarge else { throw error }
+            return EncodedObject(marked, revision: try await remove(stored, tree, operation).revision)
+        }
+        do throws(StoreError) { return try await remove(object, marked, operation) } catch {
+            // Another request has removed the pod, or given it a finalizer. A retry could delete a new pod of this name.
+            guard case .conflict(let current) = error, current != object.revision else { throw error }
+            return object
         }
     }
 

@@ -121,9 +121,10 @@ extension Registry {
     ) async throws(APIError) {
         let name = budget.metadata.name
         let now = environment.now().wholeSeconds
-        let status = Operation(
+        var status = Operation(
             updatingStatusOf: PolicyV1.PodDisruptionBudget.messageType,
             namespace: budget.metadata.namespace)
+        status.write.fieldManager = "kube-apiserver"
         for _ in 0...Self.evictionRetriesMax {
             do throws(APIError) {
                 _ = try await change(status, name: name, retries: true) {
@@ -196,11 +197,10 @@ extension PolicyV1.PodDisruptionBudget {
         var budget = self
         budget.status.disruptionsAllowed -= 1
         budget.status.disruptedPods[pod] = now
-        let index = status.conditions.firstIndex { $0.type == "DisruptionAllowed" }
-        if let index, budget.status.disruptionsAllowed == 0 {
-            budget.status.conditions[index].status = "False"
-            budget.status.conditions[index].reason = "InsufficientPods"
-            budget.status.conditions[index].lastTransitionTime = now
+        if budget.status.disruptionsAllowed == 0 {
+            let index = budget.status.conditions.set(
+                "DisruptionAllowed", "False", reason: "InsufficientPods", "", now: now)
+            budget.status.conditions[index].observedGeneration = status.observedGeneration
         }
         return budget
     }

@@ -68,7 +68,7 @@ extension Result<Outcome, APIError> {
     /// Whether the operation wrote nothing and its result depends only on reads. `known` is the revision before it.
     fileprivate func isOfReading(_ known: Revision) -> Bool {
         switch self {
-        case .success(.object(let object, _)): object.revision <= known
+        case .success(.object(let object, _)): object.revision <= known && !object.isRemoved
         case .success: false
         // Errors of the store have other codes.
         case .failure(let error): (400..<500).contains(error.code) && error.code != 413 && error.code != 429

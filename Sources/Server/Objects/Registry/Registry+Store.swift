@@ -88,6 +88,15 @@ extension Registry {
         let key = key(operation, name: new.metadata.name)
         let revision = current?.stored.revision ?? .none
         var object = EncodedObject(new, revision: revision)
+        if let current, new.canBeRemoved, writes(operation) {
+            object.revision = try await storage.delete(
+                key, expecting: revision, with: companions(ofDeleted: current.tree, operation))
+            if operation.write.hidesRemoval {
+                object.revision = revision
+                object.isRemoved = true
+            }
+            return .stored(object)
+        }
         // Most changes show in the size, which saves encoding both for a comparison.
         if let current, object.bytes.count == current.stored.bytes.count || !current.tree.isEncoded,
             new.isSame(as: current.tree), try !isOutdated(key, operation)
@@ -95,11 +104,6 @@ extension Registry {
             return .stored(current.stored)
         }
         guard writes(operation) else { return .stored(object) }
-        if let current, new.canBeRemoved(after: current.tree) {
-            object.revision = try await storage.delete(
-                key, expecting: revision, with: companions(ofDeleted: current.tree, operation))
-            return .stored(object)
-        }
         let companions = companions(of: new, replacing: current?.tree, reservation, operation)
         let isApply: Bool = operation.write.patch == .apply
         let result: ObjectStorage.WriteResult
@@ -157,12 +161,12 @@ extension Message {
         self == old || equalsExceptTimes(old)
     }
 
-    /// Whether the object is being deleted and has no finalizers left.
-    fileprivate func canBeRemoved(after old: Message) -> Bool {
+    /// Whether the object is being deleted, and has neither finalizers nor a grace period left.
+    fileprivate var canBeRemoved: Bool {
         let meta = metadata
         guard meta.deletionTimestamp != nil, meta.finalizers.isEmpty else { return false }
         if let isFinalized = type.hooks?.isFinalized(self) { return isFinalized }
-        return (meta.deletionGracePeriodSeconds ?? 0) == 0 && !old.metadata.finalizers.isEmpty
+        return (meta.deletionGracePeriodSeconds ?? 0) == 0
     }
 }
 

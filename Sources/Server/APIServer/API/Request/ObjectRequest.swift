@@ -169,6 +169,7 @@ extension APIServer {
             warnings = operation.warnings
             operation.write.requestID = request.requestID
             operation.write.requiresKind = false
+            operation.write.hidesRemoval = false
             operation.write.wantsJSON = record?.hasResponseObject == true
             if let object = request.undeleted {
                 operation.body = .tree(object)

@@ -36,6 +36,7 @@ extension Operation {
         case .patch: try await readPatch(request, query)
         case .delete, .deletecollection: try await readDeletion(request, query)
         }
+        write.hidesRemoval = true
     }
 
     private mutating func readObject(

@@ -35,8 +35,7 @@ public final class Informer: Sendable {
     enum Condition: Sendable {
         case synced
         case revision(ResourceVersion)
-        /// The object with this uid is gone, or is being deleted.
-        case doomed(ObjectKey, uid: String)
+        case ended(ObjectKey, WaitingTasks.End)
     }
 
     public let type: MessageType
@@ -148,19 +147,19 @@ extension Informer.State {
         switch condition {
         case .synced: return isSynced
         case .revision(let revision): return isSynced && cache.revision >= revision
-        case .doomed(let key, let uid): return isSynced && isDoomed(key, uid)
+        case .ended(let key, let end): return isSynced && hasReached(key, end)
         }
     }
 
-    private func isDoomed(_ key: ObjectKey, _ uid: String) -> Bool {
-        guard let metadata = cache.object(key)?.knownTree.objectMeta, metadata.uid == uid else { return true }
-        return metadata.deletionTimestamp != nil
+    private func hasReached(_ key: ObjectKey, _ end: WaitingTasks.End) -> Bool {
+        guard let metadata = cache.object(key)?.knownTree.objectMeta, metadata.uid == end.uid else { return true }
+        return !end.isRemoval && metadata.deletionTimestamp != nil
     }
 
     /// - Parameter changed: The objects that have changed since the last call; nil for all.
     fileprivate mutating func removeSatisfied(_ changed: [ObjectKey]?) -> [WaitingTasks.Continuation] {
         guard isSynced else { return [] }
-        return waiting.remove(upTo: cache.revision) + waiting.remove(changed, where: isDoomed)
+        return waiting.remove(upTo: cache.revision) + waiting.remove(changed, where: hasReached)
     }
 }
 
@@ -240,7 +239,12 @@ extension Informer {
 
     /// Returns when the copy shows that the object with this uid is gone or being deleted.
     public func waitUntilDoomed(_ key: ObjectKey, uid: String) async {
-        await wait(for: .doomed(key, uid: uid))
+        await wait(for: .ended(key, WaitingTasks.End(uid: uid, isRemoval: false)))
+    }
+
+    /// Returns when the copy shows that the object with this uid is gone.
+    public func waitUntilGone(_ key: ObjectKey, uid: String) async {
+        await wait(for: .ended(key, WaitingTasks.End(uid: uid, isRemoval: true)))
     }
 
     private func wait(for condition: Condition) async {
@@ -255,7 +259,7 @@ extension Informer {
                     switch condition {
                     case .synced: state.waiting.add(id, continuation, for: ResourceVersion(0))
                     case .revision(let revision): state.waiting.add(id, continuation, for: revision)
-                    case .doomed(let key, let uid): state.waiting.add(id, continuation, for: key, uid: uid)
+                    case .ended(let key, let end): state.waiting.add(id, continuation, for: key, end)
                     }
                     return false
                 }

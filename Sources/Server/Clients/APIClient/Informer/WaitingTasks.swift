@@ -4,6 +4,13 @@ import HeapModule
 struct WaitingTasks: Sendable {
     typealias Continuation = CheckedContinuation<Void, Never>
 
+    /// The end of the object with a uid.
+    struct End: Sendable {
+        let uid: String
+        /// Whether the object must be gone. Otherwise a deletion timestamp is enough.
+        let isRemoval: Bool
+    }
+
     private struct Turn: Comparable, Sendable {
         let revision: ResourceVersion
         let id: UInt64
@@ -13,7 +20,7 @@ struct WaitingTasks: Sendable {
     private var continuations: [UInt64: Continuation] = [:]
     /// Turns of cancelled tasks remain until their revision arrives.
     private var turns = Heap<Turn>()
-    private var byObject: [ObjectKey: [UInt64: String]] = [:]
+    private var byObject: [ObjectKey: [UInt64: End]] = [:]
 
     /// Adds a task that waits for a revision.
     mutating func add(_ id: UInt64, _ continuation: Continuation, for revision: ResourceVersion) {
@@ -21,10 +28,10 @@ struct WaitingTasks: Sendable {
         turns.insert(Turn(revision: revision, id: id))
     }
 
-    /// Adds a task that waits for the end of the object with this uid.
-    mutating func add(_ id: UInt64, _ continuation: Continuation, for key: ObjectKey, uid: String) {
+    /// Adds a task that waits for the end of an object.
+    mutating func add(_ id: UInt64, _ continuation: Continuation, for key: ObjectKey, _ end: End) {
         continuations[id] = continuation
-        byObject[key, default: [:]][id] = uid
+        byObject[key, default: [:]][id] = end
     }
 
     mutating func remove(_ id: UInt64) -> Continuation? { continuations.removeValue(forKey: id) }
@@ -43,15 +50,15 @@ struct WaitingTasks: Sendable {
     ///
     /// - Parameter keys: The objects that have changed; nil for all.
     mutating func remove(
-        _ keys: [ObjectKey]?, where isEnded: (ObjectKey, _ uid: String) -> Bool
+        _ keys: [ObjectKey]?, where isEnded: (ObjectKey, End) -> Bool
     ) -> [Continuation] {
         guard !byObject.isEmpty else { return [] }
         var removed: [Continuation] = []
         for key in keys ?? Array(byObject.keys) {
             guard let waiting = byObject[key] else { continue }
-            let rest = waiting.filter { id, uid in
+            let rest = waiting.filter { id, end in
                 guard let continuation = continuations[id] else { return false }
-                guard isEnded(key, uid) else { return true }
+                guard isEnded(key, end) else { return true }
                 continuations[id] = nil
                 removed.append(continuation)
                 return false

@@ -119,6 +119,9 @@ public struct WriteParameters: Sendable {
     package var requiresKind: Bool = false
     /// ``Operation/sendsEmptyOverhead`` of the apply whose result this creates.
     var hasEmptyOverhead: Bool = false
+    /// Whether an update that removes its object returns the object's last resourceVersion, as Kubernetes does, so that a
+    /// watch from there gets the removal. Otherwise it returns that of the removal, which a client can wait for.
+    package var hidesRemoval: Bool = false
     /// Whether the response is the whole object in JSON.
     package var wantsJSON: Bool = false
     /// Whether the writer reads the warnings about its object. Components of this process do not.
