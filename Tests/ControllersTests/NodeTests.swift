@@ -225,7 +225,7 @@ private struct EvictionScript {
     private mutating func look() -> [String] {
         let evicting = taints.filter { $0.effect == "NoExecute" }
         let now = start + uptime + lead
-        times.observe(evicting, pods, now: now, uptime: uptime)
+        times.observe(evicting, pods, uptime: uptime)
         let decision = TaintEviction.decide(evicting, pods, times, now: now, uptime: uptime)
         var lines = decision.writes.compactMap { write -> String? in
             switch write {

@@ -63,7 +63,7 @@ public final class TaintEviction: Controller {
             let observed = pods.views(CoreV1.Pod.self, .node, key.name)
             let (now, uptime) = (context.time.now, clock.now)
             let known = times.withLock { times in
-                times[key.name, default: TaintTimes()].observe(taints, observed, now: now, uptime: uptime)
+                times[key.name, default: TaintTimes()].observe(taints, observed, uptime: uptime)
                 return times[key.name] ?? TaintTimes()
             }
             let decision = Self.decide(

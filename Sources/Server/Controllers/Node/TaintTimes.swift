@@ -3,25 +3,24 @@ import Wire
 
 /// Since when the taints of a node apply to its pods, by this machine's uptime, because the time of day may be set.
 ///
-/// The times in the objects count only once, when a taint or a pod is first observed. Taints that clients set usually
-/// have no time, and apply from then on.
+/// As in Kubernetes, the time starts when this process first observes the taint and the pod. A taint's `timeAdded` does
+/// not count, because clients copy it from other nodes and from files.
 struct TaintTimes: Sendable {
     private var taints: [CoreV1.Taint: Duration] = [:]
-    /// When pods were bound to the node, by their uid.
+    /// When pods were first observed on the tainted node, by their uid.
     private var pods: [String: Duration] = [:]
     /// Of each pod that has to leave: since when that has been so without a pause, and until when it can stay. A taint
     /// that replaces another does not restart the time.
     private var stays: [String: (since: Duration, until: Duration)] = [:]
 
     /// Records the taints and the pods of the node, and removes all others.
-    mutating func observe(_ taints: [CoreV1.Taint], _ pods: [CoreV1.Pod], now: Timestamp, uptime: Duration) {
-        func time(since moment: Timestamp) -> Duration { uptime - max(.zero, now - moment) }
+    mutating func observe(_ taints: [CoreV1.Taint], _ pods: [CoreV1.Pod], uptime: Duration) {
         let (knownTaints, knownPods) = (self.taints, self.pods)
         (self.taints, self.pods) = ([:], [:])
-        for taint in taints { self.taints[taint] = knownTaints[taint] ?? time(since: taint.timeAdded ?? now) }
+        for taint in taints { self.taints[taint] = knownTaints[taint] ?? uptime }
         for pod in pods {
             let uid = pod.metadata.uid
-            self.pods[uid] = knownPods[uid] ?? time(since: pod.boundAt ?? Timestamp(seconds: 0))
+            self.pods[uid] = knownPods[uid] ?? uptime
         }
         let knownStays = stays
         stays = [:]
@@ -52,12 +51,5 @@ struct TaintTimes: Sendable {
     /// For a pod that was bound after the taint was added, the time starts at the binding.
     private func start(of taint: CoreV1.Taint, on pod: CoreV1.Pod, _ uptime: Duration) -> Duration {
         max(taints[taint] ?? uptime, pods[pod.metadata.uid] ?? uptime)
-    }
-}
-
-extension CoreV1.Pod {
-    /// When the pod was bound to its node.
-    fileprivate var boundAt: Timestamp? {
-        condition("PodScheduled")?.lastTransitionTime ?? metadata.creationTimestamp
     }
 }
