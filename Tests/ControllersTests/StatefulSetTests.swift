@@ -51,7 +51,7 @@ struct StatefulSetTests {
             $0.metadata.labels = ["app": "db"]
             $0.spec.containers = [CoreV1.Container { ($0.name, $0.image) = ("main", "a<b") }]
         }
-        let patch = try TemplatePatch(template)
+        let patch = try TemplatePatch(template) { _ in }
         #expect(
             String(decoding: patch.bytes, as: UTF8.self) == #"""
                 {"spec":{"template":{"$patch":"replace","metadata":{"labels":{"app":"db"}},"spec":\#

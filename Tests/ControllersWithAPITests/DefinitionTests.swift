@@ -18,6 +18,12 @@ struct DefinitionNameTests {
         #expect(describe(status) == ["NamesAccepted True NoConflicts", "Established True InitialNamesAccepted"])
     }
 
+    @Test("are accepted one step before the definition is established")
+    func installing() {
+        let status = DefinitionStatus.next(of: definition("widgets", "Widget"), among: [], now: now)
+        #expect(describe(status) == ["NamesAccepted True NoConflicts", "Established False Installing"])
+    }
+
     @Test("are kept by whoever had them first")
     func conflicts() {
         var first = definition("widgets", "Widget", short: ["w"])

@@ -51,11 +51,13 @@ def shop(cluster):
 
 
 def age_revisions(cluster):
-    """Gives the ControllerRevisions the form of Kubernetes v1.33."""
+    """Gives the ControllerRevisions the form of Kubernetes v1.33, and takes a default from those of StatefulSets."""
     for revision in cluster.get(REVISIONS)["items"]:
         cluster.must("DELETE", f"{REVISIONS}/{revision['metadata']['name']}")
         template = revision["data"]["spec"]["template"]
         template["metadata"] = {"creationTimestamp": None, **template["metadata"]}
+        if revision["metadata"]["ownerReferences"][0]["kind"] == "StatefulSet":
+            del template["spec"]["containers"][0]["terminationMessagePolicy"]
         kept = ("name", "labels", "annotations", "ownerReferences")
         revision["metadata"] = {key: value for key, value in revision["metadata"].items() if key in kept}
         cluster.must("POST", REVISIONS, revision)

@@ -217,6 +217,25 @@ def is_ready(pod):
     return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", []))
 
 
+@pytest.mark.parametrize("kind", ["StatefulSet", "DaemonSet"])
+def test_a_revision_from_before_a_default_is_kept(kubectl, namespace, kind):
+    owner = workload(kind, "db")
+    template = {"$patch": "replace", **owner["spec"]["template"]}
+    revision = {"apiVersion": "apps/v1", "kind": "ControllerRevision", "revision": 1,
+                "metadata": {"name": "db-old", "labels": {"app": "db", "controller-revision-hash": "db-old"}},
+                "data": {"spec": {"template": template}}}
+    # The workload gets that template when the controller has adopted the revision, which it may see late.
+    owner["spec"]["template"] = {**owner["spec"]["template"], "spec": {**template["spec"], "hostname": "other"}}
+    kubectl("-n", namespace, "create", "-f", "-", stdin=json.dumps(revision) + json.dumps(owner))
+
+    def revisions():
+        return kubectl.json("-n", namespace, "get", "controllerrevisions")["items"]
+    eventually(lambda: ["ownerReferences" in one["metadata"] for one in revisions()] == [True, True])
+    kubectl("-n", namespace, "patch", kind, "db", "-p", '{"spec":{"template":{"spec":{"hostname":null}}}}')
+    eventually(lambda: kubectl.json("-n", namespace, "get", kind, "db")["status"]["observedGeneration"] == 2)
+    assert len(revisions()) == 2
+
+
 # Volumes of drivers
 
 

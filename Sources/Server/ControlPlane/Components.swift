@@ -13,6 +13,7 @@ import Registry
 import Scheduler
 import SimulatedNodes
 import StrategyHost
+import Validation
 import Wire
 
 /// The components that are clients of the API server in its process: controllers, scheduler and simulated nodes.
@@ -53,16 +54,18 @@ struct Components: Sendable {
                 })
         }
         // Without controllers, objects stay as they are.
-        if settings.runsControllers {
-            services += [
+        if settings.runsControllers || settings.alwaysChecksFlowSchemas {
+            services.append(
                 Service(on: .leader) {
                     await FlowSchemaController(
                         client: clients(.server), time: time, logger: Logger(label: "priority and fairness")
                     ).run()
-                }.guarded(as: "flowschema-controller"),
+                }.guarded(as: "flowschema-controller"))
+        }
+        if settings.runsControllers {
+            services.append(
                 exclusive(as: "kube-controller-manager") { await (controllers ?? makeControllers()).run() }
-                    .guarded(as: "controller-manager"),
-            ]
+                    .guarded(as: "controller-manager"))
         }
         if settings.runsScheduler {
             services.append(exclusive(as: "kube-scheduler") { await makeScheduler().run() }.guarded(as: "scheduler"))
@@ -115,6 +118,7 @@ struct Components: Sendable {
             measurements.workQueues, measurements.volumeConflicts
         )
         controllerSettings.timeZone = TimeZones.find
+        controllerSettings.applyDefaults = { ObjectRules.applyDefaults(to: &$0) }
         controllerSettings.certificateAuthority = identity?.authority
         controllerSettings.signToken = { [key = tokenKeys.signing] claims in
             try JSONWebToken.sign(claims: claims.json, key: key)

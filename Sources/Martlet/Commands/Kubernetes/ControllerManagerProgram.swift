@@ -7,6 +7,7 @@ import Kubernetes
 import Logging
 import PKI
 import Posix
+import Validation
 import Wire
 
 /// The program `kube-controller-manager`, with the flags of kubeadm's manifest.
@@ -64,6 +65,7 @@ struct ControllerManagerProgram: AsyncParsableCommand {
             }
             settings.rootCertificates = String(decoding: certificates, as: UTF8.self)
         }
+        settings.applyDefaults = { ObjectRules.applyDefaults(to: &$0) }
         settings.certificateAuthority = try signing.authority()
         settings.signerAuthorities = try signing.signerAuthorities()
         if let path = serviceAccountPrivateKeyFile {

@@ -2,6 +2,7 @@ import Controllers
 import Etcd
 import Kubernetes
 import Posix
+import Validation
 import Wire
 
 /// What Martlet could not read in a cluster's etcd, would not serve, or would roll out again.
@@ -23,7 +24,7 @@ struct ObjectCheck {
     private var unreadable: [[String]: (key: String, count: Int)] = [:]
     private var unknown: [String: Int] = [:]
     private var definitions: [Finding] = []
-    private var rollouts = PendingRollouts()
+    private var rollouts = PendingRollouts { ObjectRules.applyDefaults(to: &$0) }
 
     init(_ objects: EtcdObjects) { self.objects = objects }
 

@@ -102,14 +102,24 @@ struct ServiceIPAddresses: Sendable {
         return .delete(uid: stored.metadata.uid)
     }
 
+    private func isMissing(_ address: String) async throws(APIError) -> Bool {
+        do throws(APIError) { _ = try await client.get(NetworkingV1.IPAddress.self, name: address) } catch {
+            guard error.isNotFound else { throw error }
+            return true
+        }
+        return false
+    }
+
     private func execute(_ decision: Decision, _ address: String) async -> Workers<String>.Outcome {
         do throws(APIError) {
             switch decision {
             case .nothing: break
             case .wait(let rest): return .requeue(after: rest)
             case .create(let object):
-                // The copies may show the end of an IPAddress before that of its service.
+                // The copies may show a service before its IPAddress, and the end of an IPAddress before that of its
+                // service. A create that is not needed could arrive after both are gone.
                 if isShared, let parent = object.spec.parentRef {
+                    guard try await isMissing(address) else { break }
                     let service = try await client.get(
                         CoreV1.Service.self, namespace: parent.namespace, name: parent.name)
                     guard service.spec.clusterIPs.contains(object.metadata.name) else { break }

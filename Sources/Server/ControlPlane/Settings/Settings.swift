@@ -58,6 +58,8 @@ package struct Settings: Sendable {
     package var nodeTemplate = NodeTemplate()
     package var pluginDirectory = Self.pluginDirectory(ofProgramIn: Files.programDirectory)
     package var runsControllers = true
+    /// Whether flow schemas get their status although no controllers run, as from kube-apiserver.
+    package var alwaysChecksFlowSchemas = false
     package var runsScheduler = true
     package var scheduler = SchedulerConfiguration()
     /// The settings of the controllers that flags determine.

@@ -7,8 +7,10 @@ public struct PendingRollouts: Sendable {
     private var owners: [Message] = []
     /// ReplicaSets and ControllerRevisions, by the uid of their owner.
     private var revisions: [String: [Message]] = [:]
+    private let applyDefaults: @Sendable (inout Message) -> Void
 
-    public init() {}
+    /// - Parameter applyDefaults: As in ``ControllerSettings``.
+    public init(applyDefaults: @escaping @Sendable (inout Message) -> Void) { self.applyDefaults = applyDefaults }
 
     /// Adds a Deployment, a StatefulSet or a DaemonSet, or a revision of one.
     public mutating func add(_ object: Message) {
@@ -35,7 +37,7 @@ public struct PendingRollouts: Sendable {
         guard let template else { return false }
         do throws(JSONError) {
             return !known.compactMap { AppsV1.ControllerRevision($0) }.contains(
-                where: try TemplatePatch(template).matches)
+                where: try TemplatePatch(template, applyDefaults).matches)
         } catch { return true }
     }
 }

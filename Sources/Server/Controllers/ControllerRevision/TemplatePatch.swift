@@ -5,25 +5,41 @@ import Wire
 /// workload.
 ///
 /// The bytes are the same as those that Kubernetes writes, so that equal templates have equal revisions.
-struct TemplatePatch: Hashable, Sendable {
+struct TemplatePatch: Sendable {
     let bytes: [UInt8]
+    private let applyDefaults: @Sendable (inout Message) -> Void
 
+    /// - Parameter applyDefaults: As in ``ControllerSettings``.
     /// - Throws: ``Wire/JSONError`` if the template exceeds the maximum depth of JSON.
-    init(_ template: CoreV1.PodTemplateSpec) throws(JSONError) {
+    init(
+        _ template: CoreV1.PodTemplateSpec, _ applyDefaults: @escaping @Sendable (inout Message) -> Void
+    ) throws(JSONError) {
+        bytes = try Self.bytes(of: template)
+        self.applyDefaults = applyDefaults
+    }
+
+    private static func bytes(of template: CoreV1.PodTemplateSpec) throws(JSONError) -> [UInt8] {
         guard case .map(var fields) = try Value(json: ObjectCodec.encode(template.tree, .json)) else {
             preconditionFailure("a message is an object in JSON")
         }
         fields["$patch"] = .string("replace")
         let spec = ValueMap([(key: "template", value: Value.map(fields))])
-        bytes = Value.map(ValueMap([(key: "spec", value: Value.map(spec))])).json
+        return Value.map(ValueMap([(key: "spec", value: Value.map(spec))])).json
     }
 
-    /// Whether a revision has the same template. Other versions of Kubernetes write other bytes for it, such as
-    /// `"creationTimestamp":null` up to v1.33.
+    /// Whether a revision has the same template. Other versions of Kubernetes write other bytes for it: they add
+    /// `"creationTimestamp":null` up to v1.33, and lack the defaults of later versions.
     func matches(_ revision: AppsV1.ControllerRevision) -> Bool {
         if revision.data?.bytes == bytes { return true }
-        guard let template = revision.applied(to: AppsV1.DaemonSet())?.spec.template else { return false }
-        do throws(JSONError) { return try TemplatePatch(template) == self } catch { return false }
+        guard var workload = revision.applied(to: AppsV1.DaemonSet())?.tree else { return false }
+        if isTemplate(of: workload) { return true }
+        applyDefaults(&workload)
+        return isTemplate(of: workload)
+    }
+
+    private func isTemplate(of daemonSet: Message) -> Bool {
+        let template = AppsV1.DaemonSet(unchecked: daemonSet).spec.template
+        do throws(JSONError) { return try Self.bytes(of: template) == bytes } catch { return false }
     }
 
     /// Returns the hash that Kubernetes uses in the revision names of a stateful set: 32-bit FNV-1 over patch and

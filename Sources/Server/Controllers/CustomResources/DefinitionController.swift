@@ -26,7 +26,7 @@ public struct DefinitionController: Sendable {
         (self.client, self.time, self.logger) = (client, time, logger)
         failures = FailureLog(time: time)
         definitions = ObservedDefinitions(client: client, time: time, logger: logger)
-        services = LocalAPIServices(client: client, time: time)
+        services = LocalAPIServices(client: client)
         (names, cleanups) = (Workers(time: time), Workers(time: time))
     }
 
@@ -101,8 +101,8 @@ public struct DefinitionController: Sendable {
         }
         guard let definition = definitions[name] else { return }
         if definition.metadata.deletionTimestamp != nil { return cleanups.add(name) }
-        let status = DefinitionStatus.of(
-            definition, among: definitions.all(in: definition.spec.group), now: time.now)
+        let status = DefinitionStatus.next(
+            of: definition, among: definitions.all(in: definition.spec.group), now: time.now)
         if status != definition.status { try await write(status, to: definition) }
     }
 
@@ -128,12 +128,11 @@ public struct DefinitionController: Sendable {
         guard let definition = definitions[name], definition.metadata.deletionTimestamp != nil,
             definition.metadata.finalizers.contains(Self.finalizer)
         else { return nil }
+        var status = definition.status
+        status.set(
+            "Terminating", true, "InstanceDeletionInProgress", "CustomResource deletion is in progress", time.now)
+        if status != definition.status { try await write(status, to: definition) }
         if definition.isTrue("Established"), let version = definition.spec.versions.first(where: \.storage) {
-            var status = definition.status
-            status.set(
-                "Terminating", true, "InstanceDeletionInProgress",
-                "CustomResource deletion is in progress", time.now)
-            if status != definition.status { try await write(status, to: definition) }
             let objects = ResourceAddress(definition.type(version: version.name))
             try await client.deleteCollection(objects, DeleteOptions(), ListOptions())
             guard try await client.list(objects, ListOptions(limit: 1)).items.isEmpty else {
@@ -143,6 +142,11 @@ public struct DefinitionController: Sendable {
         var released = try await client.get(Definition.self, name: name)
         guard released.metadata.uid == definition.metadata.uid else { return nil }
         released.metadata.finalizers.removeAll { $0 == Self.finalizer }
+        if definition.isTrue("Established") {
+            released.status.set("Terminating", false, "InstanceDeletionCompleted", "removed all instances", time.now)
+        } else {
+            released.status.set("Terminating", false, "NeverEstablished", "resource was never established", time.now)
+        }
         // An update of the whole object fails if status.storedVersions names a version that the spec lacks.
         _ = try await client.updateStatus(released)
         return nil

@@ -4,11 +4,21 @@ import Wire
 
 /// Decides whether a definition gets the names that it requests.
 ///
-/// - Source: the controllers of Kubernetes' apiextensions-apiserver, which reach the same result in several steps.
+/// - Source: the controllers of Kubernetes' apiextensions-apiserver.
 package enum DefinitionStatus {
-    /// Returns the status of a definition, given the other definitions of its group.
+    /// Returns the status that a definition has after all steps.
     package static func of(
-        _ definition: Definition, among others: @autoclosure () -> [Definition], now: Timestamp
+        _ definition: Definition, among others: [Definition], now: Timestamp
+    ) -> ApiextensionsV1.CustomResourceDefinitionStatus {
+        var named = definition
+        named.status = next(of: definition, among: others, now: now)
+        return next(of: named, among: others, now: now)
+    }
+
+    /// Returns the next status of a definition, given the other definitions of its group. One step accepts its names,
+    /// and another one establishes it.
+    static func next(
+        of definition: Definition, among others: @autoclosure () -> [Definition], now: Timestamp
     ) -> ApiextensionsV1.CustomResourceDefinitionStatus {
         var status = definition.status
         let wanted = definition.wantedNames
@@ -24,7 +34,13 @@ package enum DefinitionStatus {
             }
         } else {
             status.set("NamesAccepted", true, "NoConflicts", "no conflicts found", now)
-            if !definition.isTrue("Established") { establish(definition, &status, now) }
+            if !definition.isTrue("Established") {
+                if status == definition.status {
+                    establish(definition, &status, now)
+                } else {
+                    status.set("Established", false, "Installing", "the initial names have been accepted", now)
+                }
+            }
         }
         if let approval = Approval(definition) {
             status.set(

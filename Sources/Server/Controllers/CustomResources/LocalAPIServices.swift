@@ -11,11 +11,10 @@ final class LocalAPIServices: Sendable {
     private static let managed = "kube-aggregator.kubernetes.io/automanaged"
 
     private let client: any APIClient
-    private let time: any TimeSource
     /// The versions of each group that have an APIService, as far as this process knows.
     private let known = Mutex<[String: Set<String>]>([:])
 
-    init(client: any APIClient, time: any TimeSource) { (self.client, self.time) = (client, time) }
+    init(client: any APIClient) { self.client = client }
 
     /// Loads the existing APIServices. Returns their groups.
     func load() async throws(APIError) -> Set<String> {
@@ -39,7 +38,7 @@ final class LocalAPIServices: Sendable {
     }
 
     private func create(_ group: String, _ version: String) async throws(APIError) {
-        var service = ApiregistrationV1.APIService {
+        let service = ApiregistrationV1.APIService {
             $0.metadata.name = "\(version).\(group)"
             $0.metadata.labels = [Self.managed: "true"]
             $0.spec.group = group
@@ -47,24 +46,10 @@ final class LocalAPIServices: Sendable {
             $0.spec.groupPriorityMinimum = 1000
             $0.spec.versionPriority = 100
         }
-        do throws(APIError) { service = try await client.create(service) } catch {
+        do throws(APIError) { _ = try await client.create(service) } catch {
             // An earlier leader created it, or another client manages it.
             guard error.isAlreadyExists else { throw error }
-            service = try await client.get(ApiregistrationV1.APIService.self, name: service.metadata.name)
         }
-        guard service.spec.service == nil,
-            !service.status.conditions.contains(where: { $0.type == "Available" })
-        else { return }
-        let now = time.now.wholeSeconds
-        service.status.conditions.append(
-            ApiregistrationV1.APIServiceCondition {
-                $0.type = "Available"
-                $0.status = "True"
-                $0.reason = "Local"
-                $0.message = "Local APIServices are always available"
-                $0.lastTransitionTime = now
-            })
-        _ = try await client.updateStatus(service)
     }
 
     private func remove(_ name: String) async throws(APIError) {

@@ -104,7 +104,7 @@ public final class DaemonSetController: Controller {
     private func revision(
         _ set: AppsV1.DaemonSet, _ history: RevisionHistory
     ) async throws(APIError) -> AppsV1.ControllerRevision {
-        let patch = try TemplatePatch(checked: set.spec.template)
+        let patch = try TemplatePatch(checked: set.spec.template, context.settings)
         return try await writer.revision(of: patch, in: history) {
             set.revision(patch, $0)
         } collided: {

@@ -6,7 +6,7 @@ import Wire
 
 /// Writes the condition Dangling of flow schemas: whether their priority level is missing.
 ///
-/// It has the identity of the API server, of which it is a part in Kubernetes, and runs unless all controllers are disabled.
+/// It has the identity of the API server, of which it is a part in Kubernetes.
 ///
 /// - Source: k8s.io/apiserver/pkg/util/flowcontrol/apf_controller.go.
 public struct FlowSchemaController: Sendable {

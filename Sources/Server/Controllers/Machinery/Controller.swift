@@ -77,6 +77,8 @@ public struct ControllerSettings: Sendable {
     public var absentOwners: Set<String> = []
     /// Returns a time zone by name, such as `Europe/Paris`; nil if the machine does not know it.
     public var timeZone: @Sendable (String) -> TimeZoneRules? = { $0 == "UTC" ? .utc : nil }
+    /// Gives an object the API server's defaults, which a ControllerRevision from an earlier version may lack.
+    public var applyDefaults: @Sendable (inout Message) -> Void = { _ in }
     /// The parts of the API that are switched on.
     public var optionalAPIs = OptionalAPIs()
     /// Metrics of the controllers' work queues.

@@ -92,7 +92,7 @@ public struct StatefulSetController: Controller {
     private func updateRevision(
         _ set: AppsV1.StatefulSet, _ history: RevisionHistory
     ) async throws(APIError) -> AppsV1.ControllerRevision {
-        let patch = try TemplatePatch(checked: set.spec.template)
+        let patch = try TemplatePatch(checked: set.spec.template, context.settings)
         return try await writer.revision(of: patch, in: history) {
             set.revision(patch, $0)
         } collided: {
@@ -145,8 +145,8 @@ public struct StatefulSetController: Controller {
 
 extension TemplatePatch {
     /// The patch of a template that the API has validated.
-    init(checked template: CoreV1.PodTemplateSpec) throws(APIError) {
-        do throws(JSONError) { try self.init(template) } catch {
+    init(checked template: CoreV1.PodTemplateSpec, _ settings: ControllerSettings) throws(APIError) {
+        do throws(JSONError) { try self.init(template, settings.applyDefaults) } catch {
             throw APIError.noResponse("a template that the API let pass: \(error)")
         }
     }

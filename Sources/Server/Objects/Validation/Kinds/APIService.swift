@@ -15,6 +15,11 @@ enum APIServiceRules {
                 checks(ApiregistrationV1.APIService.self, .rule(name), .each("spec")),
                 checks(ApiregistrationV1.APIServiceSpec.self, .rule(version), .rule(target)),
             ]
+            service.prepareForCreate = { service, context in
+                guard service.spec.service == nil else { return }
+                service.status.conditions.set(
+                    "Available", "True", reason: "Local", "Local APIServices are always available", now: context.now)
+            }
             service.metadataKeptByStatus = MetaV1.ObjectMeta.writtenFields
             service.checkStatus = { new, _, errors in
                 errors.each("status.conditions", of: new.status.conditions) { errors, condition in
