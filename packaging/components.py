@@ -53,7 +53,7 @@ SUPPORT = [
 #: From the Swift toolchain. The strategies contain parts of the first.
 TOOLCHAIN = [
     Entry("swift", SWIFT_LICENSE, """swiftrt.o libswiftCore.a libswiftGlibc.a libswiftSynchronization.a
-          libswift_Builtin_float.a libswift_Concurrency.a"""),
+          libswift_Concurrency.a"""),
     Entry("swift-experimental-string-processing", SWIFT_LICENSE, "libswift_StringProcessing.a libswift_RegexParser.a"),
     Entry("swift-corelibs-libdispatch", SWIFT_LICENSE, "libdispatch.a libswiftDispatch.a libBlocksRuntime.a"),
     Entry("swift-foundation", SWIFT_LICENSE, """libFoundationEssentials.a lib_FoundationCShims.a
@@ -71,8 +71,8 @@ PACKAGES = [
     Entry("swift-atomics", SWIFT_LICENSE, "Atomics _AtomicsShims"),
     Entry("swift-collections", SWIFT_LICENSE, "ContainersPreview DequeModule HeapModule InternalCollectionsUtilities"),
     Entry("swift-log", "Apache-2.0", "Logging"),
-    Entry("swift-nio", "Apache-2.0", """CNIOAtomics CNIODarwin CNIOLinux CNIOOpenBSD CNIOPosix CNIOWASI CNIOWindows
-          NIOConcurrencyHelpers NIOCore NIOPosix _NIOBase64 _NIODataStructures""", (
+    Entry("swift-nio", "Apache-2.0", """CNIOAtomics CNIODarwin CNIOFreeBSD CNIOLinux CNIOOpenBSD CNIOPosix CNIOWASI
+          CNIOWindows NIOConcurrencyHelpers NIOCore NIOPosix _NIOBase64 _NIODataStructures""", (
         Bundled("uSHET", "MIT", "Copyright (c) 2014 Thomas Nixon, Jonathan Heathcote"),
     )),
 ]

@@ -22,6 +22,7 @@ struct VersionCommand: ParsableCommand {
                 licenses ? "--licenses" : "--sbom",
                 "is not available after a plain swift build: build with tools/run or tools/install")
         }
-        print(text, terminator: "")
+        // The text is our own, and has tabs.
+        Swift.print(text, terminator: "")
     }
 }
