@@ -40,6 +40,17 @@ def test_every_member_takes_writes_and_shows_those_of_the_others(three):
             assert status == 200, answer
 
 
+def test_every_member_removes_an_object_with_its_last_finalizer(three):
+    for plane in three.planes:
+        connection = connect(plane)
+        held = {"metadata": {"name": "held", "finalizers": ["example.com/a"]}}
+        assert ask(connection, "POST", COLLECTION, held)[0] == 201
+        marked = ask(connection, "DELETE", f"{COLLECTION}/held")[1]["metadata"]
+        status, answer = ask(connection, "PUT", f"{COLLECTION}/held", {"metadata": {**marked, "finalizers": []}})
+        assert (status, answer["metadata"].get("resourceVersion")) == (200, marked["resourceVersion"]), answer
+        assert ask(connection, "GET", f"{COLLECTION}/held")[0] == 404
+
+
 def test_credentials_of_one_member_are_good_at_another(three):
     first, second = three.planes[:2]
     status, answer = ask(connect(first), "POST",
