@@ -17,6 +17,7 @@ from conftest import KUBECTLS, eventually
 from namespaces import Unavailable, call
 from plane import BIN, ROOT
 from skips import skip_on_this_machine
+from waiting import KUBECTL_TIMEOUT
 
 pytestmark = pytest.mark.release
 
@@ -246,6 +247,21 @@ def test_a_failed_build_installs_nothing(tmp_path):
                                "PATH": f"{tmp_path}:{os.environ['PATH']}"})
     assert done.returncode == 1 and done.stderr.endswith("a file is missing\n"), done.stderr
     assert list(prefix.iterdir()) == []
+
+
+def test_an_installation_from_a_git_url_outlives_its_checkout(tmp_path):
+    if not (ROOT / ".git").exists():
+        skip_on_this_machine("has the sources without their repository")
+    prefix, scratch = tmp_path / "prefix", tmp_path / "scratch"
+    scratch.mkdir()
+    # The release is built already.
+    subprocess.run([ROOT / "tools/install", "--from", ROOT.as_uri(), "--prefix", prefix], check=True,
+                   env={"MARTLET_RELEASE": str(ROOT / ".build/release"), **os.environ, "TMPDIR": str(scratch)})
+    assert list(scratch.iterdir()) == []
+    assert "Copyright The Kubernetes Authors" in (prefix / "share/martlet/THIRD-PARTY-NOTICES.txt").read_text()
+    subprocess.run([prefix / "bin/martlet", "dev", "--simulated-nodes=12", "--apply", prefix / "share/martlet/demo", "--",
+                    KUBECTLS["new"], "--namespace=shop", "wait", "deployments", "--all", "--for=condition=Available",
+                    KUBECTL_TIMEOUT], check=True)
 
 
 def test_systemd_accepts_the_unit(tmp_path):
