@@ -17,7 +17,7 @@ struct CustomApplyTests {
               "status":{"type":"object","properties":{"there":{"type":"integer"}}},
               "spec":{"type":"object","properties":{"\#(field)":{"type":"integer"},"color":{"type":"string"},
                "tags":{"type":"array","items":{"type":"string"},"x-kubernetes-list-type":"set"},
-               "lines":{"type":"array","items":{"type":"string"}},
+               "lines":{"type":"array","items":{"type":"string"}},"free":{"x-kubernetes-preserve-unknown-fields":true},
                "parts":{"type":"array","x-kubernetes-list-type":"map","x-kubernetes-list-map-keys":["id"],
                 "items":{"type":"object","required":["id"],"properties":{
                  "id":{"type":"integer"},"note":{"type":"string"}}}}}}}}}}
@@ -78,6 +78,19 @@ struct CustomApplyTests {
         }
         #expect(try await world.must(.merge(path(), #"{"spec":{"size":1}}"#))["metadata.managedFields"] == nil)
         try await world.must(.apply(path(), rack("{color: red}"), by: "one"))
+    }
+
+    @Test("rejects a null that other writes drop, unless the field has no type")
+    func nulls() async throws {
+        let world = try await World()
+        try await define(in: world)
+        for _ in ["new", "existing"] {
+            let refused = try await world.ask(.apply(path(), rack("{color: null}"), by: "one"))
+            #expect(refused.status == 422 && refused["details.causes.0.field"] == "spec.color")
+            let made = try await world.must(.apply(path(), rack("{color: red, free: null}"), by: "one"))
+            #expect(!made.text.contains(#""free":null"#))
+        }
+        #expect(try await world.must(.merge(path(), #"{"spec":{"color":null}}"#))["spec.color"] == nil)
     }
 
     @Test("sets the replicas of a Scale at the definition's path")

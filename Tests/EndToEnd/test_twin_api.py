@@ -215,6 +215,7 @@ FIXED = {
     "status without a name": Request("PUT", f"{PODS}/stored/status?dryRun=All", {"spec": SPEC}),
     "custom deletion in the second format": Request("DELETE", f"{TREES}/stored?dryRun=All", accept=ACCEPTS[0]),
     "custom scale in the second format": Request("GET", f"{TREES}/stored/scale", accept=ACCEPTS[0]),
+    "dry run with a resourceVersion": create(PODS, metadata={"name": "new", "resourceVersion": "1"}, spec=SPEC),
     "watch with continue": Request("GET", f"{WATCH}&continue=a"),
     "ReplicaSets by replicas": Request("GET", "/apis/apps/v1/replicasets?fieldSelector=status.replicas=1"),
     "pods by host": Request("GET", f"{PODS}?fieldSelector=spec.host=absent"),

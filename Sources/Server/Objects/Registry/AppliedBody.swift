@@ -9,6 +9,8 @@ struct AppliedBody: Sendable {
     private let manager: FieldManager
     private let ignored: FieldSet
     private let isForced: Bool
+    /// False if it is certain that no value of a custom object is null.
+    let mayHaveNulls: Bool
 
     /// - Throws: 400 for an invalid body, or one of another kind; 500 for one that does not match the schema. All have
     ///   Kubernetes' messages.
@@ -45,6 +47,7 @@ struct AppliedBody: Sendable {
         self.manager = manager
         ignored = operation.ignoredFields
         isForced = operation.write.isForced
+        mayHaveNulls = type.isCustom && json.contains(text: "null")
     }
 
     /// Converts a Scale to an applied configuration of the scaled object. Only its replicas reach the object.
@@ -172,7 +175,8 @@ extension Registry {
         }
         // A configuration may have fields that are pruned, below a part that preserves unknown ones.
         if let kind = operation.definition?.custom, kind.webhook != nil || object.content != current?.content {
-            try object.removeUnknownFields()
+            // As in Kubernetes, validation sees the nulls of an apply. Other writes lose them before.
+            try object.removeUnknownFields(keepsNulls: body.mayHaveNulls)
         }
         return object
     }

@@ -20,6 +20,7 @@ extension Registry {
         rehearsal?.check(object, replacing: current?.tree)
         var object = object
         if object.type.isCustom {
+            if operation.write.mayHaveNulls { try object.removeUnknownFields() }
             if let current, object.isSame(as: current.tree), try !isOutdated(name, operation) { return current.stored }
             object = try await storageForm(of: object, operation)
         }
@@ -103,7 +104,11 @@ extension Registry {
         {
             return .stored(current.stored)
         }
-        guard writes(operation) else { return .stored(object) }
+        guard writes(operation) else {
+            // As in Kubernetes, the dry run of a create returns the resourceVersion that it was sent.
+            guard current == nil, !new.metadata.resourceVersion.isEmpty else { return .stored(object) }
+            return .stored(EncodedObject(type: new.type, bytes: ObjectCodec.bytes(new), revision: .none))
+        }
         let companions = companions(of: new, replacing: current?.tree, reservation, operation)
         let isApply: Bool = operation.write.patch == .apply
         let result: ObjectStorage.WriteResult

@@ -5,6 +5,14 @@ import Validation
 import StoreCore
 import Wire
 
+extension Operation {
+    fileprivate func applying(_ body: AppliedBody) -> Operation {
+        var operation = withOwners
+        operation.write.mayHaveNulls = body.mayHaveNulls
+        return operation
+    }
+}
+
 extension Registry {
     func update(_ operation: Operation) async throws(APIError) -> Outcome {
         if operation.subresource?.name == "binding", case .tree(let body) = operation.body,
@@ -62,7 +70,7 @@ extension Registry {
     /// Server-side apply: merges a configuration into an object, or creates it.
     private func apply(_ request: Operation) async throws(APIError) -> Outcome {
         let body = try AppliedBody(request)
-        let operation = request.withOwners
+        let operation = request.applying(body)
         let name = operation.name ?? ""
         let conversion = operation.conversion
         if operation.subresource == nil, try find(operation, name: name) == nil {

@@ -15,8 +15,9 @@ extension Message {
     /// Removes fields that the schema of a custom kind does not have.
     ///
     /// - Throws: 400 for malformed metadata of an embedded object.
-    mutating func removeUnknownFields() throws(APIError) {
-        do throws(SchemaError) { _ = try removeUnknownFields(areReported: false) } catch {
+    mutating func removeUnknownFields(keepsNulls: Bool = false) throws(APIError) {
+        guard let structure = type.structure else { return }
+        do throws(SchemaError) { _ = try structure.coerce(&content, keepsNulls: keepsNulls) } catch {
             throw .badRequest("\(error)")
         }
     }

@@ -119,6 +119,8 @@ public struct WriteParameters: Sendable {
     package var requiresKind: Bool = false
     /// ``Operation/sendsEmptyOverhead`` of the apply whose result this creates.
     var hasEmptyOverhead: Bool = false
+    /// Whether an applied custom object may have nulls, which are removed only after validation.
+    var mayHaveNulls: Bool = false
     /// Whether an update that removes its object returns the object's last resourceVersion, as Kubernetes does, so that a
     /// watch from there gets the removal. Otherwise it returns that of the removal, which a client can wait for.
     package var hidesRemoval: Bool = false

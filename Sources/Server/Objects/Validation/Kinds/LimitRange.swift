@@ -115,7 +115,7 @@ enum LimitRangeRules {
                     "maxLimitRequestRatio[\(name)]", ratio.text,
                     "ratio \(ratio.text) is less than 1")
             }
-            if let least, let most, least.sign > 0 { within(most, least, ratio, name, &errors) }
+            if let least, let most, !least.isZero { within(most, least, ratio, name, &errors) }
         }
         let isExact = name.hasPrefix("hugepages-") || name.contains("/") && !name.contains("kubernetes.io/")
         if isExact, let standard, let request, standard.compare(request) != 0 {
@@ -134,7 +134,8 @@ enum LimitRangeRules {
         guard Double(ratio.milliunits) / 1000 > limit else { return }
         let millionths = Int128((limit * 1_000_000).rounded())
         let fraction = String(millionths.magnitude % 1_000_000)
-        let shown = "\(millionths / 1_000_000)." + String(repeating: "0", count: 6 - fraction.count) + fraction
+        let whole = "\(limit < 0 ? "-" : "")\(millionths.magnitude / 1_000_000)"
+        let shown = "\(whole)." + String(repeating: "0", count: 6 - fraction.count) + fraction
         errors.invalid(
             "maxLimitRequestRatio[\(name)]", ratio.text,
             "ratio \(ratio.text) is greater than max/min = \(shown)")

@@ -5,10 +5,13 @@ extension StructuralSchema {
     /// - Parameters:
     ///   - content: The members of the object except apiVersion, kind and metadata.
     ///   - reportsUnknown: Whether to collect the paths of removed fields, which costs time.
+    ///   - keepsNulls: Whether to leave disallowed nulls for validation to find.
     /// - Returns: Paths such as `spec.items[0].x`, in Kubernetes' order.
     /// - Throws: if an embedded resource has malformed metadata, in Kubernetes' words.
-    public func coerce(_ content: inout ValueMap, reportsUnknown: Bool = false) throws(SchemaError) -> [String] {
-        var pruner = SchemaPruner(tables: tables, reportsUnknown: reportsUnknown)
+    public func coerce(
+        _ content: inout ValueMap, reportsUnknown: Bool = false, keepsNulls: Bool = false
+    ) throws(SchemaError) -> [String] {
+        var pruner = SchemaPruner(tables: tables, reportsUnknown: reportsUnknown, dropsNulls: !keepsNulls)
         pruner.prune(&content, tables.nodes[0], isRoot: true)
         if let failure = pruner.failure { throw failure }
         return pruner.unknown.sorted { $0.precedes($1) } + pruner.unknownMetadata.sorted { $0.precedes($1) }
