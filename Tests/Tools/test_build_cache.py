@@ -12,7 +12,7 @@ SWIFT = """#!/bin/sh
 [ "$1" = --version ] && echo "Swift version ${VERSION:-6.3}" && exit
 echo "$PWD" >>"$CALLS"
 [ ! -e .build/stale ] || { echo "$PWD/Sources/a.swift:1: error: stale"; exit 1; }
-mkdir -p .build && touch .build/build.db
+mkdir -p .build && : >>.build/build.db
 """
 
 
