@@ -98,6 +98,13 @@ struct MoveTests {
         #expect(one.addressOfThird == "new:3")
     }
 
+    @Test func isRefusedByTheFollowersOfItsCopy() throws {
+        var one = Process()
+        try one.receiveFromThird(.heartbeat(committed: .zero, round: 1), at: "c:1")
+        #expect(try one.receiveFromThird(.preVote(last: .zero), at: "former:3") == ["refused former:3"])
+        #expect(one.addressOfThird == "c:1")
+    }
+
     @Test func isRefusedIfItLacksWhatTheMemberHasAcknowledged() throws {
         var one = Process()
         try one.member.lead()

@@ -110,7 +110,9 @@ extension MemberLoop {
             addresses.record(sender, at: frame.address, in: replica.members)
             return true
         }
-        if replica.raft.isLeader, replica.membersPublished.addresses[sender]?.peer == logged {
+        // A copy does not write to its own ID, so the followers answer for a leader that has moved.
+        let isResponsible = replica.raft.isLeader || replica.raft.leader == sender
+        if isResponsible, replica.membersPublished.addresses[sender]?.peer == logged {
             send(MoveMessage(.refused, address: frame.address), to: sender, at: frame.address, replica)
         }
         return false
