@@ -33,15 +33,12 @@ struct HTTPWebhookClientTests {
     @Test("posts to the service's name, and keeps the connection")
     func posts() async throws {
         let server = try await TestWebhook()
-        var requests = 0
-        // A request may begin before the previous one's connection is back in the pool.
-        while server.connectionCount == requests, requests < 20 {
-            requests += 1
+        for _ in 0..<3 {
             #expect(
                 await post("/echo?timeout=1s", server)
                     == .success("200 POST /echo?timeout=1s hook.b.svc:443 application/json ask"))
         }
-        #expect(server.connectionCount < requests)
+        #expect(server.connectionCount == 1)
         await server.stop()
     }
 

@@ -285,8 +285,10 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         guard let body = incoming else { return }
         deadline.take()?.cancel()
         incoming = nil
+        // First, so that the caller's next request finds the connection in the pool.
+        let isKept = isKeepAlive && !isUploading && pending.isEmpty && client.keep(self)
         body.finish()
-        guard isKeepAlive, !isUploading, pending.isEmpty, client.keep(self) else { return fail(.disconnected) }
+        if !isKept { fail(.disconnected) }
     }
 
     private func regulateReading() {
