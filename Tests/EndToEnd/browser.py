@@ -144,18 +144,33 @@ class Browser:
         return self.wait(f"document.querySelector({json.dumps(selector)}).innerText.includes({json.dumps(text)})", seconds)
 
     def click(self, text, selector="button, a, [role=option], summary, label, th"):
-        """Clicks the element with this text or label, where a user would."""
-        place = self.wait(f"""(() => {{
-          const wanted = {json.dumps(text)};
-          const all = [...document.querySelectorAll({json.dumps(selector)})].filter((one) => one.checkVisibility());
-          const found = all.find((one) => one.innerText.trim() === wanted || one.getAttribute("aria-label") === wanted)
-            ?? all.find((one) => one.innerText.includes(wanted));
-          if (!found || found.disabled) return null;
-          found.scrollIntoView({{block: "nearest", inline: "nearest"}});
-          const frame = found.getBoundingClientRect();
-          return [frame.x + frame.width / 2, frame.y + frame.height / 2];
-        }})()""")
-        self.click_at(*place)
+        """Clicks the element with this text or label, where a user would.
+
+        The page may move or replace it meanwhile. Such a click is kept from the page, and aimed again.
+        """
+        end = time.monotonic() + PATIENCE_SECONDS
+        while True:
+            self.click_at(*self.wait(f"""(() => {{
+              const wanted = {json.dumps(text)};
+              const all = [...document.querySelectorAll({json.dumps(selector)})].filter((one) => one.checkVisibility());
+              const found =
+                all.find((one) => one.innerText.trim() === wanted || one.getAttribute("aria-label") === wanted)
+                ?? all.find((one) => one.innerText.includes(wanted));
+              if (!found || found.disabled) return null;
+              found.scrollIntoView({{block: "nearest", inline: "nearest"}});
+              window.aiming?.abort();
+              window.aiming = new AbortController();
+              addEventListener("click", (event) => {{
+                if (found.contains(event.target)) return window.aiming.abort();
+                event.preventDefault();
+                event.stopImmediatePropagation();
+              }}, {{capture: true, signal: window.aiming.signal}});
+              const frame = found.getBoundingClientRect();
+              return [frame.x + frame.width / 2, frame.y + frame.height / 2];
+            }})()"""))
+            if self.run("window.aiming?.signal.aborted ?? true"):
+                return
+            assert time.monotonic() < end, f"no click reached {text!r}\n{self.text()[:2000]}"
 
     def click_at(self, x, y):
         for kind in ("mouseMoved", "mousePressed", "mouseReleased"):
