@@ -6,18 +6,15 @@ public import Threads
 /// Threads for work that may take long, so that it holds up no event loop.
 ///
 /// A task that prefers them runs on any of them. If all are busy, further work waits in a queue, whose length the caller
-/// limits. Each pause adds a thread until it ends, in place of one that is blocked.
+/// limits. Each pause allows one more thread until it ends, in place of one that is blocked.
 public final class WorkerThreads: TaskExecutor, Pausable {
     /// The cores that this process may use, within the limits of its control group.
     public static var coreCount: Int { System.coreCount }
 
-    private let pool = Pool()
+    private let pool: Pool
 
     /// - Parameter count: More than the processor has cores, so that the system lets short work run beside long work.
-    public init(count: Int) {
-        pool.resize(by: count)
-        precondition(pool.hasThreads, "no thread can be made")
-    }
+    public init(count: Int) { pool = Pool(count: count) }
 
     /// The threads end after their current work.
     deinit { pool.end() }
@@ -47,45 +44,93 @@ public final class WorkerThreads: TaskExecutor, Pausable {
 }
 
 /// Runs jobs in their order on a number of threads that can change.
+///
+/// A thread starts when a job finds none idle. The one that has been idle for the shortest time goes first: its memory is
+/// still in the processor's caches, and the others need none.
 private final class Pool: Sendable {
     private struct State {
         var jobs: Deque<@Sendable () -> Void> = []
-        var threadCount = 0
-        var wantedCount = 0
+        /// What the idle threads wait for, in the order in which they began.
+        var idle: [CountingSemaphore] = []
+        var threadCount: Int = 0
+        var wantedCount: Int
     }
 
-    private let state = Mutex(State())
-    /// Has at least one signal for each job and for each thread that has to end.
-    private let signals = CountingSemaphore()
+    private enum Step {
+        case run(@Sendable () -> Void)
+        case wait
+        case end(successor: CountingSemaphore?)
+    }
 
-    var hasThreads: Bool { state.withLock { $0.threadCount > 0 } }
+    private let state: Mutex<State>
+
+    init(count: Int) {
+        state = Mutex(State(wantedCount: count))
+        // If the system allows no more threads later, the existing ones do the work.
+        let isStarted: Bool = state.withLock { addThread(&$0) }
+        precondition(isStarted, "no thread can be made")
+    }
 
     func submit(_ job: @escaping @Sendable () -> Void) {
-        state.withLock { $0.jobs.append(job) }
-        signals.signal()
+        state.withLock { state in
+            state.jobs.append(job)
+            return recruit(&state)
+        }?.signal()
     }
 
-    /// Starts or ends threads. If the system allows no more of them, the existing ones do the work.
+    /// A surplus thread ends when it next looks for a job.
     func resize(by change: Int) {
         state.withLock { state in
             state.wantedCount += change
-            while state.threadCount < state.wantedCount, startThread({ self.work() }) { state.threadCount += 1 }
-        }
-        for _ in 0..<max(0, -change) { signals.signal() }
+            return recruit(&state)
+        }?.signal()
     }
 
-    func end() { resize(by: -state.withLock { $0.wantedCount }) }
+    func end() {
+        let idle: [CountingSemaphore] = state.withLock { state in
+            state.wantedCount = 0
+            defer { state.idle = [] }
+            return state.idle
+        }
+        for thread in idle { thread.signal() }
+    }
+
+    /// Finds a thread if a job waits. Returns its semaphore if it has to be woken.
+    private func recruit(_ state: inout State) -> CountingSemaphore? {
+        guard !state.jobs.isEmpty else { return nil }
+        if state.idle.isEmpty { _ = addThread(&state) }
+        return state.idle.popLast()
+    }
+
+    private func addThread(_ state: inout State) -> Bool {
+        guard state.threadCount < state.wantedCount, startThread({ self.work() }) else { return false }
+        state.threadCount += 1
+        return true
+    }
 
     private func work() {
+        let wakeup = CountingSemaphore()
         while true {
-            signals.wait()
-            let (job, isSurplus): ((@Sendable () -> Void)?, Bool) = state.withLock { state in
-                guard state.threadCount > state.wantedCount else { return (state.jobs.popFirst(), false) }
-                state.threadCount -= 1
-                return (nil, true)
+            switch nextStep(of: wakeup) {
+            case .run(let job): job()
+            case .wait: wakeup.wait()
+            case .end(let successor):
+                successor?.signal()
+                return
             }
-            if isSurplus { return }
-            job?()
+        }
+    }
+
+    private func nextStep(of thread: CountingSemaphore) -> Step {
+        state.withLock { state in
+            guard state.threadCount <= state.wantedCount else {
+                state.threadCount -= 1
+                // It may have been woken for a job.
+                return .end(successor: recruit(&state))
+            }
+            if let job = state.jobs.popFirst() { return .run(job) }
+            state.idle.append(thread)
+            return .wait
         }
     }
 }
