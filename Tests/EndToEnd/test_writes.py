@@ -28,3 +28,19 @@ def test_a_pod_with_the_longest_grace_does_not_hide_the_others(kubectl, namespac
     kubectl("-n", namespace, "delete", "pod", "patient", "--wait=false")
     kubectl("get", "pods", "-A")
     eventually(lambda: not kubectl("-n", namespace, "get", "pods", "-o", "name"))
+
+
+def test_a_patch_names_the_limit_if_the_json_of_its_object_is_too_large(plane, tmp_path):
+    collection = "/api/v1/namespaces/default/configmaps"
+    # Each of these characters takes six bytes in the server's JSON.
+    page = {"metadata": {"name": "escaped"}, "data": {"page": "<" * 600_000}}
+    (tmp_path / "page.json").write_text(json.dumps(page))
+    assert plane.curl(collection, "--json", f"@{tmp_path}/page.json")[0] == 201
+
+    def patch(body):
+        flags = ("-X", "PATCH", "-H", "Content-Type: application/merge-patch+json", "-d", json.dumps(body))
+        return plane.curl(f"{collection}/escaped", *flags)
+
+    assert patch({"metadata": {"labels": {"a": "b"}}})[0] == 200
+    status, text = patch({"metadata": {"labels": 3}})
+    assert status == 422 and "larger than 3145728 bytes" in text

@@ -123,7 +123,7 @@ extension ObjectPatch {
         do {
             return try Value(json: writer.array())
         } catch {
-            throw .failed("\(error)")
+            throw .unreadable(shown: "", reason: "\(error)")
         }
     }
 
