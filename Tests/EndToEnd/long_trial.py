@@ -137,7 +137,9 @@ class Trial:
             finalizers = tree.get(part, {}).get("finalizers", [])
             kept = [name for name in finalizers if not name.startswith(("example.com/", "aaaa"))]
             if kept != finalizers and part == "metadata":
-                self.step("delete", "PATCH", path, {part: {"finalizers": kept}}, MERGE)
+                # As in Kubernetes, a stored version that a definition's spec lacks prevents other updates.
+                subresource = "/status" if tree["kind"] == "CustomResourceDefinition" else ""
+                self.step("delete", "PATCH", path + subresource, {part: {"finalizers": kept}}, MERGE)
             elif kept != finalizers:
                 self.step("delete", "PUT", path + "/finalize", {**tree, part: {"finalizers": kept}})
         return status == 404
