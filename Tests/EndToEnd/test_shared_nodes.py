@@ -11,6 +11,7 @@ from plane import ControlPlane
 
 PODS = "/api/v1/namespaces/default/pods"
 LEASE = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/martlet-simulated-nodes"
+RECORD = "/api/v1/namespaces/kube-system/configmaps/martlet-simulated-nodes"
 COUNTS = (3, 1, 0)
 
 
@@ -53,6 +54,8 @@ def run_pods(plane: ControlPlane, prefix: str) -> dict[str, tuple[str, str]]:
 def test_one_member_runs_the_nodes_of_all_and_another_takes_over(planes: list[ControlPlane]) -> None:
     most, fewer, none = planes
     eventually(lambda: len(none.get("/api/v1/nodes")["items"]) == max(COUNTS))
+    # The member with the most nodes may have lost a conflict, and not have recorded its number yet.
+    eventually(lambda: str(max(COUNTS)) in none.get(RECORD)["data"].values())
     pods = run_pods(none, "first")
     for stopped, other in ((most, fewer), (fewer, most)):
         assert stopped.stop() == 0
