@@ -275,6 +275,9 @@ related:
 - Deployment:spec.selector.matchLabels+Deployment:spec.template.metadata.labels
 - StatefulSet:spec.volumeClaimTemplates+StatefulSet:spec.template.spec.volumes
 - StatefulSet:spec.volumeClaimTemplates+StatefulSet:spec.selector.matchLabels+StatefulSet:spec.template.metadata.labels
+- CustomResourceDefinition:spec.versions+CustomResourceDefinition:spec.names.shortNames
+- CustomResourceDefinition:spec.versions+CustomResourceDefinition:spec.names.categories
+- CustomResourceDefinition:spec.versions+CustomResourceDefinition:status.acceptedNames.shortNames
 - Role:rules.0.verbs+Role:rules.0.resources+Role:rules.0.apiGroups
 
 # Kubernetes responds to these with status 500 too.

@@ -317,6 +317,28 @@ def test_a_stored_object_past_the_limits_is_readable_and_deletable(tenant, schem
     assert tenant.plane.curl(THINGS + "/x")[0] == 404
 
 
+def many_versions(**version):
+    made = definition({"type": "object"})
+    [first] = made["spec"]["versions"]
+    made["spec"]["versions"] += [{**first, "name": f"v{n}", "storage": False, **version} for n in range(2, 500)]
+    return made
+
+
+@pytest.mark.parametrize("field", ["shortNames", "categories"])
+def test_the_names_of_a_definition_count_for_each_version(tenant, field):
+    names = {field: [f"a{number}" for number in range(500)]}
+    made = many_versions()
+    tenant.set_up(DEFINITIONS, made)
+    eventually(lambda: tenant.plane.curl(THINGS)[0] == 200)
+    path = DEFINITIONS + "/things.example.com"
+    for part, patch in (("", {"spec": {"names": names}}), ("/status", {"status": {"acceptedNames": names}})):
+        tenant.expect(STEPS, "PATCH", path + part, patch, "merge-patch+json", "admin-token")
+
+
+def test_deprecated_versions_count_for_each_version(tenant):
+    tenant.expect(STEPS, "POST", DEFINITIONS, many_versions(deprecated=True), token="admin-token")
+
+
 def test_a_printer_column_that_multiplies_its_values_is_empty(tenant):
     column = {"name": "Many", "type": "string", "jsonPath": ".spec" + "[0,0]" * 40}
     tenant.define({"x-kubernetes-preserve-unknown-fields": True}, additionalPrinterColumns=[column])

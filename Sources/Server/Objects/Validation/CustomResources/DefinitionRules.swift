@@ -55,6 +55,7 @@ enum DefinitionRules {
                 errors.invalid("metadata.\(field)", name, #"must be spec.names.plural+"."+spec.group"#)
             }
         }
+        guard spendForServing(new) else { return }
         errors.at("spec") { DefinitionChecks(new.spec, old: old).run(&$0) }
         if let old { checkImmutable(new, old, &errors) }
         errors.at("status.acceptedNames") { DefinitionNames.check(new.status.acceptedNames, &$0) }
@@ -66,6 +67,16 @@ enum DefinitionRules {
                 "cannot set to true, set "
                     + "x-kubernetes-preserve-unknown-fields to true in spec.versions[*].schema instead")
         }
+    }
+
+    /// Spends from the budget for what the server derives from a stored definition: each version has its own copy of the
+    /// names, and each deprecated one looks for its successor among the others.
+    static func spendForServing(_ definition: Definition) -> Bool {
+        let versions = definition.spec.versions
+        let (wanted, accepted) = (definition.spec.names, definition.status.acceptedNames)
+        let names = max(wanted.shortNames.count, accepted.shortNames.count)
+        let categories = max(wanted.categories.count, accepted.categories.count)
+        return Budget.spend(steps: 100 * versions.count * (names + categories + versions.count(where: \.deprecated)))
     }
 
     private static func checkImmutable(_ new: Definition, _ old: Definition, _ errors: inout ErrorCollector) {
