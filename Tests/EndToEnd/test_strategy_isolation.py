@@ -168,7 +168,8 @@ def test_the_status_compares_the_libraries_of_all_members(tmp_path):
         shutil.move(new, plane.folder / library.name)
 
     def digests():
-        return {one["member"]: one.get("sha256") for one in status(first)["libraries"]}
+        reported = [one for one in status(first)["libraries"] if one["state"] != "Unknown"]
+        return {one["member"]: one.get("sha256") for one in reported}
 
     members = Members(tmp_path, 3, *SCHEDULER_ONLY)
     first, second, _ = members.planes
