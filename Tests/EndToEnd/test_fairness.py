@@ -58,8 +58,8 @@ def test_a_flood_keeps_neither_other_clients_nor_nodes_from_the_server(tmp_path)
     try:
         eventually(lambda: metric(plane, "current_inqueue_requests", flow_schema="global-default") > 20)
         lease = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/"
-        node = plane.get("/api/v1/nodes")["items"][0]["metadata"]["name"]
-        before = plane.get(lease + node)["spec"]["renewTime"]
+        node = eventually(lambda: plane.get("/api/v1/nodes")["items"][0]["metadata"]["name"])
+        before = eventually(lambda: plane.get(lease + node)["spec"]["renewTime"])
         # On a busy machine, a request may wait for too long. Clients repeat it then.
         for _ in range(5):
             eventually(lambda: requests(plane, "/api/v1/namespaces/default/configmaps/c1", "other", 2, 1) == ["200", "200"])
