@@ -149,6 +149,8 @@ def test_a_pod_says_that_it_waits_for_a_claim_that_nobody_binds(here):
     def condition():
         conditions = here.json("get", "pod", "waits")["status"]["conditions"]
         return next(one["message"] for one in conditions if one["type"] == "PodScheduled")
+    # The scheduler may see the pod before its claim, and say at first that the claim is not found.
+    eventually(lambda: "not found" not in condition())
     assert eventually(condition) == (
         "0/3 nodes are available: pod has unbound immediate PersistentVolumeClaims. "
         "no new claims to deallocate, preemption: "
