@@ -44,8 +44,10 @@ def test_pods_run_where_their_gpus_are(kubectl, namespace, gpus):
         {"containerName": "notebook", "resourceName": "example.com/gpu", "requestName": "container-0-request-0"}]
     assert [node for node, _ in devices()] == [notebook["spec"]["nodeName"]]
 
-    explained = kubectl.json("-n", namespace, "get", "podplacement", pods("-l", "app=training")[0]["metadata"]["name"])
-    assert explained["status"]["smallestChange"] == "free devices of class gpu"
+    # Explanations come from other watches than the scheduler's.
+    waiting = pods("-l", "app=training")[0]["metadata"]["name"]
+    eventually(lambda: kubectl.json("-n", namespace, "get", "podplacement", waiting)["status"]["smallestChange"]
+               == "free devices of class gpu")
 
     # With four GPUs, each node has two near each processor.
     kubectl("label", "nodes", "--all", "--overwrite", "simulated.martlet.dev/gpus=4")
