@@ -11,6 +11,7 @@ import zlib
 import pytest
 
 import evidence
+import scratch
 import skips
 from etcd import Etcd
 from members import ask, connect
@@ -25,6 +26,7 @@ def pytest_configure(config):
     config.addinivalue_line("markers", "release: needs the optimized binary; only `tools/test release` runs it")
     config.addinivalue_line("markers", "smoke: `tools/test release` runs it too")
     config.addinivalue_line("markers", "debug: needs the fault injection of a debug build")
+    config.pluginmanager.register(scratch)
     config.pluginmanager.register(skips)
     # The backtrace of a crash takes so long in a debug build that it looks like a hang.
     os.environ["SWIFT_BACKTRACE"] = "enable=no"
@@ -81,7 +83,7 @@ def no_servers_are_left():
 
 
 @pytest.fixture(autouse=True, scope="module")
-def files_share_nothing(tmp_path_factory):
+def files_share_nothing(temporary_files, tmp_path_factory):
     # kubectl and Helm cache discovery by address, which an earlier server may have had.
     os.environ["KUBECACHEDIR"] = str(tmp_path_factory.mktemp("kube-cache"))
     yield from end_servers_afterwards()

@@ -22,7 +22,7 @@ pytest.importorskip("grpc_tools")
 pytestmark = pytest.mark.smoke
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def bulk(tmp_path_factory):
     """The generated module with the messages; `bulk.Stub` makes a client of a channel."""
     out = tmp_path_factory.mktemp("generated")

@@ -2,6 +2,7 @@
 import base64
 import json
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -142,6 +143,7 @@ def plugin():
     plugin.start()
     yield plugin
     plugin.stop()
+    shutil.rmtree(plugin.folder)
 
 
 def write_service(path, plugin, name="vault"):

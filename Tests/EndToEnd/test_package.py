@@ -60,7 +60,7 @@ def debootstrap(root):
         raise Unavailable(done.stdout.splitlines()[-1])
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def fresh_root(tmp_path_factory):
     """A minimal Debian, to be copied."""
     if not PACKAGES:

@@ -73,3 +73,22 @@ def test_skipped():
     report = run(*words, cwd=tmp_path, CI="true", **HARNESS).stdout
     for text in ("still [] after 0 s", "PodList", "made a new CA", "CI must not skip"):
         assert text in report, report
+
+
+def test_only_a_file_with_a_failure_keeps_its_temporary_files(tmp_path):
+    for name, passes in (("first", True), ("second", False), ("third", True)):
+        (tmp_path / f"test_{name}.py").write_text(f"""
+import pytest
+@pytest.fixture(scope="module")
+def shared(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("shared")
+    yield
+    (directory / "{name}.kept").touch()
+def test_{name}(shared, tmp_path):
+    (tmp_path / "{name}.kept").touch()
+    assert {passes}
+""")
+    words = [sys.executable, "-m", "pytest", "-n", "1", "-p", "conftest", f"--basetemp={tmp_path}/inner"]
+    report = run(*words, cwd=tmp_path, **HARNESS).stdout
+    assert "1 failed, 2 passed in" in report, report
+    assert [path.name for path in tmp_path.rglob("*.kept")] == ["second.kept"] * 2
