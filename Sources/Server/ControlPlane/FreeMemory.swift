@@ -3,7 +3,7 @@ import Glibc
 
 /// Returns freed memory to the system.
 ///
-/// glibc has up to eight arenas for each core, and each keeps nearly all the pages that it has ever needed. Large
+/// The allocator has an arena for each core, and each keeps nearly all the pages that it has ever needed. Large
 /// requests run on one thread after another, so resident memory would grow until every arena had served the largest.
 enum FreeMemory {
     private typealias Trim = @convention(c) (Int) -> Int32
