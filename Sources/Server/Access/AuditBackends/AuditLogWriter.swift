@@ -2,6 +2,7 @@ import Audit
 import Dispatch
 import Posix
 import Synchronization
+import Transport
 
 /// Writes the audit log in order, outside of the threads that answer requests.
 ///
@@ -114,7 +115,7 @@ package final class AuditLogWriter: AuditBackend {
         if !isAdded {
             lost.lose(because: "\(settings.eventsMax) events or \(Self.bytesMax) bytes are waiting to be written")
         }
-        if isFirst { writing.async { [self] in writeLines() } }
+        if isFirst { CurrentEventLoop.afterReadyWork { [self] in writing.async { [self] in writeLines() } } }
         if !waits { waiter?.resume(returning: false) }
     }
 

@@ -32,6 +32,7 @@ final class EventLoopExecutor: TaskExecutor, @unchecked Sendable {
     private var held: [any Wakeable]?
     private var isInTurn = false
     private var isTurnScheduled = false
+    private var isInboxDue: Bool = false
     /// Shared by the connections of the loop. A user must return a buffer within the turn.
     var buffers = LoopBuffers()
 
@@ -82,8 +83,11 @@ final class EventLoopExecutor: TaskExecutor, @unchecked Sendable {
             defer { inbox.isTurnScheduled = true }
             return !inbox.isTurnScheduled
         }
-        if mustSchedule { eventLoop.execute { self.turn {} } }
+        if mustSchedule { eventLoop.execute { self.beginInboxTurn() } }
     }
+
+    /// The inbox waits for the sockets that are ready, so that more of its responses and events share a write.
+    private func beginInboxTurn() { turn { isInboxDue = true } }
 
     /// Runs `work` and all tasks that it makes ready, then flushes. Call on the loop; may be nested.
     func turn(_ work: () -> Void) {
@@ -102,7 +106,7 @@ final class EventLoopExecutor: TaskExecutor, @unchecked Sendable {
 
     private func runRounds() {
         for _ in 0..<Self.roundsMax {
-            let isCrowd = drainInbox() >= Self.crowdMin
+            let isCrowd = isInboxDue && drainInbox() >= Self.crowdMin
             runReady()
             let start = isCrowd ? eventLoop.now : nil
             wakeSleepers()
@@ -117,6 +121,7 @@ final class EventLoopExecutor: TaskExecutor, @unchecked Sendable {
 
     /// Returns the number of objects that are woken now.
     private func drainInbox() -> Int {
+        isInboxDue = false
         var taken = Inbox()
         inbox.withLock { swap(&taken, &$0) }
         ready.append(contentsOf: taken.jobs)
@@ -134,7 +139,7 @@ final class EventLoopExecutor: TaskExecutor, @unchecked Sendable {
             let held = self.held ?? []
             self.held = nil
             self.inbox.withLock { $0.woken = held + $0.woken }
-            self.turn {}
+            self.beginInboxTurn()
         }
     }
 
