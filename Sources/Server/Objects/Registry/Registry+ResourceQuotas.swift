@@ -64,10 +64,11 @@ extension Registry {
                 from: old.map(quota.includes) == true ? before ?? [:] : [:],
                 to: new.map(quota.includes) == true ? after ?? [:] : [:], isLimited: isLimited)
             guard !change.amounts.isEmpty else { return nil }
-            let isConcerned =
-                quota.spec.hard.keys.contains { change.amounts[$0] != nil }
-                || quota.status.hard.keys.contains { change.amounts[$0] != nil }
-            guard isConcerned else { return nil }
+            func limits(_ part: Message) -> Bool {
+                guard case .map(let hard)? = part["hard"] else { return false }
+                return change.amounts.keys.contains { hard[$0] != nil }
+            }
+            guard limits(quota.spec.tree) || limits(quota.status.tree) else { return nil }
             let key = layout.key(CoreV1.ResourceQuota.messageType, resource, namespace: namespace, name: name)
             return Merge(key, change.bytes)
         }
