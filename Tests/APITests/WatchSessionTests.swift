@@ -102,6 +102,30 @@ struct WatchSessionTests {
         #expect(try take(session).isEmpty)
     }
 
+    @Test("searches the log only if its kind has changed")
+    func quietKind() async throws {
+        let world = try await World()
+        let before = "\(world.store.revision)"
+        let start = try #require(try await world.configMap("first")["metadata.resourceVersion"])
+        try await world.pod("p")
+        let current = try session(world, after: start)
+        let behind = try session(world, after: before)
+        #expect(!current.isBeginning && behind.isBeginning)
+        #expect(try take(current).isEmpty)
+        #expect(try take(behind).count == 1)
+        try await world.configMap("second")
+        #expect(try take(current).count == 1)
+    }
+
+    @Test("finds changes from before the server's start")
+    func restart() async throws {
+        let world = try await World()
+        let target = "/api/v1/configmaps?watch=true&timeoutSeconds=1&resourceVersion=\(world.store.revision)"
+        try await world.configMap("first")
+        try await world.pod("p")
+        #expect(try await world.ask(.get(target), of: world.anotherServer())["object.metadata.name"] == "first")
+    }
+
     @Test("lets others have their turn while it looks for what its watcher is to see")
     func turns() async throws {
         let world = try await World()

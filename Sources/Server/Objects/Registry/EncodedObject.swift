@@ -17,8 +17,8 @@ public struct EncodedObject: Sendable {
     private(set) var isValidCustom = false
     /// Whether a write has just removed the object, at a later revision.
     var isRemoved = false
-    /// The response with the object in JSON, if the write that made it has it at hand.
-    package var json: [UInt8]?
+    /// Nil unless several readers may need the object in JSON.
+    package var json: SharedJSON?
 
     public init(type: MessageType, bytes: [UInt8], revision: Revision) {
         self.type = type

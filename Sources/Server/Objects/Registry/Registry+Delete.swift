@@ -68,6 +68,7 @@ extension Registry {
     ) async throws(StoreError) -> EncodedObject {
         var object = EncodedObject(marked, revision: stored.revision)
         guard writes(operation) else { return object }
+        object.json = SharedJSON()
         let usage = ObjectStorage.Companions(usage: usage(from: tree, to: marked, operation))
         // The object uses no more of any quota, so it cannot be refused.
         guard
@@ -84,9 +85,10 @@ extension Registry {
     ) async throws(StoreError) -> EncodedObject {
         guard writes(operation) else { return stored }
         var removed = stored
-        removed.revision = try await storage.delete(
-            key(operation, name: tree.metadata.name), expecting: stored.revision,
-            with: companions(ofDeleted: tree, operation))
+        let key: [UInt8] = key(operation, name: tree.metadata.name)
+        removed.revision = try await hub.removing(stored, at: key) { () async throws(StoreError) in
+            try await storage.delete(key, expecting: stored.revision, with: companions(ofDeleted: tree, operation))
+        }
         return removed
     }
 

@@ -110,6 +110,7 @@ extension Registry {
             return .stored(EncodedObject(type: new.type, bytes: ObjectCodec.bytes(new), revision: .none))
         }
         let companions = companions(of: new, replacing: current?.tree, reservation, operation)
+        if operation.write.wantsJSON { object.json = SharedJSON() }
         let isApply: Bool = operation.write.patch == .apply
         let result: ObjectStorage.WriteResult
         do throws(StoreError) {

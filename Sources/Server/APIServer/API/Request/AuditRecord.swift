@@ -217,11 +217,8 @@ final class AuditRecord: OperationAudit {
     /// Records the object that the client receives, and leaves its JSON in it for the response.
     func record(response object: inout EncodedObject) {
         guard hasResponseObject else { return }
-        do throws(APIError) {
-            let json: [UInt8] = try object.jsonResponse()
-            object.json = json
-            record(response: json, isList: false)
-        } catch { markTruncated() }
+        object.json = object.json ?? SharedJSON()
+        do throws(APIError) { record(response: try object.jsonResponse(), isList: false) } catch { markTruncated() }
     }
 
     /// Records the object or the list that the client receives.

@@ -36,6 +36,7 @@ extension ResponseEncoder {
             let key = ObjectEvent.Form(event: type, answer: form)
             return try event.rendered(key) { () throws(APIError) in
                 let object: EncodedObject = event.shown(as: type)
+                if form == .json, object.json != nil { return Self.frame(type, line: try object.jsonResponse()) }
                 return try frame(type, storedBytes: object.bytes.count) { writer throws(APIError) in
                     try append(object, to: &writer)
                 }
@@ -74,6 +75,20 @@ extension ResponseEncoder {
             try WatchFrames.appendJSON(type, into: &writer, object: body)
         }
         return writer.array()
+    }
+
+    /// Returns the event for a line of JSON, which is copied only once.
+    private static func frame(_ type: EventType, line: [UInt8]) -> [UInt8] {
+        var envelope = ByteWriter(capacity: 64)
+        var objectOffset: Int = 0
+        WatchFrames.appendJSON(type, into: &envelope) { objectOffset = $0.count }
+        let around: [UInt8] = envelope.array()
+        var frame: [UInt8] = []
+        frame.reserveCapacity(around.count + line.count)
+        frame += around[..<objectOffset]
+        frame += line[..<(line.count - 1)]
+        frame += around[objectOffset...]
+        return frame
     }
 
     /// Returns an object of the type with only a resourceVersion.

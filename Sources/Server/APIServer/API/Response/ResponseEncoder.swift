@@ -167,7 +167,11 @@ extension EncodedObject {
 
     /// Returns the body of a JSON response, which ends with a line break.
     func jsonResponse() throws(APIError) -> [UInt8] {
-        if let json { return json }
+        guard let json else { return try jsonLine() }
+        return try json.line(of: self, encode: jsonLine)
+    }
+
+    private func jsonLine() throws(APIError) -> [UInt8] {
         var writer = ByteWriter(capacity: bytes.count * 2 + 256)
         try write(.json, to: &writer)
         writer.append(UInt8(ascii: "\n"))

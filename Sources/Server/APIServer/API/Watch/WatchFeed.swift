@@ -27,6 +27,9 @@ public final class WatchFeed: Sendable {
         var isLive: Bool = false
     }
 
+    /// The size from which an event that all watches share is cheaper to pass on than to copy into a chunk.
+    private static let sharedBytesMin: Int = 2048
+
     private let session: WatchSession
     private let writer: ResponseEncoder
     private let state = Mutex(State())
@@ -67,7 +70,7 @@ public final class WatchFeed: Sendable {
                 state.items = items[...]
             }
             do throws(APIError) {
-                let bytes = try write(&state)
+                let bytes = try write(&state, isShared: state.isLive && !isPrivate)
                 guard isPrivate || !state.isLive, let delivery = state.delivery else { return .bytes(bytes) }
                 // Changes never wait for memory. The client resumes after the last event that it has received.
                 if state.isLive, bytes.count >= ResponseEncoder.chunkBytes, delivery.isOverdrawn { return .end }
@@ -84,14 +87,15 @@ public final class WatchFeed: Sendable {
     }
 
     /// Encodes items. A single event is not copied, since all watches share its bytes.
-    private func write(_ state: inout State) throws(APIError) -> [UInt8] {
+    private func write(_ state: inout State, isShared: Bool) throws(APIError) -> [UInt8] {
+        let singleBytesMin: Int = isShared ? Self.sharedBytesMin : ResponseEncoder.chunkBytes
         var first: [UInt8] = state.deferred.take() ?? []
         var others: [[UInt8]] = []
         var count: Int = first.count
-        while count < ResponseEncoder.chunkBytes, let item = state.items.popFirst() {
+        while count < ResponseEncoder.chunkBytes, first.count < singleBytesMin, let item = state.items.popFirst() {
             let bytes = try writer.rendered(item, isFirst: !state.hasBegun)
             state.hasBegun = true
-            guard count == 0 || bytes.count < ResponseEncoder.chunkBytes else {
+            guard count == 0 || bytes.count < singleBytesMin else {
                 state.deferred = bytes
                 break
             }

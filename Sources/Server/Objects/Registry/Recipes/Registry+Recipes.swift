@@ -47,6 +47,7 @@ extension Registry {
             let companions = try await admit(object, over: write.current, recipe.steps, operation)
         else { return nil }
         if recipe.stored == nil { return .object(object, status: recipe.status) }
+        if operation.write.wantsJSON { object.json = SharedJSON() }
         let result: ObjectStorage.WriteResult
         do throws(StoreError) { result = try await put(object, at: key, with: companions, for: operation) } catch {
             guard case .conflict = error else { throw APIError(store: error) }
@@ -60,7 +61,7 @@ extension Registry {
         }
         if let json = recipe.json {
             variables.append("\(object.revision.number)", .version)
-            object.json = json.filled(with: variables)
+            _ = try object.json?.line(of: object) { json.filled(with: variables) }
         }
         return .object(object, status: recipe.status)
     }

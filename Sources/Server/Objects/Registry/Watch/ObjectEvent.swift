@@ -20,6 +20,8 @@ public final class ObjectEvent: Sendable {
     let namespace: String
     /// As ``EncodedObject/isCanonical``, of ``object``.
     private let isCanonical: Bool
+    /// Of ``object``, or of ``previous`` after a deletion.
+    private let json: SharedJSON?
     private let shared = Mutex(Shared())
 
     package struct Form: Hashable {
@@ -46,8 +48,9 @@ public final class ObjectEvent: Sendable {
 
     init(
         type: MessageType, subject: ObjectIdentifier, revision: Revision, namespace: String,
-        object: [UInt8]?, previous: [UInt8]?, isCanonical: Bool = false
+        object: [UInt8]?, previous: [UInt8]?, isCanonical: Bool = false, json: SharedJSON? = nil
     ) {
+        self.json = json
         self.isCanonical = isCanonical
         self.type = type
         self.subject = subject
@@ -93,6 +96,7 @@ public final class ObjectEvent: Sendable {
         let bytes = event == .deleted ? previous ?? object : object
         var shown = EncodedObject(type: type, bytes: bytes ?? [], revision: revision)
         shown.isCanonical = isCanonical && event != .deleted && object != nil
+        if event != .deleted || object == nil { shown.json = json }
         return shown
     }
 

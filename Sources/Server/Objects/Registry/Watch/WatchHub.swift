@@ -32,6 +32,7 @@ package final class WatchHub: Sendable {
         var position: Revision
         /// The sessions have received all changes up to this revision.
         var offered: Revision
+        var lastChanges: LastChanges
         /// By ``Subject/id``.
         var sessions: [ObjectIdentifier: SessionIndex] = [:]
         /// The sessions with a timer.
@@ -79,7 +80,7 @@ package final class WatchHub: Sendable {
         }
         self.types = types
         let start = store.revision
-        state = Mutex(State(position: start, offered: start))
+        state = Mutex(State(position: start, offered: start, lastChanges: LastChanges(since: start)))
         unreadable = Mutex(UnreadableObjects(Readability(start: start, types: types.values)))
         try resources.load(.store(store), layout, at: start)
         let watch = try store.watch(layout.all, from: start.next, previousValues: true) { [weak self] result in
@@ -111,8 +112,8 @@ package final class WatchHub: Sendable {
         if let watch = state.withLock({ $0.storeWatch }) { store.requestProgress(watch) }
     }
 
-    /// Adds a session. It receives every change after the returned revision.
-    func add(_ session: WatchSession) -> Revision {
+    /// Adds a session. It receives every change after `liveAfter`. Its kind has none between `lastChange` and that.
+    func add(_ session: WatchSession) -> (lastChange: Revision, liveAfter: Revision) {
         state.withLock { state in
             state.sessions[session.subject, default: SessionIndex()].add(session)
             if session.isTimed { state.timed[ObjectIdentifier(session)] = session }
@@ -120,7 +121,7 @@ package final class WatchHub: Sendable {
                 state.isTicking = true
                 startTicking()
             }
-            return state.position
+            return (state.lastChanges[session.subject], state.position)
         }
     }
 
@@ -174,6 +175,8 @@ package final class WatchHub: Sendable {
         let bySubject = Dictionary(grouping: events, by: \.subject)
         let (concerned, outdated) = state.withLock { state in
             state.position = batch.through
+            for subject in bySubject.keys { state.lastChanges.record(subject, at: batch.through) }
+            for subject in hidden { state.lastChanges.record(subject, at: batch.through) }
             let concerned = bySubject.map { subject, events in
                 let sessions = hidden.contains(subject) ? nil : state.sessions[subject]
                 return (events, state.observers[subject] ?? [], sessions?.recipients(of: events) ?? [])
@@ -199,6 +202,8 @@ package final class WatchHub: Sendable {
     /// Applies the change of a CustomResourceDefinition. Returns the kind whose watches must end.
     private func define(by event: ObjectEvent, at key: @autoclosure () -> [UInt8]) -> CustomKind? {
         guard event.type === ServedResources.definitionType else { return nil }
+        // The kind may have had changes while it was not served.
+        state.withLock { $0.lastChanges = LastChanges(since: max($0.position, event.revision)) }
         return resources.setDefinition(event.object, name: layout.objectName(of: key()).name)
     }
 
@@ -238,8 +243,9 @@ package final class WatchHub: Sendable {
         let key = change.entry.key
         guard let name = layout.collectionName(of: key) else { return nil }
         let subject = self.subject(of: name)
+        let own: EncodedObject? = ownWrite(of: change, key, subject?.type)
         let readable = subject.flatMap { readableValue(replacedBy: change, $0) }
-        let (object, isCanonical, problem) = check(change, key, subject?.type, previous: readable)
+        let (object, isCanonical, problem) = check(change, own, subject?.type, previous: readable)
         let (previous, wasUnreadable) = unreadable.withLock { unreadable in
             let earlier = unreadable.remove(key)
             let previous = earlier == nil ? readable : earlier?.cached ?? (change.isDelete ? readable : nil)
@@ -256,7 +262,7 @@ package final class WatchHub: Sendable {
         return ObjectEvent(
             type: subject.type, subject: subject.id, revision: change.revision,
             namespace: namespace(key, subject.type, collection: name), object: object, previous: previous,
-            isCanonical: isCanonical)
+            isCanonical: isCanonical, json: wasUnreadable ? nil : own?.json)
     }
 
     /// Returns the version before a new change; nil if there is none, or it cannot be read.
@@ -352,16 +358,27 @@ extension WatchHub {
         return try await write()
     }
 
+    /// Runs the removal of an object. If this process has just written it, both events share its JSON.
+    func removing(
+        _ object: EncodedObject, at key: [UInt8], _ remove: () async throws(StoreError) -> Revision
+    ) async throws(StoreError) -> Revision {
+        try await object.json == nil ? remove() : writing(object, at: key, remove)
+    }
+
+    /// Returns the version that a change writes or removes, if this process has encoded it.
+    private func ownWrite(of change: WatchEvent, _ key: [UInt8], _ type: MessageType?) -> EncodedObject? {
+        guard let own = ownWrites.withLock({ $0[key.fingerprint] }), own.type === type,
+            let version = change.isDelete ? change.previous : change.entry
+        else { return nil }
+        return version.withValue { $0.hasSameBytes(as: own.bytes) } ? own : nil
+    }
+
     /// Reads and checks the new version of an object; nil for a deletion.
     private func check(
-        _ change: WatchEvent, _ key: [UInt8], _ type: MessageType?, previous: [UInt8]?
+        _ change: WatchEvent, _ own: EncodedObject?, _ type: MessageType?, previous: [UInt8]?
     ) -> (object: [UInt8]?, isCanonical: Bool, problem: ReadProblem?) {
         guard !change.isDelete else { return (nil, true, nil) }
-        if let own = ownWrites.withLock({ $0[key.fingerprint] }), own.type === type,
-            change.entry.withValue({ $0.hasSameBytes(as: own.bytes) })
-        {
-            return (own.bytes, own.isCanonical, nil)
-        }
+        if let own { return (own.bytes, own.isCanonical, nil) }
         let object: [UInt8] = change.entry.value
         // The leader changes only the end of a quota.
         if let type, let previous, let replaced = change.previous?.modRevision,

@@ -104,13 +104,13 @@ public final class WatchSession: Sendable {
         let pace = WatchTimer(
             timeoutSeconds: options.timeoutSeconds, sendsBookmarks: options.allowsBookmarks)
         state = Mutex(State(phase: .live, position: after ?? .none, pace: pace))
-        let liveAfter = hub.add(self)
+        let (lastChange, liveAfter) = hub.add(self)
         if let after {
             slot?.release()
             let oldest = hub.store.compactedRevision
             if after < oldest {
                 fail(.tooOldResourceVersion(requested: after.number, oldest: oldest.number))
-            } else if after < liveAfter {
+            } else if after < min(lastChange, liveAfter) {
                 state.withLock { $0.phase = .history(WatchHistory(through: liveAfter)) }
             }
         } else {
