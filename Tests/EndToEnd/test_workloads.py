@@ -95,6 +95,8 @@ def end_state(kubectl):
     assert not [item for item in items if item["metadata"]["name"] == "gone"]
     for item in items:
         assert is_settled(item["kind"], item["metadata"], item["spec"], item["status"]), item["metadata"]["name"]
+    # kubectl lists one kind after another, so the pods can be older than the status of their owners.
+    assert kubectl.json("get", KINDS)["items"] == items
     return collections.Counter(map(describe, items))
 
 
