@@ -47,6 +47,8 @@ let standalone: [LinkerSetting] = [
         [
             "-static-stdlib", "-l_FoundationCollections", "-l_FoundationCShims", "-Xclang-linker", "-static-libgcc",
             "-Xlinker", "--no-export-dynamic",
+            // See CPortability/string_comparison.c.
+            "-Xlinker", "--wrap=_swift_stdlib_getNormData",
         ], .when(configuration: .release))
 ]
 
