@@ -69,4 +69,13 @@ struct SelectionTests {
             #expect { try SelectedResource.all(of: request) } throws: { ($0 as? GRPCStatus)?.code == code }
         }
     }
+
+    @Test("count their selectors once for each name")
+    func longSelectors() throws {
+        var long = try request { pods(["a", "b"], &$0) }
+        long.selections[0].labelSelector = String(repeating: "a", count: 1 << 19)
+        #expect(try SelectedResource.all(of: long).count == 2)
+        long.selections[0].fieldSelector = "a"
+        #expect { try SelectedResource.all(of: long) } throws: { ($0 as? GRPCStatus)?.code == .resourceExhausted }
+    }
 }

@@ -19,6 +19,9 @@ public struct Selection: Sendable {
     /// Whether the object must be decoded. Name, namespace and labels can be read without that.
     let needsTree: Bool
 
+    /// A watch keeps a few hundred bytes for each.
+    private static let labelRequirementsMax: Int = 10_000
+
     /// Parses the field and label selectors of a list or watch.
     ///
     /// A name in the path is also selected: old clients watch one object that way.
@@ -45,6 +48,11 @@ public struct Selection: Sendable {
             }
             fields = FieldSelector(requirements)
         } catch { throw .badRequest(error.description) }
+        guard labels.requirements.count <= Self.labelRequirementsMax else {
+            throw .badRequest(
+                "the label selector exceeds the limit of \(Self.labelRequirementsMax) requirements: "
+                    + "combine the values of a label with 'in' or 'notin'")
+        }
         onlyName = fields.exactValue(of: "metadata.name")
         onlyNode = type.isCustom ? nil : fields.exactValue(of: NodePodIndex.nodeField)
         isEverything = labels.isEverything && fields.isEverything

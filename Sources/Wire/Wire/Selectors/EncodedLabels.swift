@@ -4,11 +4,22 @@ struct EncodedLabels: LabelSource {
 
     func value(ofLabel key: String) -> TextBytes? {
         key.withBytes { key in
-            do throws(ProtobufError) { return try value(of: key) } catch { return nil }
+            try? firstValue { own, _ in object.equals(own, key.cursor, key.indices) }
         }
     }
 
-    private func value(of key: TextBytes) throws(ProtobufError) -> TextBytes? {
+    func allLabelsSatisfy(_ predicate: (String, String) -> Bool) -> Bool {
+        (try? firstValue { !predicate(text($0), text($1)) }) == nil
+    }
+
+    private func text(_ range: Range<Int>) -> String {
+        String(decoding: TextBytes(cursor: object.subrange(range)), as: UTF8.self)
+    }
+
+    @inline(__always)
+    private func firstValue(
+        where isWanted: (_ key: Range<Int>, _ value: Range<Int>) -> Bool
+    ) throws(ProtobufError) -> TextBytes? {
         guard var metadata = try object.metadata() else { return nil }
         while !metadata.isAtEnd {
             let tag: Tag = try metadata.tag()
@@ -17,7 +28,7 @@ struct EncodedLabels: LabelSource {
                 continue
             }
             let entry = try object.subrange(try metadata.delimited(tag)).mapEntry()
-            if object.equals(entry.key, key.cursor, key.indices) {
+            if isWanted(entry.key, entry.value) {
                 return TextBytes(cursor: object.subrange(entry.value))
             }
         }
@@ -26,7 +37,7 @@ struct EncodedLabels: LabelSource {
 }
 
 extension LabelSelector {
-    /// Whether the selector matches the labels in the bytes of an object. Allocates nothing.
+    /// Whether the selector matches the labels in the bytes of an object. A short selector allocates nothing.
     public func matches(object bytes: RawSpan) -> Bool {
         bytes.withCursor { matches(EncodedLabels(object: $0)) }
     }

@@ -13,13 +13,38 @@ public struct FieldSelector: Hashable, Sendable {
             self.value = value
             self.isNegated = isNegated
         }
+    }
 
-        func matches(_ text: String) -> Bool { (text == value) != isNegated }
+    /// All requirements on one field.
+    struct Condition: Hashable, Sendable {
+        let field: String
+        fileprivate var required: String?
+        fileprivate var excluded: Set<String> = []
+
+        fileprivate mutating func add(_ requirement: Requirement) {
+            if requirement.isNegated {
+                excluded.insert(requirement.value)
+                return
+            }
+            // No text has two values.
+            if let required, required != requirement.value { excluded.insert(requirement.value) }
+            required = requirement.value
+        }
+
+        func matches(_ text: String) -> Bool { (required == nil || required == text) && !excluded.contains(text) }
     }
 
     public let requirements: [Requirement]
+    /// One for each field, so that a match reads a field only once.
+    private(set) var conditions: [Condition] = []
 
-    public init(_ requirements: [Requirement]) { self.requirements = requirements }
+    public init(_ requirements: [Requirement]) {
+        self.requirements = requirements
+        for requirement in requirements.sorted(by: { $0.field.precedes($1.field) }) {
+            if conditions.last?.field != requirement.field { conditions.append(Condition(field: requirement.field)) }
+            conditions[conditions.count - 1].add(requirement)
+        }
+    }
 
     public static let everything = FieldSelector([])
 
@@ -32,7 +57,7 @@ public struct FieldSelector: Hashable, Sendable {
 
     /// Whether the selector matches an object. `value(field)` returns the object's fields.
     public func matches(_ value: (String) -> String) -> Bool {
-        requirements.allSatisfy { $0.matches(value($0.field)) }
+        conditions.allSatisfy { $0.matches(value($0.field)) }
     }
 }
 
@@ -44,7 +69,7 @@ extension FieldSelector {
     /// - Throws: ``SelectorError`` in Kubernetes' words.
     public init(parsing text: String) throws(SelectorError) {
         var requirements: [Requirement] = []
-        let terms = Self.terms(of: text).sorted { String($0).precedes(String($1)) }
+        let terms = Self.terms(of: text).sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
         for term in terms where !term.isEmpty {
             guard let (field, value, isNegated) = Self.parts(of: term) else {
                 throw SelectorError("invalid selector: '\(text)'; can't understand '\(term)'")

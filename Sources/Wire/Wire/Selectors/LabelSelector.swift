@@ -27,10 +27,12 @@ public struct LabelSelector: Hashable, Sendable {
     public let requirements: [Requirement]
     /// Matches no object, like an absent selector.
     public let isNothing: Bool
+    private let table: LabelTable?
 
     init(_ requirements: [Requirement], isNothing: Bool = false) {
         self.requirements = requirements.sorted { $0.key.precedes($1.key) }
         self.isNothing = isNothing
+        table = LabelTable(requirements)
     }
 
     public static let everything = LabelSelector([Requirement]())
@@ -45,17 +47,15 @@ public struct LabelSelector: Hashable, Sendable {
 }
 
 extension LabelSelector {
-    /// Whether the selector matches these labels. O(requirements), no allocation.
+    /// Whether the selector matches these labels. O(labels) at most, whatever the length of the selector.
     public func matches(_ labels: some LabelSource) -> Bool {
-        !isNothing && requirements.allSatisfy { $0.matches(labels) }
+        !isNothing && (table?.matches(labels) ?? requirements.allSatisfy { $0.matches(labels) })
     }
 
     /// Whether the selector matches the labels of an object or an ObjectMeta, which are decoded only once.
     public func matches(_ object: Message) -> Bool {
         guard !requirements.isEmpty else { return !isNothing }
-        if case .message(let metadata)? = object["metadata"] { return matches(metadata) }
-        guard case .map(let labels)? = object["labels"] else { return matches(ValueMap()) }
-        return matches(labels)
+        return matches(object.labelMap)
     }
 
     /// The value that a label must have, if the selector requires exactly one.
@@ -85,10 +85,11 @@ extension LabelSelector.Requirement {
         values.contains { $0.utf8.elementsEqual(text) }
     }
 
+    /// The number of a comparison.
+    var bound: Int64? { values.first.flatMap { Int64($0) } }
+
     private func compares(_ text: some Collection<UInt8>) -> Bool {
-        guard let bound = values.first.flatMap({ Int64($0) }),
-            let number = Int64(String(decoding: text, as: UTF8.self))
-        else { return false }
+        guard let bound, let number = Int64(String(decoding: text, as: UTF8.self)) else { return false }
         return `operator` == .greaterThan ? number > bound : number < bound
     }
 }

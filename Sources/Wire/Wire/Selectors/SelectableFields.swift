@@ -54,10 +54,10 @@ public struct SelectableFields: Sendable {
 
     /// The same for the bytes of a built-in object; nil if they have to be decoded for that.
     public func matches(_ selector: FieldSelector, bytes: RawSpan) -> Bool? {
-        for requirement in selector.requirements {
-            guard let sources = paths[requirement.field], sources.count == 1, let text = sources[0].text(in: bytes)
+        for condition in selector.conditions {
+            guard let sources = paths[condition.field], sources.count == 1, let text = sources[0].text(in: bytes)
             else { return nil }
-            guard requirement.matches(text) else { return false }
+            guard condition.matches(text) else { return false }
         }
         return true
     }

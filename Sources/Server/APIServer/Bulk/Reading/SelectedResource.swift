@@ -16,6 +16,8 @@ struct SelectedResource: Sendable {
 
     /// The most names and selections in a request.
     static let countMax = 1_000
+    /// The selectors of a request, which are parsed again for each name. The same limit as for an HTTP request's head.
+    private static let selectorBytesMax: Int = 1 << 20
 
     /// - Throws: INVALID_ARGUMENT for a request that selects nothing, RESOURCE_EXHAUSTED for one that selects too much.
     static func all(of request: SelectionRequest) throws(GRPCStatus) -> [SelectedResource] {
@@ -34,6 +36,13 @@ struct SelectedResource: Sendable {
             }
         }
         guard !resources.isEmpty else { throw GRPCStatus(.invalidArgument, "the request has no selections") }
+        let selectorBytes = resources.reduce(0) { $0 + $1.labelSelector.utf8.count + $1.fieldSelector.utf8.count }
+        guard selectorBytes <= selectorBytesMax else {
+            throw GRPCStatus(
+                .resourceExhausted,
+                "the selectors, counted once for each name, exceed the limit of \(selectorBytesMax >> 20) MiB: "
+                    + "split the request")
+        }
         return resources
     }
 
