@@ -41,6 +41,11 @@ extension ByteWriter {
         }
     }
 
+    /// The offset after an object's metadata, which is 0 if it has none.
+    public static func endOfMetadata(in bytes: RawSpan) throws(ProtobufError) -> Int {
+        try bytes.withCursor { (cursor) throws(ProtobufError) in try metadata(in: cursor).upperBound }
+    }
+
     /// The range of the metadata's content, which is empty if the object has none.
     private static func metadata(in object: ByteCursor) throws(ProtobufError) -> Range<Int> {
         var cursor: ByteCursor = object

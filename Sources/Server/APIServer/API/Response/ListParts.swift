@@ -18,12 +18,15 @@ struct ProtobufListParts: ListParts {
     private static let partBytesMax: Int = ResponseEncoder.chunkBytes + ListResult.pageBytes + 16 * 1024
 
     private let list: ListResult
+    /// The version of a list of only metadata; nil for whole objects.
+    private let metaVersion: String?
     private var pages: ListResult.Pages
     private var hasBegun: Bool = false
     private(set) var isComplete: Bool = false
 
-    init(_ list: ListResult) {
+    init(_ list: ListResult, metaVersion: String?) {
         self.list = list
+        self.metaVersion = metaVersion
         pages = list.pages
     }
 
@@ -36,7 +39,8 @@ struct ProtobufListParts: ListParts {
         if !hasBegun {
             // The length precedes the items, so the pages after the first part are read twice.
             writer.beginProtobufList(
-                apiVersion: list.type.apiVersion, kind: list.listKind, list.metadata,
+                apiVersion: metaVersion ?? list.type.apiVersion,
+                kind: metaVersion == nil ? list.listKind : "PartialObjectMetadataList", list.metadata,
                 itemBytes: try part.count + bytesLeft())
             part.insert(contentsOf: writer.array(), at: 0)
             writer.removeAll()
@@ -50,8 +54,10 @@ struct ProtobufListParts: ListParts {
     /// - Parameter writer: Is empty before and after the call.
     private mutating func appendItems(to part: inout [UInt8], _ writer: inout ByteWriter) throws(APIError) {
         let type: MessageType = list.type
+        let isMetadata: Bool = metaVersion != nil
         while part.count < ResponseEncoder.chunkBytes, !isComplete {
-            isComplete = try !pages.next { (bytes, revision) throws(APIError) in
+            isComplete = try !pages.next { (object, revision) throws(APIError) in
+                let bytes = object.extracting(first: try Self.sentCount(of: object, type, isMetadata: isMetadata))
                 let rest: Int
                 do throws(ProtobufError) {
                     rest = try writer.appendHead(ofListItem: bytes, resourceVersion: revision.number)
@@ -66,11 +72,19 @@ struct ProtobufListParts: ListParts {
         }
     }
 
+    /// The number of an object's bytes that are sent. Up to the end of its metadata, they are a PartialObjectMetadata.
+    private static func sentCount(of object: RawSpan, _ type: MessageType, isMetadata: Bool) throws(APIError) -> Int {
+        guard isMetadata else { return object.byteCount }
+        do { return try ByteWriter.endOfMetadata(in: object) } catch { throw .damaged(type, error) }
+    }
+
     /// The encoded size of the items that are not in a part yet.
     private func bytesLeft() throws(APIError) -> Int {
         var count: Int = 0
         var pages: ListResult.Pages = pages
-        while try pages.next({ (bytes, revision) throws(APIError) in
+        let isMetadata: Bool = metaVersion != nil
+        while try pages.next({ (object, revision) throws(APIError) in
+            let bytes = object.extracting(first: try Self.sentCount(of: object, list.type, isMetadata: isMetadata))
             do throws(ProtobufError) {
                 count += try ByteWriter.listItemSize(bytes, resourceVersion: revision.number)
             } catch { throw .damaged(list.type, error) }
@@ -108,20 +122,34 @@ struct JSONListParts: ListParts {
     mutating func next() throws(APIError) -> [UInt8] {
         // Most lists are short. A writer that grows copies what it has.
         var writer = ByteWriter(capacity: hasBegun ? 4 * ResponseEncoder.chunkBytes : 16 * 1024)
-        var transcoder = Transcoder()
         if !hasBegun { begin(&writer) }
         hasBegun = true
+        try appendItems(to: &writer)
+        if isComplete { end(&writer) }
+        return writer.array()
+    }
+
+    /// The key of the list's items.
+    var itemsKey: String { table == nil ? "items" : "rows" }
+
+    /// Returns the list without its items.
+    func empty() -> [UInt8] {
+        var writer = ByteWriter()
+        begin(&writer)
+        end(&writer)
+        return writer.array()
+    }
+
+    /// Appends the items of the next part. A comma precedes each item except the first of the list.
+    mutating func appendItems(to writer: inout ByteWriter) throws(APIError) {
+        var transcoder = Transcoder()
         var pages = pages
         while writer.count < ResponseEncoder.chunkBytes, !isComplete {
-            let isPage = try pages.next { (bytes, revision) throws(APIError) in
+            isComplete = try !pages.next { (bytes, revision) throws(APIError) in
                 try add(bytes, revision, &transcoder, &writer)
             }
-            guard !isPage else { continue }
-            end(&writer)
-            isComplete = true
         }
         self.pages = pages
-        return writer.array()
     }
 
     private func begin(_ writer: inout ByteWriter) {

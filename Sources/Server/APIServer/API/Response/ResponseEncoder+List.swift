@@ -6,23 +6,21 @@ import Tables
 import Wire
 
 extension ResponseEncoder {
-    /// Encodes a list part by part, so that neither its length nor the size of its objects affects memory use. YAML, and
-    /// protobuf of metadata alone, are encoded as a whole.
+    /// Encodes a list part by part, so that neither its length nor the size of its objects affects memory use. Only a
+    /// sorted table is encoded as a whole.
     func list(_ list: ListResult) throws(APIError) -> APIResponse {
+        let json: JSONListParts
         switch (form.shape, form.encoding) {
-        case (.object, .json): return try response(JSONListParts(list, .objects))
-        case (.object, .protobuf): return try response(ProtobufListParts(list))
-        case (.table, .yaml), (.table, .protobuf): return try tableOf(list)
-        case (.table, .json) where TableLayout.layout(of: objectType).isOrdered: return try tableOf(list)
-        case (.table, .json):
-            let table = TableWriter(
-                of: objectType, included: tableObjects, apiVersion: form.metaVersion, now: now())
-            return try response(JSONListParts(list, .table, table))
-        case (.metadata, .json): return try response(JSONListParts(list, .metadata(apiVersion: form.metaVersion)))
-        case (.object, .yaml) where list.type.isCustom: return try customYAML(list)
-        case (.object, .yaml), (.metadata, _):
-            return Self.tree(try wholeList(list), status: 200, form: form)
+        case (.object, .protobuf): return try response(ProtobufListParts(list, metaVersion: nil))
+        case (.metadata, .protobuf): return try response(ProtobufListParts(list, metaVersion: form.metaVersion))
+        case (.object, _): json = JSONListParts(list, .objects)
+        case (.metadata, _): json = JSONListParts(list, .metadata(apiVersion: form.metaVersion))
+        case (.table, _):
+            if TableLayout.layout(of: objectType).isOrdered { return try tableOf(list) }
+            let table = TableWriter(of: objectType, included: tableObjects, apiVersion: form.metaVersion, now: now())
+            json = JSONListParts(list, .table, table)
         }
+        return try form.encoding == .yaml ? response(YAMLListParts(json)) : response(json)
     }
 
     /// Returns a response of known length if the list has one part only.
@@ -47,37 +45,6 @@ extension ResponseEncoder {
         return try table { (writer) throws(APIError) in
             try appendTable(objects, of: list, to: &writer)
         }
-    }
-
-    /// Lists of custom kinds have no message type, so they are converted from JSON.
-    private func customYAML(_ list: ListResult) throws(APIError) -> APIResponse {
-        try converted(status: 200) { (writer) throws(APIError) in
-            writer.beginJSONList(
-                apiVersion: list.type.apiVersion, kind: list.listKind, list.metadata)
-            var isFirst = true
-            try list.forEachObject { object throws(APIError) in
-                if !isFirst { writer.append(UInt8(ascii: ",")) }
-                isFirst = false
-                ObjectCodec.encode(try object.tree(), .json, into: &writer)
-            }
-            writer.endJSONList()
-        }
-    }
-
-    /// Returns the list as one message, with whole objects or only their metadata.
-    private func wholeList(_ list: ListResult) throws(APIError) -> Message {
-        var items: [Value] = []
-        let isMetadata = form.shape == .metadata
-        try list.forEachObject { object throws(APIError) in
-            items.append(.message(try isMetadata ? PartialMetadata.of(object) : object.tree()))
-        }
-        let type =
-            isMetadata
-            ? MetaV1.PartialObjectMetadataList.messageType : Schema.messageType("\(list.type.name)List")
-        var whole = Message(type)
-        whole["metadata"] = .message(MetaV1.ListMeta(list).tree)
-        whole["items"] = .list(items)
-        return whole
     }
 }
 

@@ -102,23 +102,11 @@ struct ResponseEncoder: Sendable {
     /// Returns a response with a table.
     func table(
         status: Int = 200, _ write: (inout ByteWriter) throws(APIError) -> Void
-    ) throws(APIError) -> APIResponse { try converted(status: status, write) }
-
-    /// Returns a JSON response, converted to YAML for clients that request it.
-    func converted(
-        status: Int, _ write: (inout ByteWriter) throws(APIError) -> Void
     ) throws(APIError) -> APIResponse {
         var json = ByteWriter(capacity: Self.chunkBytes)
         try write(&json)
         json.append(UInt8(ascii: "\n"))
-        var bytes = json.array()
-        if form.encoding == .yaml {
-            var yaml = ByteWriter(capacity: bytes.count)
-            do { try json.withBytes { (json) throws(JSONError) in try yaml.append(yaml: json) } } catch {
-                throw .internalError("the response cannot be written as YAML: \(error)")
-            }
-            bytes = yaml.array()
-        }
+        let bytes = form.encoding == .yaml ? try YAMLListParts.yaml(of: json.array()) : json.array()
         return APIResponse(status: status, contentType: contentType, body: .bytes(bytes))
     }
 
@@ -136,8 +124,7 @@ struct ResponseEncoder: Sendable {
     /// Encodes a message.
     static func tree(_ tree: Message, status: Int, form: ResponseFormat) -> APIResponse {
         var writer = ByteWriter()
-        let isMetadata = tree.type === MetaV1.PartialObjectMetadataList.messageType
-        ObjectCodec.encode(tree, form.encoding.codec, apiVersion: isMetadata ? form.metaVersion : nil, into: &writer)
+        ObjectCodec.encode(tree, form.encoding.codec, into: &writer)
         if form.encoding == .json { writer.append(UInt8(ascii: "\n")) }
         return APIResponse(
             status: status, contentType: form.encoding.mediaType, body: .bytes(writer.array()))
