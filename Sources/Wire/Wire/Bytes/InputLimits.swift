@@ -15,4 +15,7 @@ public enum InputLimits {
     public static let returnsMax = 1000
     /// The number of nodes to which the aliases of one YAML document may expand.
     public static let yamlNodesMax = 1_000_000
+
+    /// The bytes that indentation may add to JSON of this size. Deep nesting would add a hundred times the size.
+    static func indentationBytesMax(forJSON byteCount: Int) -> Int { 4 * byteCount + (8 << 20) }
 }

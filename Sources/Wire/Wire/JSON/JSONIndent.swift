@@ -1,5 +1,7 @@
 extension ByteWriter {
     /// Writes valid JSON with an indentation of two spaces, for `?pretty=true`. Omits existing white space.
+    ///
+    /// Past ``InputLimits/indentationBytesMax(forJSON:)``, the rest is on one line.
     public mutating func append(indented json: RawSpan) {
         var depth = 0
         append(indented: json, depth: &depth)
@@ -14,6 +16,7 @@ extension ByteWriter {
 
     private mutating func appendIndented(_ cursor: ByteCursor, _ depth: inout Int) {
         var index = 0
+        var bytesLeft = InputLimits.indentationBytesMax(forJSON: cursor.end)
         while index < cursor.end {
             let byte = cursor[index]
             index += 1
@@ -30,15 +33,15 @@ extension ByteWriter {
                     index += 1
                 } else {
                     depth += 1
-                    appendLine(depth)
+                    appendLine(depth, &bytesLeft)
                 }
             case UInt8(ascii: "}"), UInt8(ascii: "]"):
                 depth = max(0, depth - 1)
-                appendLine(depth)
+                appendLine(depth, &bytesLeft)
                 append(byte)
             case UInt8(ascii: ","):
                 append(byte)
-                appendLine(depth)
+                appendLine(depth, &bytesLeft)
             case UInt8(ascii: ":"): append(": ")
             case 0x20, 0x0a, 0x0d, 0x09: continue
             default: append(byte)
@@ -59,7 +62,9 @@ extension ByteWriter {
         return cursor.end
     }
 
-    private mutating func appendLine(_ depth: Int) {
+    private mutating func appendLine(_ depth: Int, _ bytesLeft: inout Int) {
+        guard bytesLeft > 0 else { return }
+        bytesLeft -= 2 * depth
         append(UInt8(ascii: "\n"))
         for _ in 0..<depth { append("  ") }
     }

@@ -10,7 +10,12 @@ private import CYAML
     private let emitter: UnsafeMutablePointer<yaml_emitter_t>
     private let output: UnsafeMutablePointer<ByteWriter>
 
-    init() {
+    /// Everything below the top level is in flow style, with quoted strings and without line breaks.
+    let isCompact: Bool
+    private var hasTopLevel: Bool = false
+
+    init(isCompact: Bool) {
+        self.isCompact = isCompact
         unsafe output = .allocate(capacity: 1)
         unsafe output.initialize(to: ByteWriter())
         unsafe emitter = .allocate(capacity: 1)
@@ -25,6 +30,7 @@ private import CYAML
                 return 1
             }, output)
         unsafe yaml_emitter_set_unicode(emitter, 1)
+        if isCompact { unsafe yaml_emitter_set_width(emitter, -1) }
         unsafe emit { unsafe yaml_stream_start_event_initialize(&$0, YAML_UTF8_ENCODING) }
     }
 
@@ -45,17 +51,17 @@ private import CYAML
     }
 
     mutating func beginSequence() {
-        unsafe emit {
-            unsafe yaml_sequence_start_event_initialize(&$0, nil, nil, 1, YAML_BLOCK_SEQUENCE_STYLE)
-        }
+        let style = isCompact && hasTopLevel ? YAML_FLOW_SEQUENCE_STYLE : YAML_BLOCK_SEQUENCE_STYLE
+        hasTopLevel = true
+        unsafe emit { unsafe yaml_sequence_start_event_initialize(&$0, nil, nil, 1, style) }
     }
 
     mutating func endSequence() { unsafe emit { unsafe yaml_sequence_end_event_initialize(&$0) } }
 
     mutating func beginMapping() {
-        unsafe emit {
-            unsafe yaml_mapping_start_event_initialize(&$0, nil, nil, 1, YAML_BLOCK_MAPPING_STYLE)
-        }
+        let style = isCompact && hasTopLevel ? YAML_FLOW_MAPPING_STYLE : YAML_BLOCK_MAPPING_STYLE
+        hasTopLevel = true
+        unsafe emit { unsafe yaml_mapping_start_event_initialize(&$0, nil, nil, 1, style) }
     }
 
     mutating func endMapping() { unsafe emit { unsafe yaml_mapping_end_event_initialize(&$0) } }
