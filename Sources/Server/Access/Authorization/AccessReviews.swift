@@ -94,6 +94,7 @@ public struct AccessReviews: Sendable {
     ) throws(APIError) -> AuthorizationV1.SelfSubjectRulesReview {
         guard !review.spec.namespace.isEmpty else { throw .badRequest("no namespace on request") }
         let held = policy.rules(of: caller, in: review.spec.namespace)
+        for rule in held.rules { try Budget.chargeRequest(bytes: rule.responseBytes) }
         var answer = review
         answer.status.resourceRules = held.rules.filter { !$0.resources.isEmpty }.map { rule in
             AuthorizationV1.ResourceRule {

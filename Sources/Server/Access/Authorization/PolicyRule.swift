@@ -40,6 +40,13 @@ public struct PolicyRule: Hashable, Sendable {
         }
     }
 
+    /// An estimate of the memory that the rule takes in a response, with its encodings.
+    var responseBytes: Int {
+        [verbs, apiGroups, resources, resourceNames, nonResourceURLs].joined().reduce(512) {
+            $0 + 64 + 16 * $1.utf8.count
+        }
+    }
+
     /// All rights, which only the cluster's administrators have.
     static let everything = [
         PolicyRule(verbs: ["*"], apiGroups: ["*"], resources: ["*"]),

@@ -18,7 +18,8 @@ public struct Verdict: Hashable, Sendable {
 }
 
 extension RBACPolicy {
-    /// Calls `body` for each grant of `user` in `namespace`, until it returns false.
+    /// Calls `body` for each grant of `user` in `namespace`, until it returns false. May skip the grants of a role
+    /// that it has visited.
     func forEachGrant(
         of user: borrowing UserInfo, in namespace: String, _ body: (Grant) -> Bool
     ) {
@@ -30,12 +31,14 @@ extension RBACPolicy {
     private func forEachGrant(
         of user: borrowing UserInfo, among grants: Grants, _ body: (Grant) -> Bool
     ) -> Bool {
+        var roles = Repetitions<RoleKey>()
+        var groups = Repetitions<String>()
         if let own = grants[.user(user.name)] {
-            for grant in own where !body(grant) { return false }
+            for grant in own where !roles.isRepeated(grant.role) && !body(grant) { return false }
         }
         for group in user.groups {
-            guard let own = grants[.group(group)] else { continue }
-            for grant in own where !body(grant) { return false }
+            guard let own = grants[.group(group)], !groups.isRepeated(group) else { continue }
+            for grant in own where !roles.isRepeated(grant.role) && !body(grant) { return false }
         }
         return true
     }
@@ -48,7 +51,9 @@ extension RBACPolicy {
         let (grant, missing) = deciding(asked)
         if let grant { return Verdict(.allow, reason: grant.reasonStart + grant.subjectDescription) }
         guard !missing.isEmpty else { return Verdict(.noOpinion) }
-        return Verdict(.noOpinion, reason: "RBAC: \(Self.list(missing.map(\.notFound.message)))")
+        var seen: Set<RoleKey> = []
+        let messages = missing.filter { seen.insert($0).inserted }.map(\.notFound.message)
+        return Verdict(.noOpinion, reason: "RBAC: \(Self.list(messages))")
     }
 
     private func deciding(_ asked: borrowing Attributes) -> (grant: Grant?, missing: [RoleKey]) {
@@ -57,7 +62,7 @@ extension RBACPolicy {
         let request = copy asked
         forEachGrant(of: request.user, in: request.namespace) { grant in
             guard let role = roles[grant.role] else {
-                if !missing.contains(grant.role) { missing.append(grant.role) }
+                missing.append(grant.role)
                 return true
             }
             guard role.matchers.contains(where: { $0.allows(request) }) else { return true }

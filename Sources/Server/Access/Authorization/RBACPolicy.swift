@@ -102,8 +102,9 @@ public struct RBACPolicy: Sendable {
         let role = RoleKey(
             namespace: reference.kind == "Role" ? binding.namespace : "", name: reference.name)
         let reasonStart: String = binding.reasonStart(granting: role)
+        var seen: Set<Subject> = []
         for view in subjects {
-            guard let subject = Subject(view, in: binding.namespace) else { continue }
+            guard let subject = Subject(view, in: binding.namespace), seen.insert(subject).inserted else { continue }
             let grant = Grant(binding, role, subject, view.description(in: binding.namespace), reasonStart: reasonStart)
             change(binding.namespace) { $0[subject, default: []].append(grant) }
             self.subjects[binding, default: []].append(subject)
