@@ -50,12 +50,15 @@ struct OwnerGraph: Sendable {
     /// Owners that the server did not find, with the ``clock`` from before the request.
     private var absent: [OwnerAddress: Int] = [:]
     private static let absentMax: Int = 4096
+    /// A reference can have a name and a UID of any length, and these entries outlive their dependents.
+    private static let absentBytesMax: Int = 512
     /// References to owners in other namespaces that have been reported.
     private var reported = RecentSet<Reference>(countMax: 4096)
 
     private struct Reference: Hashable {
         let dependent: String
-        let owner: String
+        /// Of the owner's UID, which can be long.
+        let ownerHash: Int
     }
 
     private struct OwnerKind: Hashable {
@@ -91,6 +94,7 @@ struct OwnerGraph: Sendable {
     ///
     /// - Parameter asked: The ``clock`` from before the request.
     mutating func markAbsent(_ owner: OwnerAddress, asked: Int) {
+        guard owner.key.name.utf8.count + owner.uid.utf8.count <= Self.absentBytesMax else { return }
         if absent.count >= Self.absentMax { absent = [:] }
         absent[owner] = asked
     }
@@ -100,7 +104,7 @@ struct OwnerGraph: Sendable {
         guard let node = node(uid) else { return [] }
         return node.owners.filter { owner in
             isMisplaced(owner, of: node)
-                && reported.insert(Reference(dependent: uid, owner: owner.uid))
+                && reported.insert(Reference(dependent: uid, ownerHash: owner.uid.hashValue))
         }
     }
 
