@@ -131,21 +131,15 @@ extension Registry {
         let answer = try await listConverted(operation)
         let deadline = ContinuousClock.now + environment.collectionDeletionMax
         // The names are read first, because a full store discards the history of what is deleted.
-        var names: [(namespace: String, name: String)] = []
-        var pages = answer.pages
-        while try pages.next({ (bytes, _) throws(APIError) in names.append(try operation.name(ofObject: bytes)) }) {}
-        for start in stride(from: 0, to: names.count, by: Self.concurrentDeletionsMax) {
-            guard start == 0 || (ContinuousClock.now < deadline && !Task.isCancelled) else {
+        for (index, batch) in try Self.batches(of: answer, operation).enumerated() {
+            guard index == 0 || (ContinuousClock.now < deadline && !Task.isCancelled) else {
                 throw .timeout(
                     "request did not complete within requested timeout "
                         + "- context deadline exceeded")
             }
-            try await delete(
-                names[start..<min(start + Self.concurrentDeletionsMax, names.count)].map {
-                    operation.deletion(ofObject: $0.name, in: $0.namespace)
-                })
+            try await delete(batch.map { operation.deletion(ofObject: $0.name, in: $0.namespace) })
         }
-        pages = answer.pages
+        var pages = answer.pages
         do throws(APIError) { _ = try pages.next { _, _ in } } catch  where error.reason == .expired {
             let status = MetaV1.Status {
                 $0.status = "Success"
@@ -158,6 +152,25 @@ extension Registry {
     }
 
     private static let concurrentDeletionsMax = 256
+    private static let concurrentDeletionBytesMax: Int = 4 << 20
+
+    /// Returns the names of a list's objects, in groups that may be in memory at once.
+    private static func batches(
+        of list: ListResult, _ operation: Operation
+    ) throws(APIError) -> [[(namespace: String, name: String)]] {
+        var batches: [[(namespace: String, name: String)]] = []
+        var bytesLeft = 0
+        var pages = list.pages
+        while try pages.next({ (bytes, _) throws(APIError) in
+            if bytesLeft <= 0 || batches.last?.count == concurrentDeletionsMax {
+                batches.append([])
+                bytesLeft = concurrentDeletionBytesMax
+            }
+            batches[batches.count - 1].append(try operation.name(ofObject: bytes))
+            bytesLeft -= bytes.byteCount
+        }) {}
+        return batches
+    }
 
     /// Deletes objects concurrently, so that the store writes them in one batch.
     private func delete(_ operations: [Operation]) async throws(APIError) {
