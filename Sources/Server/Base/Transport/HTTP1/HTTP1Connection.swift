@@ -14,6 +14,8 @@ final class HTTP1Connection: ProtocolDriver {
     private var isReadingPaused = false
     private var mustContinue = false
     private var discardedCount = 0
+    /// The announced bytes of the request's body that have not arrived yet. Not positive for a chunked body.
+    private var bodyBytesLeft: Int = 0
     /// Bytes to send before the body: a head, or 100 Continue.
     private var headBytes: [UInt8] = []
     private var requestCount = 0
@@ -99,12 +101,14 @@ final class HTTP1Connection: ProtocolDriver {
         versionMinor = head.versionMinor
         isChunked = versionMinor > 0
         discardedCount = 0
+        bodyBytesLeft = 0
         mustContinue = versionMinor > 0 && head.headers.hasToken("expect", "100-continue")
         var body = RequestBody.empty
         incoming = nil
         if head.framing != .none {
             var count: Int?
             if case .count(let announced) = head.framing { count = announced }
+            bodyBytesLeft = count ?? 0
             let stream = IncomingBody(executor: host.executor, bytesAnnounced: count, flowControl: self)
             incoming = stream
             body = RequestBody(incoming: stream)
@@ -128,6 +132,7 @@ final class HTTP1Connection: ProtocolDriver {
 
     private func process(_ bytes: Span<UInt8>) {
         mustContinue = false
+        bodyBytesLeft -= bytes.count
         incoming?.append(bytes)
     }
 
@@ -223,6 +228,8 @@ extension HTTP1Connection: Exchange.Owner {
         if head.changesProtocol { return beginTunnel(head) }
         // The rest of the request may never arrive, so the connection cannot be reused.
         if mustContinue { isKeepAlive = false }
+        // A client that is not told would send its next request on a connection that is about to close.
+        if bodyBytesLeft > scope.limits.bodyDiscardBytesMax { isKeepAlive = false }
         let hasBody = head.mayHaveBody && !isHead
         let framing: BodyFraming
         if !head.mayHaveBody {
