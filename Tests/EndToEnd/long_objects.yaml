@@ -17,6 +17,11 @@ bases:
     spec: {containers: [{name: a1, image: c}]}
     values:
       Volume: {name: d#, ephemeral: {volumeClaimTemplate: {spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}
+  Pod/blocked:
+    path: *pods
+    only: spec.(containers|initContainers|volumes|containers.0.(env|envFrom|volumeMounts))$
+    metadata: {annotations: {simulated.martlet.dev/strict: "true"}}
+    spec: {<<: *pod, containers: [{name: a1, image: c, envFrom: [{configMapRef: {name: missing}}]}]}
   Deployment:
     path: /apis/apps/v1/namespaces/default/deployments
     spec: &workload {selector: {matchLabels: {app: NAME}}, template: *template}
@@ -24,8 +29,22 @@ bases:
   StatefulSet: {path: /apis/apps/v1/namespaces/default/statefulsets, spec: *workload}
   DaemonSet: {path: /apis/apps/v1/namespaces/default/daemonsets, spec: *workload}
   Job:
-    path: /apis/batch/v1/namespaces/default/jobs
-    spec: {completionMode: Indexed, completions: 100000, template: {spec: {<<: *pod, restartPolicy: Never}}}
+    path: &jobs /apis/batch/v1/namespaces/default/jobs
+    spec:
+      completionMode: Indexed
+      completions: 100000
+      # A pod that ends would be replaced during whichever step is measured then.
+      template: {metadata: {annotations: {simulated.martlet.dev/run-duration: 1h}}, spec: &once {<<: *pod, restartPolicy: Never}}
+  Job/succeeding:
+    path: *jobs
+    only: ontainers$|conditions$
+    spec: {template: {metadata: {annotations: {simulated.martlet.dev/run-duration: 0s}}, spec: *once}}
+  Job/failing:
+    path: *jobs
+    only: ontainers$|conditions$|podFailurePolicy.rules$
+    spec:
+      backoffLimit: 0
+      template: {metadata: {annotations: {simulated.martlet.dev/run-duration: 0s, simulated.martlet.dev/exit-code: "1"}}, spec: *once}
   PodTemplate: {path: /api/v1/namespaces/default/podtemplates, template: *template}
   ConfigMap:
     path: /api/v1/namespaces/default/configmaps

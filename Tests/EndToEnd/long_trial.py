@@ -6,6 +6,7 @@ import json
 
 from long_objects import BASES, DATA, build
 from metered_server import Failure
+from production import ADMISSION, admission_policies
 
 DEFAULT = "/api/v1/namespaces/default"
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
@@ -16,8 +17,11 @@ NAMES = (f"long-{number}" for number in itertools.count())
 
 
 def prepare(server):
-    """Creates the objects that the bases refer to."""
-    for path, tree in DATA["surroundings"]:
+    """Creates the objects that the bases refer to, and turns on admission policies and Pod Security."""
+    levels = {f"pod-security.kubernetes.io/{mode}": "restricted" for mode in ("audit", "warn")}
+    assert server.ask("PATCH", DEFAULT, {"metadata": {"labels": levels}}, MERGE)[0] == 200
+    policies = [(f"{ADMISSION}/{resource}", tree) for resource, tree in admission_policies()]
+    for path, tree in policies + DATA["surroundings"]:
         status, body = server.ask("POST", path, tree)
         assert status == 201, body
     for path in ("/api/v1/nodes/node-1", DEFAULT + "/serviceaccounts/default", "/openapi/v3/apis/example.com/v1"):

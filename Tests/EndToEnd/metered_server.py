@@ -11,6 +11,7 @@ import ssl
 import time
 
 from plane import ControlPlane
+from production import audit_and_encryption
 
 MEMORY_BYTES = 2 << 30
 #: CPU time after which a request, or what the components do about it, counts as endless.
@@ -40,6 +41,7 @@ class MeteredServer:
             folder,
             *("--simulated-nodes", "2", "--unsafe-no-fsync=true", "--request-timeout", "1h"),
             *("--runtime-config", "api/all=true", "--feature-gates", "AllAlpha=true,AllBeta=true"),
+            *audit_and_encryption(folder),
         )
         self.plane.options["preexec_fn"] = limit_memory
         self.process = self.plane.start().process

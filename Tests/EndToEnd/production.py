@@ -71,7 +71,7 @@ def serve_webhook(folder):
             server.shutdown()
 
 
-def admission_objects(webhook):
+def admission_policies():
     images, binding = yaml.safe_load_all((EXAMPLE / "image-policy.yaml").read_text())
     # Most tests use untagged images.
     binding["spec"]["validationActions"] = ["Audit"]
@@ -83,7 +83,11 @@ def admission_objects(webhook):
     denial = {"policyName": "every-write", "validationActions": ["Deny"]}
     yield "validatingadmissionpolicies", named | {"spec": policy}
     yield "validatingadmissionpolicybindings", named | {"spec": denial}
-    yield "validatingwebhookconfigurations", named | {"webhooks": [webhook]}
+
+
+def admission_objects(webhook):
+    yield from admission_policies()
+    yield "validatingwebhookconfigurations", {"metadata": {"name": "every-write"}, "webhooks": [webhook]}
 
 
 def has_settled(plane):
