@@ -184,3 +184,11 @@ def test_the_garbage_collector_does_not_keep_long_owner_references(tenant):
             owner = {"apiVersion": "v1", "kind": "Pod", "name": "gone", "uid": name + "x" * 500_000}
             tenant.fill(CORE + "secrets", [named(name, {"ownerReferences": [owner]})])
         eventually(lambda: tenant.plane.get(CORE + "secrets")["items"] == [])
+
+
+def test_the_scheduler_does_not_keep_long_image_names(tenant):
+    tenant.set_up("/api/v1/nodes", named())
+    with contextlib.closing(connect(tenant.plane)) as connection:
+        for name in names(500):
+            node = named(status={"images": [{"names": [name + "x" * 600_000]}]})
+            assert ask(connection, "PUT", "/api/v1/nodes/x/status", node)[0] == 200

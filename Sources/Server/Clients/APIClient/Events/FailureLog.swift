@@ -29,20 +29,22 @@ struct RepeatedFailures: Sendable {
         var others = 0
     }
 
-    private var failures: [String: Failure] = [:]
+    /// By the hash of the text, which can quote a whole object.
+    private var failures: [Int: Failure] = [:]
 
     /// - Returns: The number of failures with this text that were not logged; nil if this one is not to be logged.
     mutating func add(_ text: String, now: Duration) -> Int? {
-        if let known = failures[text], now - known.loggedAt < Self.period {
-            failures[text]?.others += 1
+        let key = text.hashValue
+        if let known = failures[key], now - known.loggedAt < Self.period {
+            failures[key]?.others += 1
             return nil
         }
-        let others = failures[text]?.others ?? 0
-        if failures[text] == nil, failures.count >= Self.textsMax {
+        let others = failures[key]?.others ?? 0
+        if failures[key] == nil, failures.count >= Self.textsMax {
             failures = failures.filter { now - $0.value.loggedAt < Self.period }
             if failures.count >= Self.textsMax { failures = [:] }
         }
-        failures[text] = Failure(loggedAt: now)
+        failures[key] = Failure(loggedAt: now)
         return others
     }
 }
