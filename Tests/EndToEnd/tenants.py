@@ -59,9 +59,10 @@ class Tenant:
         fields = pathlib.Path(f"/proc/{self.plane.process.pid}/stat").read_text().split()
         return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
 
-    def peak_megabytes(self):
+    def megabytes(self, field="VmHWM"):
+        """By default the peak, which includes the mapped pages of the store's log."""
         memory = pathlib.Path(f"/proc/{self.plane.process.pid}/status").read_text()
-        return int(re.search(r"VmHWM:\s+(\d+)", memory)[1]) // 1024
+        return int(re.search(rf"{field}:\s+(\d+)", memory)[1]) // 1024
 
     def cost(self, work):
         """The server's CPU time for a function."""
@@ -73,7 +74,7 @@ class Tenant:
         """`outcome` is a status, or a pattern for the limit."""
         before = self.cpu_seconds()
         status, message = self.send(*request, **options)
-        peak = self.peak_megabytes()
+        peak = self.megabytes()
         print(f" {status}: {self.cpu_seconds() - before:.2f} s of CPU, {peak} MB")
         if isinstance(outcome, int):
             assert status == outcome, message

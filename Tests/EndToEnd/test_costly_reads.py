@@ -26,8 +26,9 @@ NOBODY = {"kind": "User", "name": "nobody"}
 def tenant(tmp_path):
     tenant = start_tenant(tmp_path)
     yield tenant
-    print(f" {tenant.peak_megabytes()} MB")
-    assert tenant.peak_megabytes() < 300
+    kept = tenant.megabytes("RssAnon")
+    print(f" {kept} MB kept, {tenant.megabytes()} MB at the peak")
+    assert kept < 250
 
 
 def assert_costs_alike(tenant, work, harmless, costly):
@@ -73,11 +74,10 @@ def test_watches_with_a_long_selector_do_not_slow_writes(tenant, selector):
 
 def test_a_long_list_is_never_in_memory(tenant):
     tenant.fill(MAPS, (named(name, {"annotations": {"a": "x" * 250_000}}) for name in names(400)))
-    before = tenant.peak_megabytes()
     metadata = ";as=PartialObjectMetadataList" + META
     for accept in ("yaml", "yaml;as=Table" + META, "yaml" + metadata, "vnd.kubernetes.protobuf" + metadata):
         assert len(tenant.read(MAPS, "application/" + accept)) > 100_000_000
-    assert tenant.peak_megabytes() < before + 100
+    assert tenant.megabytes() < 400
 
 
 def test_deleting_a_collection_of_large_objects(tenant):
@@ -85,6 +85,7 @@ def test_deleting_a_collection_of_large_objects(tenant):
     accept = "Accept: application/json;as=PartialObjectMetadataList" + META
     assert tenant.plane.curl(CORE + "secrets", "-X", "DELETE", "-H", accept, token="nobody-token")[0] == 200
     assert tenant.plane.get(CORE + "secrets")["items"] == []
+    assert tenant.megabytes() < 400
 
 
 @pytest.mark.parametrize(
