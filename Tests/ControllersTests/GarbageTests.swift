@@ -21,6 +21,15 @@ struct GarbageTests {
         #expect(!set.contains("a") && set.contains("b") && set.contains("c"))
     }
 
+    @Test("Deleted owners are kept while they are recent or have dependents")
+    func deletedOwners() {
+        var deleted = DeletedOwners()
+        let count = 5 * DeletedOwners.recentMin
+        for number in 0..<count { deleted.insert("\(number)", CoreV1.ConfigMap.messageType) { $0 == "7" } }
+        let kept = (0..<count).filter { deleted["\($0)"] != nil }
+        #expect(kept == [7] + Array(3 * DeletedOwners.recentMin..<count))
+    }
+
     @Test("is not read again while its metadata stay as they are")
     func marks() throws {
         var lease = CoordinationV1.Lease {
@@ -77,6 +86,7 @@ extension StoredObject {
 private struct GarbageScript {
     private var graph = OwnerGraph()
     private var revision = 0
+    private let widgets = Definition.widgets.servedTypes
 
     mutating func play(_ script: [Line]) -> [String] {
         script.flatMap { line -> [String] in
@@ -95,7 +105,9 @@ private struct GarbageScript {
                         })
                 }
                 return tell(tasks + graph.endList(of: type))
-            case "define": return tell(graph.setKind(Definition.widgets.servedTypes, "widgets.example.com"))
+            case "define": return tell(graph.setKind(widgets, "widgets.example.com"))
+            case "undefine": return tell(graph.setKind([], "widgets.example.com"))
+            case "unserved": return tell(graph.forget(widgets[0]))
             case "absent": graph.markAbsent(address(line.name, line), asked: graph.clock)
             case "judge":
                 let existing = line.list("existing").map { address($0, line) }
@@ -111,7 +123,8 @@ private struct GarbageScript {
 
     /// Config maps are in namespaces, cluster roles in none.
     private func type(_ line: Line) -> MessageType {
-        line.says("cluster-role")
+        if line.says("widget") { return widgets[0] }
+        return line.says("cluster-role")
             ? RbacV1.ClusterRole.messageType : CoreV1.ConfigMap.messageType
     }
 

@@ -7,6 +7,7 @@ final class CustomFollowers: Sendable {
         let type: MessageType
         let isComplete: Latch
         let task: Task<Void, Never>
+        var isServed: Bool = true
     }
 
     private struct State {
@@ -19,22 +20,31 @@ final class CustomFollowers: Sendable {
     /// Replaces the task that follows the objects of a definition. Does nothing after ``stop()``.
     ///
     /// - Parameters:
-    ///   - type: Nil if the definition serves no version.
-    ///   - follow: Runs until it is cancelled or the objects are no longer served. Opens the latch when the first list
-    ///     is complete.
+    ///   - type: Nil if the definition serves no version. The task then reads its watch to the end, because the last
+    ///     events are the deletions of the objects.
+    ///   - follow: Runs until it is cancelled or the objects are no longer served, and is repeated while there is a
+    ///     type. Opens the latch when the first list is complete.
     func set(
         _ name: String, _ type: MessageType?,
         _ follow: @escaping @Sendable (MessageType, Latch) async -> Void
     ) {
         state.withLock { state in
+            state.followers[name]?.isServed = type != nil
             let before = state.followers[name]
-            guard !state.isStopped, before?.type !== type else { return }
+            guard let type, !state.isStopped, before?.type !== type else { return }
             before?.task.cancel()
-            state.followers[name] = type.map { type in
-                let isComplete = Latch()
-                return Follower(
-                    type: type, isComplete: isComplete, task: Task { await follow(type, isComplete) })
-            }
+            let isComplete = Latch()
+            let task = Task { repeat { await follow(type, isComplete) } while keeps(name) }
+            state.followers[name] = Follower(type: type, isComplete: isComplete, task: task)
+        }
+    }
+
+    /// Returns whether the current task is still needed, and forgets it otherwise.
+    private func keeps(_ name: String) -> Bool {
+        state.withLock { state in
+            guard !Task.isCancelled else { return false }
+            if state.followers[name]?.isServed == false { state.followers[name] = nil }
+            return state.followers[name] != nil
         }
     }
 

@@ -78,12 +78,10 @@ public struct GarbageCollector: Controller {
     }
 
     @Sendable private func followCustom(_ type: MessageType, _ isComplete: Latch) async {
-        while true {
-            await follow(type, isComplete)
-            // The type is not served, so its objects are gone. An extension API server may come back with them.
-            for task in state.forget(type) { tasks.add(state.queued(task)) }
-            do { try await context.time.sleep(for: Self.firstListsMax) } catch { return }
-        }
+        await follow(type, isComplete)
+        // The type is not served, so its objects are gone. An extension API server may come back with them.
+        for task in state.forget(type) { tasks.add(state.queued(task)) }
+        do { try await context.time.sleep(for: Self.firstListsMax) } catch { return }
     }
 
     /// Kinds that can be listed, watched and deleted, each in one version. Events are excluded, because they expire.
@@ -108,7 +106,8 @@ public struct GarbageCollector: Controller {
             }
             return .done
         } catch {
-            if error.isNotFound { return .done }
+            // Without the object's name, the server does not serve the kind at the moment.
+            if error.isNotFound { return error.details?.name.isEmpty == false ? .done : .failed }
             if !error.isConflict, !Task.isCancelled {
                 context.failures.warn("garbage collection", error, context.logger)
             }
@@ -166,7 +165,7 @@ public struct GarbageCollector: Controller {
             return try await context.client.get(address).objectMeta.uid == owner.uid
         } catch {
             // A server that does not serve the kind also answers 404, but without the object's name.
-            if error.isNotFound, error.details?.name == owner.key.name { return false }
+            if error.isNotFound, error.details?.name == owner.key.name || state.wasDeleted(owner.uid) { return false }
             throw error
         }
     }
@@ -263,11 +262,10 @@ private final class GraphState: Sendable {
     }
 
     func forget(_ type: MessageType) -> [OwnerGraph.Task] {
-        graph.withLock { graph in
-            graph.beginList(of: type)
-            return graph.endList(of: type)
-        }
+        graph.withLock { $0.forget(type) }
     }
+
+    func wasDeleted(_ uid: String) -> Bool { graph.withLock { $0.deleted[uid] != nil } }
 
     func evaluate(_ uid: String, _ existing: Set<OwnerAddress>, _ missing: Set<OwnerAddress>) -> (
         OwnerGraph.Node, Verdict

@@ -8,13 +8,14 @@ struct OwnerAddress: Hashable, Sendable {
     let key: ObjectKey
     let uid: String
 
-    /// Nil if the reference cannot be resolved: the server has no such kind, or the owner would be namespaced while the
-    /// dependent is cluster-scoped, with an empty namespace.
+    /// Nil if the reference cannot be resolved: the server has no such kind and the owner's deletion was not observed,
+    /// or the owner would be namespaced while the dependent is cluster-scoped, with an empty namespace.
     init?(
-        _ reference: MetaV1.OwnerReference, from namespace: String, _ customTypes: CustomTypes = CustomTypes()
+        _ reference: MetaV1.OwnerReference, from namespace: String, _ customTypes: CustomTypes = CustomTypes(),
+        _ deleted: DeletedOwners = DeletedOwners()
     ) {
         let builtIn = Schema.kind(reference.apiVersion, reference.kind)
-        guard let type = builtIn ?? customTypes.type(reference.apiVersion, reference.kind),
+        guard let type = builtIn ?? customTypes.type(reference.apiVersion, reference.kind) ?? deleted[reference.uid],
             let resource = type.resource, !(resource.isNamespaced && namespace.isEmpty)
         else { return nil }
         self.type = type

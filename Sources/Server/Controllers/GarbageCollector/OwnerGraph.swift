@@ -35,6 +35,7 @@ struct OwnerGraph: Sendable {
 
     /// Kinds that are not built in. Owners may be of these kinds.
     private(set) var customTypes = CustomTypes()
+    private(set) var deleted = DeletedOwners()
     private var nodes: [String: Node] = [:]
     private var dependents: [String: Set<String>] = [:]
     /// The objects with owners of a kind that is not built in.
@@ -155,6 +156,7 @@ struct OwnerGraph: Sendable {
             remove(uid, of: before.type)
             unlisted[before.type]?.remove(uid)
         }
+        if before == nil { deleted.remove(uid) }
         clock += 1
         node.recordedAt = clock
         nodes[uid] = node
@@ -196,6 +198,19 @@ struct OwnerGraph: Sendable {
 
     /// Removes a deleted object.
     mutating func remove(_ uid: String) -> [Task] {
+        if let type = nodes[uid]?.type, type.isCustom {
+            deleted.insert(uid, type) { [dependents] in dependents[$0] != nil }
+        }
+        return forget(uid)
+    }
+
+    /// Removes the objects of a type that is no longer served. They may still exist.
+    mutating func forget(_ type: MessageType) -> [Task] {
+        unlisted[type] = nil
+        return (uidsByType[type] ?? []).flatMap { forget($0) }
+    }
+
+    private mutating func forget(_ uid: String) -> [Task] {
         guard let node = nodes.removeValue(forKey: uid) else { return [] }
         remove(uid, of: node.type)
         var tasks = dependents(of: uid).map(Task.examine)

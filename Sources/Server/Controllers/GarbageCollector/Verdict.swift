@@ -30,7 +30,7 @@ extension OwnerGraph {
         var unknown: [OwnerAddress] = []
         for owner in node.owners {
             // An owner that cannot be looked up may still exist.
-            guard let address = OwnerAddress(owner, from: node.key.namespace, customTypes)
+            guard let address = OwnerAddress(owner, from: node.key.namespace, customTypes, deleted)
             else { return .leave }
             switch fate(of: address, for: node, existing) {
             case .unknown where !missing.contains(address): unknown.append(address)
