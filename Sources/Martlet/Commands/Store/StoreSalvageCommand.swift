@@ -112,11 +112,10 @@ extension SalvageReport {
     }
 
     private var keyLines: [String] {
-        let rows = keys.prefix(Self.keysShownMax).map { key in
-            [
-                String(decoding: key.key, as: UTF8.self), "\(key.lost)",
-                key.left.map { "\($0)" } ?? "gone", key.place.map { "\($0 + 1)" } ?? "",
-            ]
+        let rows = keys.prefix(Self.keysShownMax).map { key -> [String] in
+            let left = key.left.map { "\($0)" } ?? "gone"
+            let place = key.place.map { "\($0 + 1)" } ?? ""
+            return [String(decoding: key.key, as: UTF8.self), "\(key.lost)", left, place]
         }
         let lines = TextTable.lines([["KEY", "LOST REVISION", "LEFT", "PLACE"]] + rows)
         guard keysLost > rows.count else { return lines }

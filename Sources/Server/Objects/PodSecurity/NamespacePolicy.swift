@@ -66,8 +66,9 @@ public struct NamespacePolicy: Hashable, Sendable {
     }
 
     private func isEquivalent(to other: NamespacePolicy) -> Bool {
-        zip([enforce, audit, warn], [other.enforce, other.audit, other.warn]).allSatisfy {
-            $0 == $1 || $0.level == .privileged && $1.level == .privileged
+        func agree(_ one: SecurityStandard, _ other: SecurityStandard) -> Bool {
+            one.level == .privileged ? other.level == .privileged : one == other
         }
+        return agree(enforce, other.enforce) && agree(audit, other.audit) && agree(warn, other.warn)
     }
 }

@@ -134,9 +134,8 @@ extension NonResourceEndpoints {
     }
 
     private static func isUnchanged(_ etag: String, _ request: APIRequest) -> Bool {
-        request.header("if-none-match").split(separator: ",").map(trimmed).contains {
-            $0 == etag || $0 == "*" || $0 == "W/\(etag)"
-        }
+        let matching: [String] = [etag, "*", "W/\(etag)"]
+        return request.header("if-none-match").split(separator: ",").contains { matching.contains(String(trimmed($0))) }
     }
 
     private static func unchanged(_ etag: String) -> APIResponse {

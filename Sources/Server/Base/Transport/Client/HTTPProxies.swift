@@ -79,8 +79,11 @@ extension HTTPProxies.Exception {
         case .everything: return true
         case .addresses(let network, let bits, let only):
             guard let address, address.count == network.count, only == 0 || only == port else { return false }
-            return (0..<bits).allSatisfy { bit in
-                (address[bit / 8] ^ network[bit / 8]) & (0x80 >> UInt8(bit % 8)) == 0
+            return (0..<bits).allSatisfy { (bit: Int) in
+                let byte = bit / 8
+                let mask: UInt8 = 0x80 >> (bit % 8)
+                let difference = address[byte] ^ network[byte]
+                return difference & mask == 0
             }
         case .domain(let domain, let only):
             guard only == 0 || only == port else { return false }
