@@ -184,7 +184,10 @@ package struct Settings: Sendable {
     package static func pluginDirectory(ofProgramIn directory: String) -> String {
         let beside = directory + "/lib/martlet/plugins"
         let parent = directory.lastIndex(of: "/").map { String(directory[..<$0]) } ?? directory + "/.."
-        return Files.exists(beside) ? beside : parent + "/lib/martlet/plugins"
+        let installed = parent + "/lib/martlet/plugins"
+        if Files.exists(beside) { return beside }
+        // `swift build` leaves them next to the binary.
+        return !Files.exists(installed) && Files.exists(directory + "/libmartlet-spread.so") ? directory : installed
     }
 
     package static var hostName: String {

@@ -68,7 +68,7 @@ struct PluginFile: ~Copyable {
         }
         let bytes: [UInt8]
         do {
-            try Self.checkOwner(of: descriptor, refuse)
+            try Self.checkOwner(of: descriptor, at: path, refuse)
             bytes = try Self.contents(descriptor, refuse)
         } catch {
             close(descriptor)
@@ -81,8 +81,20 @@ struct PluginFile: ~Copyable {
 
     deinit { close(descriptor) }
 
+    /// Whether a file is next to the running binary, and its group can write to the binary too. `swift build` leaves
+    /// both like that under the umask 002, and such a group gains nothing from changing a strategy.
+    private static func isBuiltWithBinary(_ path: String, _ group: gid_t) -> Bool {
+        var running = stat()
+        var neighbor = stat()
+        let directory = path[..<(path.lastIndex(of: "/") ?? path.startIndex)]
+        guard unsafe stat("/proc/self/exe", &running) == 0, unsafe lstat("\(directory)/martlet", &neighbor) == 0
+        else { return false }
+        return running.st_dev == neighbor.st_dev && running.st_ino == neighbor.st_ino && running.st_gid == group
+            && running.st_mode & S_IWGRP != 0
+    }
+
     private static func checkOwner(
-        of descriptor: Int32, _ refuse: (String) -> PluginRefusal
+        of descriptor: Int32, at path: String, _ refuse: (String) -> PluginRefusal
     ) throws(PluginRefusal) {
         var status = stat()
         guard unsafe fstat(descriptor, &status) == 0 else {
@@ -92,7 +104,8 @@ struct PluginFile: ~Copyable {
         guard status.st_uid == 0 || status.st_uid == geteuid() else {
             throw refuse("belongs to user \(status.st_uid), not to root or the server's user")
         }
-        guard status.st_mode & (S_IWGRP | S_IWOTH) == 0 else {
+        guard status.st_mode & S_IWOTH == 0, status.st_mode & S_IWGRP == 0 || isBuiltWithBinary(path, status.st_gid)
+        else {
             throw refuse("may be written to by others than its owner")
         }
         guard status.st_size <= bytesMax else {
