@@ -148,7 +148,7 @@ struct InformerTests {
     func compaction() async throws {
         _ = try await api.create(pod("a"))
         try await running {
-            #expect(await eventually { informer.count == 1 })
+            #expect(await eventually { informer.count == 1 && api.hasWatches })
             api.failNext("watch", "pods", with: .serviceUnavailable("restarting"))
             api.breakWatches()
             #expect(await eventually { time.sleeperCount == 1 })

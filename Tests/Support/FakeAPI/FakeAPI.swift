@@ -151,6 +151,9 @@ extension FakeAPI {
     /// Deletes the history: older watches receive 410.
     public func compact() { state.withLock { $0.compact() } }
 
+    /// Whether a watch has begun since ``breakWatches()``.
+    public var hasWatches: Bool { state.withLock { !$0.watches.isEmpty } }
+
     /// Ends all watches, like a restart of the server.
     public func breakWatches() { state.withLock { $0.breakWatches() } }
 }

@@ -23,7 +23,7 @@ struct FakeState: Sendable {
     private var revision: UInt64 = 100
     private var compacted: UInt64 = 0
     private var history: [Past] = []
-    private var watches: [FakeWatch] = []
+    private(set) var watches: [FakeWatch] = []
     private var namesMade = 0
 
     mutating func takeFailure(_ verb: String, _ address: ResourceAddress) -> APIError? {
