@@ -1,12 +1,14 @@
 """Small runs of the benchmarks that the documented figures come from. No test checks a time."""
 
 import json
+import platform
 import subprocess
 import sys
 
 import pytest
 
 from plane import BIN, ROOT
+from skips import skip_on_this_machine
 
 #: A separate process, because the benchmarks and the tests have modules with the same names.
 ONE_ROUND = """
@@ -28,6 +30,18 @@ def python(*arguments):
 @pytest.mark.release
 def test_all_requests_of_the_production_mix_succeed(tmp_path):
     assert python("-c", ONE_ROUND, (BIN / "martlet").absolute(), tmp_path) == 250
+
+
+@pytest.mark.release
+def test_production_requests_cost_what_is_recorded(tmp_path):
+    if platform.machine() != "x86_64":
+        skip_on_this_machine("has other instructions than x86-64")
+    recorded = json.loads((ROOT / "Tests/EndToEnd/instructions.json").read_text())
+    counted = python("request_costs.py", (BIN / "martlet").absolute(), tmp_path)
+    assert counted.keys() == recorded.keys()
+    # A large gain must be recorded too, or it could be lost again unnoticed.
+    changed = {title: count for title, count in counted.items() if not 0.75 < count / recorded[title] < 1.08}
+    assert not changed, f"if this is intended, write {changed} to instructions.json, which has {recorded}"
 
 
 def test_equal_pods_of_a_trace_are_packed_to_the_lower_bound(tmp_path):

@@ -5,7 +5,7 @@ import os
 import re
 import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -28,13 +28,14 @@ Load = Callable[[int], object]
 class CountedServer(Server):
     """The API server alone, under Callgrind."""
 
-    def __init__(self, martlet: str, work: Path, flags: list[str]) -> None:
+    def __init__(self, martlet: str, work: Path, flags: list[str], users: Sequence[str] = (),
+                 options: Sequence[str] = ()) -> None:
         self.port = free_port()
         self.dumps = work / "callgrind"
         self.start([
             "valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", f"--callgrind-out-file={self.dumps}",
-            martlet, "serve", "--data-dir", str(work / "data"), "--listen", f"127.0.0.1:{self.port}",
-            "--disable", "controllers,scheduler", *flags], str(work))
+            *options, martlet, "serve", "--data-dir", str(work / "data"), "--listen", f"127.0.0.1:{self.port}",
+            "--disable", "controllers,scheduler", *flags], str(work), users)
 
     def tell(self, *command: str) -> None:
         vgdb = ["vgdb", f"--pid={self.process.pid}", "--max-invoke-ms=0"]
@@ -124,7 +125,7 @@ def main() -> None:
         print(json.dumps(figures))
         return
     print(f"| thousand instructions | {' | '.join(figures)} |\n|---|{'---:|' * len(figures)}")
-    for title in figures["general path"]:
+    for title in next(iter(figures.values())):
         print(f"| {title} |", *(f"{column[title] / 1000:,.0f} |" for column in figures.values()))
 
 

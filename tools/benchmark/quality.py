@@ -57,7 +57,8 @@ EXPERIMENTS = [
 
 def install_strategies(build: Path, plugins: Path) -> None:
     plugins.mkdir(mode=0o755)
-    subprocess.run([ROOT / "tools/install-plugins", build, plugins], check=True)
+    source = build if (build / "libmartlet-spread.so").exists() else build.parent / "lib/martlet/plugins"
+    subprocess.run([ROOT / "tools/install-plugins", source, plugins], check=True)
     subprocess.run(["cc", "-O2", "-shared", "-fPIC", "-I", ROOT / "Sources/SchedulerPlugins/CSchedulerABI/include",
                     ROOT / "examples/strategies/gpu-sharing.c", "-o", plugins / "libmartlet-example.so"],
                    check=True, umask=0o022)

@@ -10,7 +10,7 @@ import time
 from process import Process
 
 TOKEN = "bench-token"
-START_SECONDS_MAX = 120
+START_SECONDS_MAX = 600
 POLL_SECONDS = 0.002
 #: Servers close connections that are idle for long.
 IDLE_SECONDS_MAX = 30

@@ -19,6 +19,8 @@ JSON = "application/json"
 IN_FLIGHT = 16
 WINDOW_BYTES = 1 << 30
 SILENCE_SECONDS_MAX = 120
+#: Servers close a connection after 90 idle seconds, which must not cross a request.
+IDLE_SECONDS_MAX = 60
 
 
 @dataclass(frozen=True)
@@ -84,8 +86,14 @@ class Connection:
         self._http.initiate_connection()
         self._http.update_settings({h2.settings.SettingCodes.INITIAL_WINDOW_SIZE: WINDOW_BYTES})
         self._http.increment_flow_control_window(WINDOW_BYTES)
+        self._used_at = time.monotonic()
+
+    @property
+    def is_stale(self) -> bool:
+        return not self._exchanges and time.monotonic() - self._used_at > IDLE_SECONDS_MAX
 
     def begin(self, request: Request) -> Exchange:
+        self._used_at = time.monotonic()
         body = request.body
         if not isinstance(body, bytes):
             body = json.dumps(body, separators=(",", ":")).encode()
@@ -186,6 +194,8 @@ class Session:
         return [exchange for exchange in waiting if not (exchange.has_ended or exchange.is_watching)]
 
     def _connection(self, user: User) -> Connection:
+        if user in self._connections and self._connections[user].is_stale:
+            self._disconnect(user)
         if user not in self._connections:
             self._connections[user] = Connection(self._port)
             self._selector.register(self._connections[user].socket, selectors.EVENT_READ, user)
@@ -195,6 +205,10 @@ class Session:
         ready = self._selector.select(seconds_max)
         for key, _ in ready:
             if not self._connections[key.data].receive():
-                self._selector.unregister(key.fileobj)
-                self._connections.pop(key.data).socket.close()
+                self._disconnect(key.data)
         return bool(ready)
+
+    def _disconnect(self, user: User) -> None:
+        connection = self._connections.pop(user)
+        self._selector.unregister(connection.socket)
+        connection.socket.close()

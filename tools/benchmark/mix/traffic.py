@@ -37,6 +37,10 @@ class Traffic:
         self._random.shuffle(requests)
         return requests
 
+    def repeat_choices(self) -> None:
+        """After the warm-up, each round that follows this call concerns the same objects, in the same order."""
+        self._random.seed("repeated")
+
     def _encode(self, requests: list[Request]) -> None:
         documents = "\n---\n".join(json.dumps(request.body) for request in requests).encode()
         frames = io.BytesIO(subprocess.check_output(
