@@ -1,5 +1,6 @@
 """The administrator of a namespace on a server with audit and encryption, and what the requests cost."""
 
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -63,6 +64,17 @@ class Tenant:
         """By default the peak, which includes the mapped pages of the store's log."""
         memory = pathlib.Path(f"/proc/{self.plane.process.pid}/status").read_text()
         return int(re.search(rf"{field}:\s+(\d+)", memory)[1]) // 1024
+
+    def growth(self, work):
+        """The most anonymous memory that the server adds during a function, in MB."""
+        before = peak = self.megabytes("RssAnon")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            running = pool.submit(work)
+            while concurrent.futures.wait([running], 0.002).not_done:
+                peak = max(peak, self.megabytes("RssAnon"))
+        running.result()
+        print(f" {before} MB grew by {peak - before} MB")
+        return peak - before
 
     def cost(self, work):
         """The server's CPU time for a function."""

@@ -75,15 +75,25 @@ def test_watches_with_a_long_selector_do_not_slow_writes(tenant, selector):
 def test_a_long_list_is_never_in_memory(tenant):
     tenant.fill(MAPS, (named(name, {"annotations": {"a": "x" * 250_000}}) for name in names(400)))
     metadata = ";as=PartialObjectMetadataList" + META
-    for accept in ("yaml", "yaml;as=Table" + META, "yaml" + metadata, "vnd.kubernetes.protobuf" + metadata):
-        assert len(tenant.read(MAPS, "application/" + accept)) > 100_000_000
+    forms = ["json", "json;as=Table" + META, "yaml", "yaml;as=Table" + META, "yaml" + metadata]
+
+    def read():
+        for accept in (*forms, "vnd.kubernetes.protobuf", "vnd.kubernetes.protobuf" + metadata):
+            assert len(tenant.read(MAPS, "application/" + accept)) > 100_000_000
+
+    # A whole copy has 95 MB.
+    assert tenant.growth(read) < 40
     assert tenant.megabytes() < 400
 
 
 def test_deleting_a_collection_of_large_objects(tenant):
     tenant.fill(CORE + "secrets", (named(name, stringData={"a": "x" * 1_000_000}) for name in names(200)))
     accept = "Accept: application/json;as=PartialObjectMetadataList" + META
-    assert tenant.plane.curl(CORE + "secrets", "-X", "DELETE", "-H", accept, token="nobody-token")[0] == 200
+
+    def delete():
+        assert tenant.plane.curl(CORE + "secrets", "-X", "DELETE", "-H", accept, token="nobody-token")[0] == 200
+
+    assert tenant.growth(delete) < 100
     assert tenant.plane.get(CORE + "secrets")["items"] == []
     assert tenant.megabytes() < 400
 
