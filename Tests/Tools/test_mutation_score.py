@@ -16,19 +16,19 @@ exit "${5##*-}"
 
 
 @pytest.mark.parametrize(("statuses", "passes", "line"), [
-    ([FOUND] * 81 + [MISSED] * 3, True, "81 of 84 found; 81 are needed"),
-    ([FOUND] * 80 + [MISSED] * 4, False, "80 of 84 found; 81 are needed"),
+    ([FOUND] * 83, True, "83 of 84 found\n"),
+    ([FOUND] * 82 + [MISSED], False, "82 of 84 found; MISSED: defect82-1"),
     ([TRAPPED], True, "seed 7      trapped"),
     ([FOUND] * 30 + [KILLED], False, "exited with status 137"),
     ([USAGE], False, "exited with status 64"),
-    ([], False, "0 of 0 found"),
+    ([], False, "has no defects"),
 ])
-def test_nearly_all_defects_must_be_detected(tmp_path, statuses, passes, line):
+def test_only_named_defects_may_escape(tmp_path, statuses, passes, line):
     simulator = tmp_path / "simulator"
     simulator.write_text(SIMULATOR)
     simulator.chmod(0o755)
     names = [f"defect{number}-{status}\n" for number, status in enumerate(statuses)]
-    simulator.with_suffix(".defects").write_text("".join(names))
+    simulator.with_suffix(".defects").write_text("".join(names) + "snapshotOfALeaderOfOld\n")
     done = subprocess.run([ROOT / "tools/mutation-score", simulator], capture_output=True, text=True)
     assert done.returncode == (0 if passes else 1), done.stdout + done.stderr
     assert line in done.stdout
