@@ -24,7 +24,8 @@ def make_authority(folder, name):
     """A CA with an RSA key, as envtest makes them."""
     (folder / f"{name}.key").touch(0o600)
     (folder / f"{name}.key").write_bytes(leaf_key(f"{folder.name}/{name}"))
-    openssl("req", "-x509", "-days", 7, "-subj", f"/O=envtest/CN={name}",
+    openssl("req", "-x509", "-addext", "keyUsage=critical,digitalSignature,keyEncipherment,keyCertSign",
+            "-days", 7, "-subj", f"/O=envtest/CN={name}",
             "-key", folder / f"{name}.key", "-out", folder / f"{name}.crt")
     return folder / f"{name}.crt", folder / f"{name}.key"
 
