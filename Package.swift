@@ -573,10 +573,13 @@ extension Target {
 }
 
 // SwiftPM builds all tests into one file. `tools/test MODULE` sets this variable, which leaves only what the tests of
-// that module need. For a module without tests of its own, these are the tests that import it.
-if let module = Context.environment["MARTLET_TESTED_MODULE"], !module.isEmpty {
-    let own = targets.filter { $0.isTest && $0.name.lowercased() == module.lowercased() + "tests" }
-    var needed = Set((own.isEmpty ? targets.filter { $0.isTest && $0.used.contains(module) } : own).map(\.name))
+// the named modules need. For a module without tests of its own, these are the tests that import it.
+if let modules = Context.environment["MARTLET_TESTED_MODULE"], !modules.isEmpty {
+    var needed: Set<String> = []
+    for module in modules.split(separator: " ").map(String.init) {
+        let own = targets.filter { $0.isTest && $0.name.lowercased() == module.lowercased() + "tests" }
+        needed.formUnion((own.isEmpty ? targets.filter { $0.isTest && $0.used.contains(module) } : own).map(\.name))
+    }
     for target in targets.reversed() where needed.contains(target.name) {
         needed.formUnion(target.used)
         if target.used.contains("StrategyHost"), target.isTest { needed.formUnion(strategies.map(\.value)) }
@@ -589,7 +592,6 @@ if let module = Context.environment["MARTLET_TESTED_MODULE"], !module.isEmpty {
 
 let package = Package(
     name: "martlet",
-    platforms: [.macOS(.v15)],
     products: products,
     dependencies: [
         .package(url: "https://github.com/apple/swift-nio", exact: "2.101.2"),

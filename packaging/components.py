@@ -87,6 +87,21 @@ def archive_path(name: str) -> pathlib.Path:
     return pathlib.Path(output("clang", f"-print-file-name={name}")).resolve(strict=True)
 
 
+def static_archives() -> list[pathlib.Path]:
+    """Exits if the link list does not fit this system."""
+    names = [name for entry in LIBRARIES for name in entry.inputs.split()]
+    if not pathlib.Path("/etc/debian_version").exists():
+        sys.exit("a static link takes its license texts from Debian's or Ubuntu's packages")
+    flags = subprocess.run(["pkg-config", "--static", "--libs-only-l", "openssl"], capture_output=True, text=True)
+    needed = {f"lib{flag[2:]}.a" for flag in flags.stdout.split()} - {"libdl.a", "libpthread.a"}
+    if flags.returncode or needed - {*names}:
+        sys.exit(f"the link list lacks what this system's OpenSSL needs: {' '.join(sorted(needed - {*names}))}")
+    try:
+        return [archive_path(name) for name in names]
+    except FileNotFoundError as error:
+        sys.exit(f"a static link needs {error.filename}")
+
+
 def linked_inputs(link_map: pathlib.Path) -> set[str]:
     """The archives that gave a member, the objects, and the modules that are not in the current directory's package."""
     paths: set[str] = set()
@@ -117,7 +132,7 @@ def differences(inputs: set[str]) -> Iterator[str]:
 if __name__ == "__main__":
     match sys.argv[1:]:
         case ["archives"]:
-            print(*(archive_path(name) for entry in LIBRARIES for name in entry.inputs.split()), sep="\n")
+            print(*static_archives(), sep="\n")
         case ["inputs", file]:
             print(*sorted(linked_inputs(pathlib.Path(file))), sep="\n")
         case ["check", file]:

@@ -7,18 +7,41 @@ shopt -s inherit_errexit
 # One file, which acts as the program by whose name it is called.
 programs=(martlet martlet-wire martlet-nodes)
 
-# Builds a release that needs no library but glibc, and prints its folder. MARTLET_RELEASE names one that is there already.
+# Builds a release, and prints its folder. Where the link list fits the system, it needs no library but glibc.
+# MARTLET_RELEASE names one that is there already.
 build_release() {
     if [ -n "${MARTLET_RELEASE:-}" ]; then
         printf '%s\n' "$MARTLET_RELEASE"
         return
     fi
-    need_swift
-    need_build_packages
-    say "building the release (the first time takes some minutes)"
+    need_build_packages binutils
     open_cache
-    in_cache release build_static
+    announce_first_build release "15 to 40 minutes on two cores"
+    if "$here/packaging/components.py" archives >/dev/null; then in_cache release build_static
+    else
+        say "linking this machine's shared libraries, so the binary runs only where they are installed"
+        rm -f "$here/.build/release/martlet.inputs"
+        in_cache release build_martlet release swift_build -c release
+    fi
     printf '%s\n' "$here/.build/release"
+}
+
+# Upgrades the libraries that a release links statically, or fails before the build.
+need_current_libraries() {
+    local outdated
+    outdated=$("$here/packaging/updates.py" list)
+    [ -z "$outdated" ] || apt_install $outdated \
+        || fail "a release needs the updates of its libraries: run apt-get install $outdated as root"
+}
+
+# Writes the licenses and the bill of materials that martlet embeds. Their files change only if their content does.
+write_notices() {
+    local log
+    log=$(swift package resolve 2>&1) || fail "$log"
+    "$here/packaging/notices.py" notices.new
+    # The compiler does not record a dependency on a file that was missing.
+    [ -d notices ] || touch Sources/Server/Base/CNotices/notices.c
+    rsync --recursive --checksum notices.new/ notices
 }
 
 build_static() {
@@ -31,6 +54,9 @@ build_static() {
         sed -E "s|^(shared)?libdir=.*|\1libdir=$static|" \
             "$(pkg-config --variable=pcfiledir "$module")/$module.pc" >"$static/$module.pc"
     done
+    copy_sources
+    # An update of a library changes the notices, which links the binary again.
+    write_notices
     PKG_CONFIG_PATH=$static build_martlet release swift_build -c release
     "$here/packaging/components.py" inputs "$link_map" >"$here/.build/release/martlet.inputs"
 }
@@ -60,8 +86,10 @@ install_release() { # release prefix
     "$here/tools/install-plugins" "$release" "$prefix/lib/martlet/plugins"
     install -D -m 0644 -t "$prefix/share/martlet" "$here"/packaging/kubernetes/*.yaml
     install_documents "$prefix"
-    "$prefix/bin/martlet" version --licenses >"$prefix/share/martlet/THIRD-PARTY-NOTICES.txt"
-    "$prefix/bin/martlet" version --sbom >"$prefix/share/martlet/sbom.cdx.json"
+    if [ -e "$release/martlet.inputs" ]; then
+        "$prefix/bin/martlet" version --licenses >"$prefix/share/martlet/THIRD-PARTY-NOTICES.txt"
+        "$prefix/bin/martlet" version --sbom >"$prefix/share/martlet/sbom.cdx.json"
+    fi
     # For Kubernetes' envtest: KUBEBUILDER_ASSETS=PREFIX/lib/martlet/envtest.
     mkdir -p "$prefix/lib/martlet/envtest"
     ln -sfn ../../../bin/martlet "$prefix/lib/martlet/envtest/etcd"

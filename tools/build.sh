@@ -11,16 +11,22 @@
 strategies=(spread bin-packing affinity)
 cache_days_max=14
 commit_header=Sources/Server/Base/CCommit/commit.h
-# Indexes are for editors, and backtraces need only line tables. Larger batches parse a module less often.
-debug_flags=(--disable-index-store -Xswiftc -gline-tables-only -Xswiftc -driver-batch-size-limit -Xswiftc 100)
+# Indexes are for editors. Backtraces and profiles need only line tables.
+build_flags=(--disable-index-store -Xswiftc -gline-tables-only)
+# The compiler allocates many small objects. Huge pages and a larger cache of them save a tenth of its time.
+compiler_tunables=glibc.malloc.hugetlb=1:glibc.malloc.tcache_count=2000:glibc.malloc.top_pad=67108864
 
 # Prints what makes earlier results useless: the toolchain, the C libraries and the Swift packages.
 cache_inputs() {
+    local library probe
     id -u
     command -v swift
     swift --version 2>&1
-    # shellcheck disable=SC2154
-    dpkg-query -W libc6-dev "${build_packages[@]}"
+    getconf GNU_LIBC_VERSION
+    for library in "${build_libraries[@]:?}"; do
+        probe_of "$library"
+        pkg-config --modversion "${probe[1]}"
+    done
     grep -F '.package(' "$here/Package.swift"
 }
 
@@ -37,6 +43,10 @@ open_cache() {
     touch "$cache"
     find "$root/" -mindepth 1 -maxdepth 1 -type d -uid "$(id -u)" -regextype posix-extended \
         -regex '.*/build-[0-9a-f]{16}' -mtime "+$cache_days_max" -exec rm -rf {} +
+}
+
+announce_first_build() { # configuration duration
+    [ -e "$cache/$1/.build/$1/libmartlet-spread.so" ] || say "the first $1 build takes $2; later runs reuse it"
 }
 
 # Runs a command in a directory of the cache, which other checkouts cannot use meanwhile.
@@ -75,45 +85,49 @@ copy_commit() {
     cmp -s "$commit_header" - <<<"$text" || printf '%s\n' "$text" >"$commit_header"
 }
 
-# Writes the licenses and the bill of materials that martlet embeds. Their files change only if their content does.
-write_notices() {
-    local log
-    log=$(swift package resolve 2>&1) || fail "$log"
-    "$here/packaging/notices.py" notices.new
-    # The compiler does not record a dependency on a file that was missing.
-    [ -d notices ] || touch Sources/Server/Base/CNotices/notices.c
-    rsync --recursive --checksum notices.new/ notices
-}
-
 # Names the checkout's files in place of their copies, and shortens the progress.
 filter_build_output() {
-    local line steps=0
+    local line
+    SECONDS=0
     while IFS= read -r line; do
-        if [[ $line =~ ^\[[0-9]+/[0-9]+\] ]]; then
-            if [ -t 1 ]; then printf '\r\033[K%.79s' "$line"
-            elif ((++steps % 100 == 0)); then printf '%s\n' "$line"
-            fi
+        case $line in
+        \[[0-9]*/[0-9]*\]* | 'Fetch'* | 'Comput'* | 'Creating working copy'* | 'Working copy of'* | 'Building for'*)
+            show_progress "$line" ;;
         # One package is listed only to pin it, and the tests of one module need only some of the others.
-        elif [[ $line != *"is not used by any target" ]]; then
-            if [ -t 1 ]; then printf '\r\033[K'; fi
-            printf '%s\n' "${line//"$PWD/"/"$here/"}"
-        fi
+        *'is not used by any target' | 'remark: Incremental compilation has been disabled'* | 'Build '*'complete!'*) ;;
+        '') ;;
+        *) clear_progress && printf '%s\n' "${line//"$PWD/"/"$here/"}" ;;
+        esac
     done
+    clear_progress
 }
 
 # Runs `swift build` in the current directory. CI doesn't trust a failure that earlier results may have caused.
 swift_build() { # argument...
     local is_incremental=''
+    local -x GLIBC_TUNABLES=${GLIBC_TUNABLES:-$compiler_tunables}
     [ ! -e .build/build.db ] || is_incremental=yes
-    swift build "$@" 2>&1 | filter_build_output >&2 && return
+    swift build "${build_flags[@]}" "$@" 2>&1 | filter_build_output >&2 && return
     [ -n "${CI:-}" ] && [ -n "$is_incremental" ] || return 1
     say "the incremental build failed: building from nothing"
     rm -rf .build Package.resolved
-    swift build "$@" 2>&1 | filter_build_output >&2
+    swift build "${build_flags[@]}" "$@" 2>&1 | filter_build_output >&2
 }
 
+# Compiling whole modules saves a quarter of the first build's CPU time. Compiling by file keeps more cores busy, and
+# repeats much less after an edit. A change of the mode compiles everything again, so the cache remembers it.
 swift_build_debug() { # argument...
-    swift_build "${debug_flags[@]}" "$@"
+    case ${MARTLET_INCREMENTAL:-} in
+    0 | 1) echo "$MARTLET_INCREMENTAL" >incremental ;;
+    '') [ -s incremental ] || echo "$(($(nproc) >= 4))" >incremental ;;
+    *) fail "MARTLET_INCREMENTAL must be 0 or 1" ;;
+    esac
+    # Larger batches parse a module less often.
+    if [ "$(<incremental)" = 1 ]; then swift_build -Xswiftc -driver-batch-size-limit -Xswiftc 100 "$@"
+    else
+        swift_build -Xswiftc -whole-module-optimization -Xswiftc -no-emit-module-separately-wmo \
+            -Xswiftc -num-threads -Xswiftc 2 -Xswiftc -disable-batch-mode "$@"
+    fi
 }
 
 # Copies built files to .build/debug or .build/release of the checkout, where no other checkout's build changes them.
@@ -130,12 +144,11 @@ copy_products() { # configuration file...
 }
 
 # Builds martlet and its strategies in the current directory, and copies them to the checkout. If the caller has set
-# `link_map`, the linker lists martlet's inputs in that file.
+# `link_map`, the linker lists martlet's inputs in that file. `test_program` names one more product.
 build_martlet() { # configuration build-command...
     local product libraries=("${strategies[@]/#/libmartlet-}")
     copy_sources
-    write_notices
     "${@:2}" --product martlet ${link_map:+-Xlinker "-Map=$link_map"}
-    for product in "${strategies[@]/#/martlet-}"; do "${@:2}" --product "$product"; done
-    copy_products "$1" martlet "${libraries[@]/%/.so}"
+    for product in "${strategies[@]/#/martlet-}" ${test_program:+"$test_program"}; do "${@:2}" --product "$product"; done
+    copy_products "$1" martlet "${libraries[@]/%/.so}" ${test_program:+"$test_program"}
 }

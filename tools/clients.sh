@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Fetches the real clients that Tests/EndToEnd uses. Sourced after tools/dependencies.sh; `here` is the checkout.
+# Fetches the real clients that Tests/EndToEnd uses. Sourced after tools/debian.sh; `here` is the checkout.
 
 clients=${here:?is the checkout}/.build/clients
 # The version of Kubernetes' components and of the newer kubectl. Debian releases fix the versions of etcd, promtool,
@@ -10,11 +10,9 @@ kustomize_version=5.8.1
 spark_version=4.1.2
 python_requirements=$here/Tests/EndToEnd/requirements.txt
 
-need_client_packages() {
-    need_packages curl python3-venv python3-yaml nghttp2-client iproute2 nftables gcc libc6-dev binutils chromium \
-        libcurl4-openssl-dev libprotobuf-dev make protobuf-c-compiler protobuf-compiler
-    command -v javac >/dev/null || need_packages default-jdk-headless
-}
+# shellcheck disable=SC2034
+client_packages=(apt chromium debian-archive-keyring default-jdk-headless iproute2 libcurl4-openssl-dev libprotobuf-dev
+    nftables nghttp2-client protobuf-c-compiler protobuf-compiler python3-yaml)
 
 # Without CI, the tests of a missing client are skipped.
 missing_client() { # name
@@ -22,15 +20,10 @@ missing_client() { # name
     say "$1 could not be fetched: its tests are skipped"
 }
 
-# Makes the virtual environment again unless it has exactly the pinned packages.
-fetch_python_clients() {
-    local pip=("$clients/venv/bin/python" -m pip --disable-pip-version-check)
-    if cmp -s <("${pip[@]}" freeze --all --exclude pip 2>/dev/null | sort) <(grep -v '^#' "$python_requirements" | sort)
-    then return 0
-    fi
-    python3 -m venv --clear "$clients/venv" && "${pip[@]}" install -q --no-deps -r "$python_requirements" || return 1
-    # Without this, the next run would accept an environment that lacks a dependency.
-    "${pip[@]}" check || { rm -rf "$clients/venv"; return 1; }
+# All that the tests in Tests/basics.txt need.
+fetch_basic_clients() {
+    need_python_packages "$clients/venv" "$python_requirements" pytest pytest-timeout pytest-xdist PyYAML \
+        grpcio-health-checking grpcio-reflection grpcio-tools
 }
 
 # Installs Kubernetes' components and kubectl from conda-forge, in place of any other version.
@@ -94,7 +87,7 @@ fetch_fabric8() {
 fetch_clients() {
     local suite program
     fetch_kubectl bookworm kubernetes-client "$clients/kubectl-1.20" || missing_client "kubectl 1.20"
-    fetch_python_clients || fail "the packages in $python_requirements could not be installed"
+    need_python_packages "$clients/venv" "$python_requirements"
     fetch_kubernetes || missing_client "Kubernetes (put micromamba on the PATH, or set MARTLET_KUBERNETES)"
     fetch_new_kubectl || missing_client "a newer kubectl"
     fetch_renderers || missing_client "Helm or kustomize (put micromamba on the PATH)"

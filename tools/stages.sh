@@ -42,25 +42,28 @@ finish_stage() { # function
     return "$status"
 }
 
-# Adds the skipped Swift suites and tests to the summary. CI may skip only those whose recordings are not in the
-# repository.
+count_tests() { echo "$1 $2" >>"$stage_logs/counts"; } # outcome number
+
+# Adds the skipped Swift suites and tests to the summary. CI may skip none.
 report_skipped_tests() { # log
     local skipped
     skipped=$(sed -En 's/^[^ ]+ +((Suite|Test) (".*"|[^ ]+)) skipped(\.|(: ".*"))$/SKIPPED: \1\5/p' "$1")
     [ -n "$skipped" ] || return 0
     printf '%s\n' "$skipped" >>"$stage_logs/summary"
-    if [ -n "${CI:-}" ] && grep -v ': "MARTLET_SHARED is not set"$' <<<"$skipped" >&2; then
-        fail "CI must not skip these tests"
-    fi
+    count_tests skipped "$(wc -l <<<"$skipped")"
+    [ -z "${CI:-}" ] || fail "CI must not skip tests"
 }
 
 end_stages() {
-    local group
+    local status=$? group
     for group in "${background[@]}"; do kill -- "-$group" 2>/dev/null || true; done
     if [ -f "$stage_logs/summary" ]; then
         say "$SECONDS s in all"
         cat "$stage_logs/summary" >&2
     fi
+    [ ! -f "$stage_logs/counts" ] || awk -v status="$status" '{ count[$1] += $2 } END {
+        printf "%d passed, %d failed, %d skipped%s\n", count["passed"], count["failed"], count["skipped"],
+            status ? "; the run FAILED" : "" }' "$stage_logs/counts"
     rm -rf "$stage_logs"
 }
 trap end_stages EXIT

@@ -31,7 +31,7 @@ struct RecipeTests {
 
     private func followed(_ world: World) -> Int { world.server.registry.recipes.followedCount }
 
-    @Test("have the results of the general path, whatever their values", arguments: 1...4 as ClosedRange<UInt64>)
+    @Test("have the results of the general path, whatever their values", arguments: Seeds.of((1...4).reversed()))
     func sameResults(seed: UInt64) async throws {
         let worlds = [try await World(recipeUse: .always), try await World(recipeUse: .never)]
         for world in worlds {

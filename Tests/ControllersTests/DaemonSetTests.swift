@@ -57,9 +57,9 @@ struct DaemonSetTests {
     }
 
     /// A cluster in memory does what the plans say, in steps of random order.
-    @Test("never has fewer or more pods than a rolling update allows", arguments: 0..<40)
-    func rollingUpdate(seed: Int) {
-        var random = SeededRandom(seed: UInt64(seed))
+    @Test("never has fewer or more pods than a rolling update allows", arguments: Seeds.of(0..<40))
+    func rollingUpdate(seed: UInt64) {
+        var random = SeededRandom(seed: seed)
         let nodes = Int.random(in: 1...8, using: &random)
         let surge = seed % 2 == 0 ? Int.random(in: 1...3, using: &random) : 0
         let unavailable = surge == 0 ? Int.random(in: 1...3, using: &random) : 0

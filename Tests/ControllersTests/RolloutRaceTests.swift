@@ -8,7 +8,7 @@ import Wire
 
 @Suite("A rollout that is undone and redone, while replica sets act and report late")
 struct RolloutRaceTests {
-    @Test(arguments: 0..<40 as Range<UInt64>)
+    @Test(arguments: Seeds.of(0..<40))
     func keepsBothLimits(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         var world = RolloutWorld()

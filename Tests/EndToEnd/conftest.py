@@ -23,8 +23,8 @@ KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-
 
 
 def pytest_configure(config):
-    config.addinivalue_line("markers", "release: needs the optimized binary; only `tools/test release` runs it")
-    config.addinivalue_line("markers", "smoke: `tools/test release` runs it too")
+    config.addinivalue_line("markers", "release: needs the optimized binary or its packages")
+    config.addinivalue_line("markers", "self_checks: also runs on a debug build, which checks its shortcuts")
     config.addinivalue_line("markers", "debug: needs the fault injection of a debug build")
     config.pluginmanager.register(scratch)
     config.pluginmanager.register(skips)

@@ -9,7 +9,7 @@ import subprocess
 import time
 
 from browser import Browser
-from plane import BIN, ControlPlane
+from plane import BIN, STRATEGIES, ControlPlane
 from waiting import PATIENCE_SECONDS
 
 DEMO = pathlib.Path(__file__).resolve().parents[2] / "docs/demo"
@@ -20,7 +20,7 @@ def install_strategies(folder):
     folder.mkdir()
     for name in ("spread", "bin-packing", "affinity"):
         library = folder / f"libmartlet-{name}.so"
-        library.write_bytes((BIN / library.name).read_bytes())
+        library.write_bytes((STRATEGIES / library.name).read_bytes())
         library.chmod(0o755)
     return str(folder)
 

@@ -19,6 +19,8 @@ from waiting import PATIENCE_SECONDS
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BIN = pathlib.Path(os.environ.get("MARTLET_BIN", ROOT / ".build/debug"))
+#: A build has them next to the binary, and an installation under its prefix.
+STRATEGIES = (BIN if (BIN / "lib").exists() else BIN.parent) / "lib/martlet/plugins"
 CLIENTS = pathlib.Path(os.environ.get("MARTLET_CLIENTS", ROOT / ".build/clients"))
 TOKENS = """admin-token,admin,1,"system:masters"
 nobody-token,nobody,2,"visitors"

@@ -19,7 +19,7 @@ from waiting import PATIENCE_SECONDS
 grpc = pytest.importorskip("grpc")
 pytest.importorskip("grpc_tools")
 
-pytestmark = pytest.mark.smoke
+pytestmark = pytest.mark.self_checks
 
 
 @pytest.fixture(scope="module")

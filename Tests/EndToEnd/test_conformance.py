@@ -6,7 +6,7 @@ import pytest
 
 from plane import ROOT
 
-pytestmark = pytest.mark.smoke
+pytestmark = pytest.mark.self_checks
 
 
 def test_every_answer_is_as_recorded():

@@ -1,6 +1,8 @@
 """What the schema of a CustomResourceDefinition does for users of kubectl."""
 import json
 
+import pytest
+
 from waiting import KUBECTL_TIMEOUT
 
 SCHEMA = {
@@ -15,6 +17,8 @@ SCHEMA = {
                 "width": {"type": "integer", "default": 1},
                 "color": {"type": "string", "pattern": "^[a-z]+$"}}}},
 }
+
+pytestmark = pytest.mark.self_checks
 
 
 def definition(group, schema=SCHEMA):

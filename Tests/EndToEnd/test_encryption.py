@@ -29,7 +29,6 @@ def holds(folder, text):
     return any(text.encode() in file.read_bytes() for file in folder.rglob("*") if file.is_file())
 
 
-@pytest.mark.smoke
 def test_secrets_are_encrypted_and_keys_are_replaced(tmp_path):
     keys = tmp_path / "keys.json"
     write(keys, "one", identity=True)

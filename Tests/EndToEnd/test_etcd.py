@@ -355,7 +355,6 @@ def test_secrets_are_encrypted_as_kubernetes_does_it(tmp_path, etcd):
     assert kubectl.json("get", "secret", "s")["data"] == {"word": "dw=="}
 
 
-@pytest.mark.smoke
 def test_objects_move_to_a_store_and_back(tmp_path, etcd):
     first = etcd()
     plane = serve(tmp_path / "a", first)

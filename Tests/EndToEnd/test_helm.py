@@ -9,8 +9,6 @@ from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
 helm = pytest.importorskip("helm_python", reason="Helm's library could not be fetched")
 CHART = pathlib.Path(__file__).parent / "charts/shop"
 
-pytestmark = pytest.mark.smoke
-
 
 def test_a_release_is_installed_upgraded_rolled_back_tested_and_removed(plane):
     kubectl = Kubectl(KUBECTLS["new"], plane)

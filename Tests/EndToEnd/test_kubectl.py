@@ -3,8 +3,6 @@ import json
 import os
 import subprocess
 
-import pytest
-
 from conftest import eventually
 from plane import ROOT
 from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
@@ -22,8 +20,6 @@ spec:
       containers:
       - {name: main, image: "example.com/web:1", ports: [{containerPort: 80}]}
 """
-
-pytestmark = pytest.mark.smoke
 
 
 def rollout(kubectl, namespace, name="web"):

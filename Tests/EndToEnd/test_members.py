@@ -395,6 +395,19 @@ def test_a_paused_leader_is_replaced_after_the_election_timeout(three):
     wait_for_write(leader, "resumed")
 
 
+def test_a_paused_leader_is_replaced_with_the_default_election_timeout(tmp_path, monkeypatch):
+    monkeypatch.setattr(ControlPlane, "member_flags", ())
+    members = Members(tmp_path, 3).start()
+    assert not any("--election-timeout" in str(plane.process.args) for plane in members.planes)
+    leader = members.planes[members.leader()]
+    others = [plane for plane in members.planes if plane is not leader]
+    leader.process.send_signal(signal.SIGSTOP)
+    eventually(lambda: any(map(cluster.is_leader, others)))
+    wait_for_write(others[0], "meanwhile")
+    leader.process.send_signal(signal.SIGCONT)
+    eventually(lambda: leader.get(f"{COLLECTION}/meanwhile"))
+
+
 def test_who_may_not_look_at_the_store_is_told_so(three):
     connection = connect(three.planes[0])
     connection.request("GET", "/martlet/store/status", headers={"Authorization": "Bearer nobody-token"})
@@ -402,8 +415,9 @@ def test_who_may_not_look_at_the_store_is_told_so(three):
     assert answer.status == 403, answer.read()
 
 
-@pytest.mark.smoke
-def test_members_are_killed_in_turn_while_clients_write(tmp_path):
+def test_members_are_killed_in_turn_while_clients_write(tmp_path, monkeypatch):
+    """With the default election timeout. Further elections on a busy machine must lose nothing either."""
+    monkeypatch.setattr(ControlPlane, "member_flags", ())
     figures = cluster.run(tmp_path, int(os.environ.get("MARTLET_MEMBER_ROUNDS", "3")), seed=1)
     assert figures["lost"] == [] and figures["writes"] > 0
 

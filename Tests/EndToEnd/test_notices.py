@@ -18,6 +18,8 @@ from test_image import unpack
 NOTICES = "share/martlet/THIRD-PARTY-NOTICES.txt"
 BILL = "share/martlet/sbom.cdx.json"
 
+pytestmark = pytest.mark.release
+
 
 def output(*words):
     return subprocess.run(words, stdout=subprocess.PIPE, check=True).stdout.decode()
@@ -44,7 +46,6 @@ def bill():
     return output(BIN / "martlet", "version", "--sbom")
 
 
-@pytest.mark.smoke
 def test_every_component_has_its_notice(notices, bill):
     parts = re.split(r"(?m)^={80}\n(.+)\n={80}\n", notices)
     sections = dict(zip(parts[1::2], parts[2::2], strict=True))
@@ -58,7 +59,6 @@ def test_every_component_has_its_notice(notices, bill):
     assert "Permission is hereby granted" in sections["uSHET, in swift-nio"]
 
 
-@pytest.mark.smoke
 def test_the_version_is_the_same_everywhere(bill):
     version = output(BIN / "martlet", "version").split()[0]
     assert json.loads(bill)["metadata"]["component"]["version"] == version
@@ -83,7 +83,6 @@ def test_the_two_flags_exclude_each_other():
     assert (done.returncode, done.stdout, done.stderr) == (64, "", "--sbom cannot be combined with --licenses\n")
 
 
-@pytest.mark.release
 def test_the_list_matches_the_linkers_map(bill):
     release = pathlib.Path(os.environ.get("MARTLET_RELEASE", ROOT / ".build/release"))
     inputs = set((release / "martlet.inputs").read_text().split())
@@ -94,7 +93,6 @@ def test_the_list_matches_the_linkers_map(bill):
     assert f"\0{openssl}\0".encode() in (BIN / "martlet").read_bytes()
 
 
-@pytest.mark.release
 def test_a_library_without_a_notice_stops_the_packaging(tmp_path):
     shutil.copy(BIN / "martlet", tmp_path)
     (tmp_path / "martlet.inputs").write_text("libssl.a\nCNIOLLHTTP\n")
@@ -104,7 +102,6 @@ def test_a_library_without_a_notice_stops_the_packaging(tmp_path):
     assert "CNIOLLHTTP is linked: add it" in done.stderr and "zlib is not linked: remove it" in done.stderr
 
 
-@pytest.mark.release
 def test_the_archive_and_the_debian_package(notices, bill, tmp_path):
     with tarfile.open(package("*.tar.xz")) as archive:
         files = {
@@ -120,7 +117,6 @@ def test_the_archive_and_the_debian_package(notices, bill, tmp_path):
     assert "libc6 (>= 2.34)" in output("dpkg-deb", "--field", package("*.deb"), "Depends")
 
 
-@pytest.mark.release
 def test_the_wheel(notices, bill):
     wheel = package("*-manylinux_2_34_*.whl")
     (info,) = (path for path in zipfile.Path(wheel).iterdir() if path.name.endswith(".dist-info"))
@@ -132,7 +128,6 @@ def test_the_wheel(notices, bill):
     assert set(metadata["License-Expression"].split(" AND ")) == set(terms)
 
 
-@pytest.mark.release
 def test_the_image_lists_the_packages_of_its_files(notices, bill, tmp_path):
     root = tmp_path / "root"
     unpack(root)

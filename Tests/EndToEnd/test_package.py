@@ -1,7 +1,7 @@
 """The Debian package and the archive in a fresh Debian root, as on a machine that has nothing else.
 
-MARTLET_PACKAGES is the folder that tools/package has filled. Needs root, debootstrap and the mirror that this machine's
-apt uses. Everything runs in namespaces of its own, without this machine's network.
+MARTLET_PACKAGES is the folder that tools/package has filled. Needs root, debootstrap and a mirror of Debian
+(MARTLET_DEBIAN_MIRROR). Everything runs in namespaces of its own, without this machine's network.
 """
 import json
 import os
@@ -42,19 +42,11 @@ def package():
     return next(pathlib.Path(PACKAGES).glob("martlet_*.deb"))
 
 
-def mirror(suite):
-    """Where apt gets the suite from."""
-    for line in call("apt-get", "indextargets", "--format", "$(CODENAME) $(REPO_URI)").splitlines():
-        codename, url = line.split()
-        if codename == suite:
-            return url
-    raise Unavailable(f"apt has no source of {suite}")
-
-
 def debootstrap(root):
     call("unshare", "--mount", "--pid", "--net", "--fork", "true")
     call("debootstrap", "--version")
-    done = subprocess.run(["debootstrap", "--variant=minbase", "bookworm", root, mirror("bookworm")],
+    mirror = os.environ.get("MARTLET_DEBIAN_MIRROR", "").split()
+    done = subprocess.run(["debootstrap", "--variant=minbase", "bookworm", root, *mirror],
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode:
         raise Unavailable(done.stdout.splitlines()[-1])

@@ -27,7 +27,6 @@ activate = 1
 """
 
 
-@pytest.mark.smoke
 @pytest.mark.parametrize("text", [FIPS, MISSING_PROVIDER, "[broken\n"], ids=["fips", "provider", "broken"])
 def test_the_hosts_openssl_configuration_is_ignored(text, tmp_path):
     (tmp_path / "openssl.cnf").write_text(text)

@@ -74,7 +74,6 @@ def check_admission(kubectl, folder):
     kubectl("label", "pod", "older", "still=writable", "--namespace=kube-system")
 
 
-@pytest.mark.smoke
 def test_the_readme_works_for_an_ordinary_user(tmp_path):
     key, serve, deploy, rejected, _ = re.findall(r"(?m)(?:^    .*\n)+", (EXAMPLE / "README.md").read_text())
     folder = shutil.copytree(EXAMPLE, tmp_path / "production")

@@ -1,6 +1,8 @@
 """Resource quotas, as users meet them with kubectl."""
 import json
 
+import pytest
+
 from conftest import eventually
 
 QUOTA = """
@@ -21,6 +23,8 @@ spec:
     metadata: {labels: {app: web}}
     spec: {containers: [{name: web, image: web, resources: {requests: {cpu: 100m}}}]}
 """
+
+pytestmark = pytest.mark.self_checks
 
 
 def test_a_deployment_gets_what_its_quota_allows(kubectl):

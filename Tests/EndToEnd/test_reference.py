@@ -4,11 +4,9 @@ import re
 import subprocess
 import sys
 
-import pytest
 from plane import BIN, ROOT
 
 
-@pytest.mark.smoke
 def test_the_reference_is_up_to_date():
     done = subprocess.run([sys.executable, ROOT / "tools/reference", "--check", BIN], capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -2,7 +2,7 @@
 older programs do not know, made by the program that first wrote it: a ConfigMap that was changed, one that was deleted,
 and a service with an address of its own."""
 import pathlib
-import shutil
+import tarfile
 
 import pytest
 
@@ -10,13 +10,13 @@ from plane import ControlPlane
 
 RELEASED = sorted((pathlib.Path(__file__).parent / "released").glob("*.tar.xz"))
 
-pytestmark = pytest.mark.smoke
-
 
 @pytest.mark.parametrize("archive", RELEASED, ids=lambda path: path.name.removesuffix(".tar.xz"))
 def test_released_data_opens(archive, tmp_path):
     plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler")
-    shutil.unpack_archive(archive, plane.data)
+    with tarfile.open(archive) as files:
+        files.extraction_filter = lambda member, _: member  # Keeps the modes, in every version of Python.
+        files.extractall(plane.data)
     plane.start()
     configmaps = plane.get("/api/v1/namespaces/default/configmaps")["items"]
     assert {item["metadata"]["name"]: item.get("data") for item in configmaps} == {"kept": {"text": "last"}}

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
-from plane import BIN, ROOT, ControlPlane
+from plane import ROOT, STRATEGIES, ControlPlane
 from production import has_settled
 
 SELF = {"matchLabels": {"app": "web"}}
@@ -120,7 +120,7 @@ def plane_with_strategies(tmp_path):
     plugins.mkdir(mode=0o755)
     for strategy in ["spread", "bin-packing"]:
         library = f"libmartlet-{strategy}.so"
-        shutil.copyfile(BIN / library, plugins / library)
+        shutil.copyfile(STRATEGIES / library, plugins / library)
         (plugins / library).chmod(0o755)
     # SwiftPM links this library to Swift's runtime, which the confined worker of a release build cannot open.
     subprocess.run(

@@ -11,7 +11,7 @@ import pytest
 
 from conftest import eventually
 from members import Members, ask, connect
-from plane import BIN, ROOT, ControlPlane
+from plane import ROOT, STRATEGIES, ControlPlane
 
 GROUP = "/apis/scheduling.martlet.dev/v1"
 POLICY = f"{GROUP}/schedulingpolicies/default"
@@ -159,7 +159,7 @@ def test_no_worker_is_left_behind(server):
 
 
 def test_the_status_compares_the_libraries_of_all_members(tmp_path):
-    library = BIN / "libmartlet-bin-packing.so"
+    library = STRATEGIES / "libmartlet-bin-packing.so"
 
     def install(plane, suffix=b""):
         new = plane.folder / "new.so"

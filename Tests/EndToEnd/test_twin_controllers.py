@@ -12,7 +12,7 @@ from conftest import eventually
 from twins import MAKERS, MERGE, Request, Twins, differences, send
 from upstream import CONTROLLERS, SCHEDULER, needs_kubernetes
 
-pytestmark = needs_kubernetes
+pytestmark = [needs_kubernetes, pytest.mark.self_checks]
 
 SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
 STEPS = 8

@@ -11,8 +11,6 @@ from waiting import PATIENCE_SECONDS
 DEMO = ROOT / "docs/demo/three-tiers.yaml"
 POD = b"apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n"
 
-pytestmark = pytest.mark.smoke
-
 
 def wire(*words, stdin=b""):
     return subprocess.run([BIN / "martlet-wire", *words], input=stdin, capture_output=True, timeout=PATIENCE_SECONDS)

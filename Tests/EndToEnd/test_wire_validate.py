@@ -14,8 +14,6 @@ from waiting import PATIENCE_SECONDS
 BROKEN = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n'd<a>,%\x22': {}\nimutable: true\n"
 CUSTOM = "apiVersion: example.com/v1\nkind: Boat\nmetadata: {name: b}\n"
 
-pytestmark = pytest.mark.smoke
-
 
 def validate(directory: pathlib.Path, *words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
     temporary = directory / "temporary"

@@ -1,4 +1,5 @@
 import Foundation
+import SeededRandomness
 import Testing
 
 @Suite("Simulated servers on an etcd")
@@ -16,11 +17,13 @@ struct EtcdSimulationTests {
             return
         }
         var counts: [String: Int] = [:]
-        for seed in 0..<(try Self.setting("ETCD_SEEDS") ?? 300) {
+        let count = try Self.setting("ETCD_SEEDS")
+        for seed in count.map({ Array(0..<$0) }) ?? Seeds.of(0..<300) {
             let world = EtcdWorld(seed: seed)
             try #require(world.run() == [], "to replay it, set ETCD_TRACE_SEED=\(seed)")
             counts.merge(world.counts, uniquingKeysWith: +)
         }
+        guard Seeds.areAll || count != nil else { return }
         let outcomes = [
             "reads", "writes", "conflicts", "unknown outcomes", "repeated writes", "rebuilds", "catch-ups",
             "progress notifications",
@@ -28,7 +31,7 @@ struct EtcdSimulationTests {
         for name in outcomes + EtcdWorld.Fault.allCases.map({ "\($0)" }) { #expect(counts[name] != nil, "no \(name)") }
     }
 
-    @Test("show a planted defect", arguments: PlantedDefect.allCases)
+    @Test("show a planted defect", arguments: Seeds.cases(PlantedDefect.allCases))
     func detects(defect: PlantedDefect) {
         #expect((0..<1000).contains { !EtcdWorld(seed: $0, defect: defect).run().isEmpty })
     }

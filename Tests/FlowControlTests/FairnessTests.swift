@@ -94,7 +94,7 @@ private struct Simulation {
 struct FairnessTests {
     private let queuing = PriorityLevel.Queuing(queueCount: 64, handSize: 6, queueLengthMax: 50)
 
-    @Test("who sends little hardly waits while others flood the server", arguments: 1...4 as ClosedRange<UInt64>)
+    @Test("who sends little hardly waits while others flood the server", arguments: Seeds.of(1...4))
     func modest(seed: UInt64) {
         let floods = (0..<3).map { Simulation.Client(name: "flood-\($0)", openMax: 250, seatsMax: 4) }
         let modest = (0..<10).map { Simulation.Client(name: "modest-\($0)", openMax: 1, seatsMax: 1) }
@@ -109,7 +109,7 @@ struct FairnessTests {
         }
     }
 
-    @Test("who sends much gets as much as others who do", arguments: 1...4 as ClosedRange<UInt64>)
+    @Test("who sends much gets as much as others who do", arguments: Seeds.of(1...4))
     func equals(seed: UInt64) {
         // Whether a client has 50 open requests or 200, and small or large ones, makes no difference. Two flows can
         // have a queue in common.

@@ -6,17 +6,17 @@ import Testing
 /// Clusters under random faults: the invariants hold at every step, and once the faults stop, the cluster makes
 /// progress.
 @Suite struct RandomTests {
-    @Test(arguments: 40..<80 as Range<UInt64>)
+    @Test(arguments: Seeds.of(40..<80))
     func threeMembersKeepTheirPromises(seed: UInt64) {
         torment(members: 3, spares: 1, seed: seed)
     }
 
-    @Test(arguments: 0..<80 as Range<UInt64>)
+    @Test(arguments: Seeds.of(0..<80))
     func fiveMembersKeepTheirPromises(seed: UInt64) {
         torment(members: 5, spares: 2, seed: 1000 + seed)
     }
 
-    @Test(arguments: 0..<40 as Range<UInt64>)
+    @Test(arguments: Seeds.of(0..<40))
     func oneOrTwoMembersKeepTheirPromises(seed: UInt64) {
         torment(members: 1 + Int(seed % 2), spares: 2, seed: 2000 + seed)
     }
@@ -24,11 +24,12 @@ import Testing
     /// Quiet runs prove nothing, so the first seeds of three members also count what happens.
     @Test func theStormsAreStorms() {
         var (counts, committed) = (Cluster.Counts(), 0)
-        for seed in 0..<40 as Range<UInt64> {
+        for seed in Seeds.of(0..<40) {
             let storm = torment(members: 3, spares: 1, seed: seed)
             counts.add(storm.counts)
             committed += Int(storm.invariants.committedIndex.number)
         }
+        guard Seeds.areAll else { return }
         #expect(committed > 400)
         #expect(counts.leaders > 80)
         #expect(counts.truncations > 20)

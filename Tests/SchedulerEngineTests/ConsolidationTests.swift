@@ -20,7 +20,7 @@ import Testing
     @Test func canBeExecutedInOrderAndLeavesNothingForASecondRun() {
         var freed = 0
         var repeated = 0
-        for seed in 1...60 as ClosedRange<UInt64> {
+        for seed in Seeds.of(1...60) {
             let cluster: ClusterContents = randomCluster(seed: seed)
             let plan: ConsolidationPlan = plan(for: cluster, ConsolidationLimits(), seed: seed)
             let after: ClusterContents = execute(plan, on: cluster, seed: seed)
@@ -34,7 +34,7 @@ import Testing
             }
             freed += plan.freedNodes.count
         }
-        #expect(freed > 200, "the clusters have nodes to free")
+        #expect(freed > (Seeds.areAll ? 200 : 0), "the clusters have nodes to free")
         #expect(repeated <= 1)
     }
 

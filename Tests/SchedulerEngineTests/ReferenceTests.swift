@@ -1,5 +1,6 @@
 import Foundation
 import SchedulerEngine
+import SeededRandomness
 import Testing
 
 /// The engine keeps counts and evaluates only what has changed; the reference asks everything anew.
@@ -43,7 +44,7 @@ import Testing
 
     /// Their class gets a ranking of its own after some of them.
     @Test func agreeOnManyEqualPodsInARow() throws {
-        for seed in Self.seeds.prefix(Self.seeds.count / 25) {
+        for seed in Seeds.of(Self.seeds.prefix(Self.seeds.count / 25)) {
             let situation = RandomSituation(seed: seed, nodesMin: 80)
             var reference = situation.reference
             var engine = SchedulerEngine(.init(seed: seed))

@@ -4,7 +4,7 @@ import Testing
 
 @Suite struct UnschedulablePods {
     /// After each event, the timer that retries all pods leads to no binding, preemption or change of a nomination.
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    @Test(arguments: Seeds.of(1...4))
     func areRetriedWheneverThatDecidesSomething(batch: UInt64) {
         var preemptions = 0
         for seed in batch * 100..<batch * 100 + 40 {

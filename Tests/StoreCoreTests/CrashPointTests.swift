@@ -104,7 +104,7 @@ struct CrashPointTests {
         #expect(throws: LogDamage.self) { try recover(bytes) }
     }
 
-    @Test(arguments: 0..<150)
+    @Test(arguments: Seeds.cases(0..<150))
     func aFlippedBitInWhatWasSyncedIsFoundAndLocated(sample: Int) throws {
         var tape = try Self.recorded(seed: 5)
         tape.rest()

@@ -38,7 +38,7 @@ struct StateSumTests {
         return try StoreState(checkpoint: bytes.raw, position: &position, notes: &notes)
     }
 
-    @Test(arguments: 1...8)
+    @Test(arguments: Seeds.of(1...8))
     func isThatOfAllKeysHoweverTheStoreCameToHoldThem(seed: UInt64) throws {
         var generator = SeededRandom(seed: seed)
         var tape = LogTape()
@@ -71,7 +71,7 @@ struct StateSumTests {
     }
 
     /// A pass over all keys takes many steps, between which they change.
-    @Test(arguments: 1...8)
+    @Test(arguments: Seeds.of(1...8))
     func isCountedUpAnewWhileKeysChange(seed: UInt64) throws {
         var generator = SeededRandom(seed: seed)
         var tape = LogTape()

@@ -1,3 +1,4 @@
+import SeededRandomness
 import StoreSimulation
 import StoreSimulator
 import Testing
@@ -12,14 +13,14 @@ struct WorldsOfReplicasTests {
         return World(of: SimulatedReplica.self, seed: seed, settings: settings).run()
     }
 
-    @Test(arguments: [1, 3, 5], 1...4 as ClosedRange<UInt64>)
+    @Test(arguments: [1, 3, 5], Seeds.of(1...4))
     func keepsItsPromises(members: Int, seed: UInt64) {
         let report = report(seed, members: members)
         #expect(report.violations.map { $0.text(report.history) } == [])
         #expect(report.operations > 50)
     }
 
-    @Test(arguments: FullDiskRole.allCases, 1...3 as ClosedRange<UInt64>)
+    @Test(arguments: FullDiskRole.allCases, Seeds.of(1...3))
     func changesItsLeaderOnlyIfTheLeadersDiskIsFull(role: FullDiskRole, seed: UInt64) {
         var settings = SimulationSettings(members: 3)
         settings.makeFullDisk(of: role)
@@ -29,7 +30,7 @@ struct WorldsOfReplicasTests {
         #expect(report.faults[.diskFull] > 0)
     }
 
-    @Test(arguments: 1...3 as ClosedRange<UInt64>)
+    @Test(arguments: Seeds.of(1...3))
     func growsAndShrinksWhileNewMembersDie(seed: UInt64) {
         var settings = SimulationSettings()
         settings.makeGrowing()
@@ -50,13 +51,13 @@ struct WorldsOfReplicasTests {
     }
 
     /// A world that leaves no ticks out says so if one comes to something that could have been.
-    @Test(arguments: 1...8 as ClosedRange<UInt64>)
+    @Test(arguments: Seeds.of(1...8))
     func doesNothingInTicksThatAreLeftOut(seed: UInt64) {
         let report = longWorld(seed, faults: true, leavesTicksOut: false)
         #expect(report.violations.map { $0.text(report.history) } == [])
     }
 
-    @Test(arguments: 1...4 as ClosedRange<UInt64>)
+    @Test(arguments: Seeds.of(1...4))
     func passesQuietHoursInAFewSteps(seed: UInt64) {
         let quick = longWorld(seed, faults: false, leavesTicksOut: true)
         let slow = longWorld(seed, faults: false, leavesTicksOut: false)

@@ -1,4 +1,5 @@
 import ReferenceStore
+import SeededRandomness
 import StoreHistory
 import StoreSimulator
 import Testing
@@ -35,7 +36,7 @@ struct WorldTests {
         #expect(lines.contains { $0.contains("faults end") })
     }
 
-    @Test(arguments: 1...12)
+    @Test(arguments: Seeds.of(1...12))
     func findsNothingInAStoreThatKeepsItsPromises(seed: UInt64) {
         let members = [1, 3, 5][Int(seed % 3)]
         let report = world(seed, settings: settings(members)).run()
@@ -45,22 +46,24 @@ struct WorldTests {
 
     @Test func letsEveryKindOfFaultStrike() {
         var faults = FaultCounts()
-        for seed in UInt64(100)..<300
+        for seed in Seeds.of(100..<300)
         where ReferenceMachine.tolerated.contains(where: { faults[$0] == 0 }) {
             faults.add(world(seed, settings: settings(3)).run().faults)
         }
         let silent = ReferenceMachine.tolerated.filter { faults[$0] == 0 }
-        #expect(silent.map(\.rawValue).sorted() == [])
+        #expect(silent.count < ReferenceMachine.tolerated.count / 2)
+        if Seeds.areAll { #expect(silent.map(\.rawValue).sorted() == []) }
     }
 }
 
 @Suite("A planted defect is found")
 struct DefectTests {
-    @Test(arguments: [
-        ReferenceMachine.Defect.leaderCommitsAlone, .acknowledgesBeforeCommit,
-        .readsWithoutTheLog, .versionIsNotCounted, .watchLosesWhatItMissed,
-        .watchSplitsRevisions, .progressRunsAhead, .refusesWhatMayHappen, .compactsTooMuch,
-    ])
+    @Test(
+        arguments: Seeds.cases([
+            ReferenceMachine.Defect.leaderCommitsAlone, .acknowledgesBeforeCommit,
+            .readsWithoutTheLog, .versionIsNotCounted, .watchLosesWhatItMissed,
+            .watchSplitsRevisions, .progressRunsAhead, .refusesWhatMayHappen, .compactsTooMuch,
+        ]))
     func within(defect: ReferenceMachine.Defect) throws {
         let gate = MutationGate<ReferenceMachine>(settings: [settings(3)], seedsMax: 60)
         #expect(gate.row(defect).seeds != nil)

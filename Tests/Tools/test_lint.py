@@ -181,7 +181,7 @@ def test_linter_that_cannot_be_installed_fails(repository, tmp_path):
     repository.environment["MARTLET_LINT_VENV"] = str(tmp_path / "venv")
     result = repository.lint()
     assert result.returncode == 1
-    assert "ruff and mypy could not be installed" in result.stdout
+    assert "could not install the packages of tools/lint-config/requirements.txt" in result.stdout
 
 
 def test_linters_write_nothing_into_the_repository(repository):

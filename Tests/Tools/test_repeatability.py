@@ -37,7 +37,7 @@ def test_python_packages_are_pinned(file):
 @pytest.mark.parametrize(
     ("line", "is_listed", "passes_in_ci"),
     [
-        ('➜ Suite "Round trips" skipped: "MARTLET_SHARED is not set"', True, True),
+        ('➜ Suite "Round trips" skipped: "MARTLET_SHARED is not set"', True, False),
         ('➜ Suite SlowTests skipped: "too slow"', True, False),
         ("➜ Test hangs() skipped.", True, False),
         ('✔ Test "a node is skipped: it is full" passed after 0.001 seconds.', False, True),

@@ -8,7 +8,7 @@ import Wire
 struct MutationTests {
     static let seeds: Range<UInt64> = {
         let inputs = ProcessInfo.processInfo.environment["MARTLET_FUZZ_INPUTS"].flatMap(UInt64.init)
-        return 0..<max(1, (inputs ?? 20_000) / inputsPerSeed)
+        return 0..<max(1, (inputs ?? (Seeds.areAll ? 20_000 : 2000)) / inputsPerSeed)
     }()
     /// A third each of protobuf, JSON and YAML.
     static let inputsPerSeed: UInt64 = 300

@@ -1,4 +1,5 @@
 import CSchema
+import SeededRandomness
 import Testing
 import Wire
 
@@ -11,7 +12,7 @@ struct RandomObjectTests {
 
     @Test(
         "is the same after a way through protobuf, which protobuf-c reads and writes alike",
-        arguments: UInt64(0)..<8)
+        arguments: Seeds.of(0..<8))
     func protobuf(seed: UInt64) throws {
         for (index, type) in Self.types.enumerated() {
             var random = RandomObject(seed: seed << 32 | UInt64(index))
@@ -25,7 +26,7 @@ struct RandomObjectTests {
 
     @Test(
         "is the same after a way through JSON, which the transcoder writes alike",
-        arguments: UInt64(0)..<8)
+        arguments: Seeds.of(0..<8))
     func json(seed: UInt64) throws {
         for (index, type) in Self.kinds.enumerated() {
             var random = RandomObject(seed: seed << 32 | UInt64(index))
@@ -65,7 +66,7 @@ struct RandomObjectTests {
         }
     }
 
-    @Test("is the same after a way through YAML", arguments: UInt64(0)..<4)
+    @Test("is the same after a way through YAML", arguments: Seeds.of(0..<4))
     func yaml(seed: UInt64) throws {
         for (index, type) in Self.kinds.enumerated() {
             var random = RandomObject(seed: seed << 32 | UInt64(index))

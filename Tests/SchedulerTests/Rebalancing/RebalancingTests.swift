@@ -3,13 +3,14 @@ import Foundation
 import Kubernetes
 @testable import Scheduler
 import SchedulerEngine
+import SeededRandomness
 import Testing
 import Wire
 
 @Suite("Rebalancing")
 struct RebalancingTests {
     private static let seeds: UInt64 =
-        ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? 12
+        ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? (Seeds.areAll ? 12 : 2)
 
     /// Deployments that are spread evenly over the nodes. Nine pods fit on a node.
     private func world(
@@ -55,7 +56,7 @@ struct RebalancingTests {
             world.skip(seconds: 25 * 3600)
             try await expect("Balanced", of: world, "seed \(seed)")
         }
-        #expect(evictionsDuringFaults >= 3 * Self.seeds)
+        if Self.seeds >= 12 { #expect(evictionsDuringFaults >= 3 * Self.seeds) }
     }
 
     @Test("packs 36 single replicas from twelve nodes onto at most five, and none is ever unavailable")
@@ -81,7 +82,9 @@ struct RebalancingTests {
         }
     }
 
-    @Test("removes no pod too many if a scale-down comes before or after any write", arguments: [true, false], [2, 3])
+    @Test(
+        "removes no pod too many if a scale-down comes before or after any write", arguments: [true, false],
+        Seeds.cases([2, 3]))
     func scaleDowns(surges: Bool, replicas: Int) async throws {
         for point in 1... {
             let workloads = try (0..<2).map {

@@ -63,7 +63,7 @@ struct ApplyTests {
     }
 
     /// The plain model: a value belongs to all who applied it last, and goes with the last of them.
-    @Test("Random configurations give the owners of a plain model", arguments: 0..<60)
+    @Test("Random configurations give the owners of a plain model", arguments: Seeds.cases(0..<60))
     func random(_ seed: Int) throws {
         var random = SeededRandom(seed: UInt64(seed))
         var object = OwnedObject(CoreV1.Pod.messageType)

@@ -5,7 +5,7 @@ import Wire
 
 @Suite("Whatever is sent")
 struct RobustnessTests {
-    @Test("is read as a value or refused, never a trap", arguments: 0..<8)
+    @Test("is read as a value or refused, never a trap", arguments: Seeds.of(0..<8))
     func texts(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         let alphabet = Array("0019.-+eEikmnuGMPT:Zhsµ =!<>(),inot/~\\\"a\u{0}")
@@ -44,7 +44,7 @@ struct RobustnessTests {
         #expect(Timestamp(seconds: seconds, nanoseconds: .max).rfc3339Micro.hasSuffix(".999999Z"))
     }
 
-    @Test("patches something or nothing, never traps", arguments: 0..<8)
+    @Test("patches something or nothing, never traps", arguments: Seeds.of(0..<8))
     func patches(seed: UInt64) {
         var random = SeededRandom(seed: seed)
         for _ in 0..<500 {

@@ -20,7 +20,7 @@ struct VersionCommand: ParsableCommand {
         guard !text.isEmpty else {
             throw SettingError(
                 licenses ? "--licenses" : "--sbom",
-                "is not available after a plain swift build: build with tools/run or tools/install")
+                "is available only in a statically linked release: build one with tools/package")
         }
         // The text is our own, and has tabs.
         Swift.print(text, terminator: "")

@@ -2,7 +2,7 @@
 
 #pragma clang diagnostic ignored "-Wc23-extensions"
 
-// tools/build.sh puts the files beside its copy of the sources.
+// packaging/release.sh puts the files beside its copy of the sources.
 static const unsigned char licenses[] = {
 #if __has_embed("../../../../notices/licenses.txt")
 #embed "../../../../notices/licenses.txt" suffix(, )

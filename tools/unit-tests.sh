@@ -1,0 +1,71 @@
+# shellcheck shell=bash
+# Builds and runs the Swift tests in the build cache. Sourced after tools/build.sh.
+
+: "${here:?is the checkout}"
+# A test that takes longer is considered to hang.
+test_seconds_max=900
+
+build_tests() {
+    copy_sources
+    # SwiftPM's own entry point needs an index to look for XCTest cases, of which there are none.
+    [ -f XCTMain.swift ] || printf 'import Testing\nawait Testing.__swiftPMEntryPoint() as Never\n' >XCTMain.swift
+    swift_build_debug --build-tests
+    [ -z "${MARTLET_TESTED_MODULE:-}" ] || return 0
+    # The programs and strategies that end-to-end tests start.
+    local libraries=(.build/debug/libmartlet-*.so)
+    copy_products debug martlet martlet-nodes martlet-wire record-history "${libraries[@]##*/}"
+}
+
+# Shows failures at once, and only counts the rest.
+filter_test_output() {
+    local line passed=0
+    SECONDS=0
+    while IFS= read -r line; do
+        case $line in
+        *' Test run with '* | ✘*) clear_progress && printf '%s\n' "$line" ;;
+        '✔ Test '*) show_progress "$((++passed)) tests have passed" ;;
+        esac
+    done
+    clear_progress
+}
+
+count_unit_tests() { # outcome log
+    awk -v end=" $1 after " '$2 == "Test" && $3 != "run" && $3 != "case" && index($0, end) { count++ }
+        END { print count + 0 }' "$2"
+}
+
+run_unit_tests() { # argument of swift test...
+    local log=$here/.build/unit-tests.log status=0 count
+    # Sets and dictionaries have the same order in every run.
+    local -x SWIFT_DETERMINISTIC_HASHING=1 NO_COLOR=1
+    # These suites have no input without the recordings.
+    [ -n "${MARTLET_SHARED:-}" ] || set -- "$@" --skip 'WireTests\.(RoundTripTests|TranscodeFixtureTests)'
+    # Otherwise thousands of tests begin at once, and hardly one ends before the last has begun.
+    SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=$((4 * $(nproc))) "$here/tools/watchdog" "$test_seconds_max" \
+        swift test --skip-build --disable-xctest --enable-swift-testing "$@" \
+        | filter_build_output | tee "$log" | filter_test_output || status=$?
+    [ -z "${REWRITE_CASES:-}" ] || rsync --recursive --checksum --existing --include '*/' --include 'Cases/**' \
+        --exclude '*' Tests "$here"
+    count=$(count_unit_tests passed "$log")
+    count_tests passed "$count"
+    count_tests failed "$(count_unit_tests failed "$log")"
+    if [ "$status" != 0 ]; then
+        say "these unit tests failed (the whole output is in .build/unit-tests.log)"
+        grep -aE '^(✘|↳|error:|Fatal error)|: Fatal error' "$log" >&2
+        return 1
+    fi
+    [ "$count" != 0 ] || fail "no test ran: none matches $*"
+    report_skipped_tests "$log"
+}
+
+# Run this with `in_cache`, which holds the cache from the build to the last test, so that both are of this checkout.
+build_and_test() { # subject argument of swift test...
+    stage "debug build: $1" build_tests
+    stage "unit tests: $1" run_unit_tests "${@:2}"
+}
+
+# Prints a filter for the test files that have more seeds for CI, or more input with MARTLET_SHARED.
+longer_tests() {
+    grep -rlE --include '*.swift' "\bSeeds\.${MARTLET_SHARED:+|\b(Fixture\.|Recordings\.|Scenario\.all)}" "$here"/Tests/*Tests \
+        | sed -E 's|.*/Tests/([^/]+)/(.*/)?([^/]+)|^\1\\..*/\3:|' | paste -sd '|'
+}
