@@ -1,0 +1,45 @@
+# Runs all tests on the system that builds the releases, and the README's test command in Swift's default image.
+name: Test
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+permissions:
+  contents: read
+
+concurrency:
+  group: test-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  ubuntu:
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:6.3
+      options: --init
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: tools/test
+
+  all:
+    runs-on: ubuntu-24.04
+    container:
+      image: swift:6.3-bookworm
+      # The tests of partitions, full disks and packages create namespaces and mounts.
+      options: --init --privileged
+    timeout-minutes: 150
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory '*'
+      - run: .ci/run
