@@ -12,6 +12,7 @@ import platform
 import re
 import sys
 import urllib.parse
+import uuid
 from typing import Any
 
 import components
@@ -133,14 +134,15 @@ def licenses(version: str, linked: list[Component], swift_license: str) -> str:
 
 
 def bill_of_materials(version: str, linked: list[Component]) -> dict[str, Any]:
-    """It has no time and no serial number, so the same inputs give the same binary."""
-    return {
+    """It has no time, and its serial number follows from its content, so the same inputs give the same binary."""
+    bill = {
         "bomFormat": "CycloneDX", "specVersion": "1.6", "version": 1,
         "metadata": {"component": {"type": "application", "bom-ref": "martlet", "name": "martlet", "version": version,
                                    "licenses": [{"expression": "Apache-2.0"}]}},
         "components": [each.described() for each in linked],
         "dependencies": [{"ref": "martlet", "dependsOn": [each.entry.name for each in linked]}],
     }
+    return {**bill, "serialNumber": uuid.uuid5(uuid.NAMESPACE_URL, json.dumps(bill, sort_keys=True)).urn}
 
 
 def main(directory: pathlib.Path) -> None:

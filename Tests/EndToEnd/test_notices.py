@@ -78,6 +78,10 @@ def test_the_list_has_the_libraries_and_packages_of_the_manifest(bill):
         assert f"pkg:swift/{address}@{version}" in purls
 
 
+def test_the_bill_has_a_serial_number(bill):
+    assert re.search(r'"serialNumber": "urn:uuid:[0-9a-f-]{36}"', bill)
+
+
 def test_the_two_flags_exclude_each_other():
     done = subprocess.run([BIN / "martlet", "version", "--licenses", "--sbom"], capture_output=True, text=True)
     assert (done.returncode, done.stdout, done.stderr) == (64, "", "--sbom cannot be combined with --licenses\n")
