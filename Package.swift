@@ -148,10 +148,11 @@ targets += group(
         systemLibrary("CProtobufC", pkgConfig: "libprotobuf-c", apt: "libprotobuf-c-dev"),
         cModule("CSchema", uses: "CProtobufC", [.headerSearchPath("Generated")]),
         systemLibrary("CYAML", pkgConfig: "yaml-0.1", apt: "libyaml-dev"),
-        module("Encodings"),
-        module("Wire", uses: "CSchema CYAML Encodings"),
+        module("ByteText"),
+        module("Encodings", uses: "ByteText"),
+        module("Wire", uses: "ByteText CSchema CYAML Encodings"),
         module("KubernetesViews", uses: "Wire", unoptimized),
-        module("Kubernetes", uses: "KubernetesViews Wire"),
+        module("Kubernetes", uses: "ByteText KubernetesViews Wire"),
         module("APIErrors", uses: "Encodings Kubernetes Wire"),
     ])
 
@@ -184,21 +185,25 @@ targets += group(
         cModule("CNoCommit", headers: "."),
         cModule("CNotices"),
         cModule("CPortability", uses: "COpenSSL", headers: "."),
-        module("BuildInfo", uses: "CNoCommit", [.enableExperimentalFeature("Extern")]),
-        module("Monitoring"),
-        module("PKI", uses: "COpenSSL CSodium Encodings"),
-        module("RegularExpressions", uses: "Wire"),
-        module("CEL", uses: "Encodings RegularExpressions Wire"),
+        module("BuildInfo", uses: "ByteText CNoCommit", [.enableExperimentalFeature("Extern")]),
+        module("Monitoring", uses: "ByteText"),
+        module("PKI", uses: "ByteText COpenSSL CSodium Encodings"),
+        module("RegularExpressions", uses: "ByteText Wire"),
+        module("CEL", uses: "ByteText Encodings RegularExpressions Wire"),
         module("SPDY"),
-        module("Crashes", uses: "Encodings", onCallersExecutor + faultInjection),
+        module("Crashes", uses: "ByteText Encodings", onCallersExecutor + faultInjection),
         module("Threads", onCallersExecutor),
         module("Timeouts", onCallersExecutor),
         module(
             "Transport",
-            uses: "CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI Threads",
+            uses: """
+                ByteText CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI
+                Threads
+                """,
             lifetimes),
-        module("GRPC", uses: "Encodings Transport"),
-        module("Posix", uses: "Crashes CSignalStacks Logging Store StoreCore Transport Wire", onCallersExecutor),
+        module("GRPC", uses: "ByteText Encodings Transport"),
+        module(
+            "Posix", uses: "ByteText Crashes CSignalStacks Logging Store StoreCore Transport Wire", onCallersExecutor),
         module("WebSockets", uses: "Encodings PKI"),
     ])
 
@@ -209,9 +214,12 @@ targets += group(
     [
         module(
             "APIClient",
-            uses: "APIErrors Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring Timeouts Wire"),
-        module("KubeClient", uses: "APIClient APIErrors ArgumentParser Encodings Posix Transport Wire"),
-        module("Manifests", uses: "APIClient GRPC Kubernetes Posix Transport Wire"),
+            uses: """
+                APIErrors ByteText Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring Timeouts Wire
+                """),
+        module(
+            "KubeClient", uses: "APIClient APIErrors ArgumentParser ByteText Encodings Posix Timeouts Transport Wire"),
+        module("Manifests", uses: "APIClient ByteText Encodings GRPC Kubernetes Posix Transport Wire"),
     ])
 
 // MARK: Access
@@ -219,19 +227,24 @@ targets += group(
 targets += group(
     "Sources/Server/Access",
     [
-        module("Authentication", uses: "APIErrors Encodings Kubernetes Wire", onCallersExecutor),
+        module("Authentication", uses: "APIErrors ByteText Encodings Kubernetes Wire", onCallersExecutor),
         module(
             "Authorization",
-            uses: "APIErrors Authentication Encodings Kubernetes Monitoring Threads Wire", onCallersExecutor),
-        module("Audit", uses: "APIErrors Authentication Authorization Monitoring Wire", onCallersExecutor),
+            uses: "APIErrors Authentication ByteText Encodings Kubernetes Monitoring Threads Wire", onCallersExecutor),
+        module("Audit", uses: "APIErrors Authentication Authorization ByteText Monitoring Wire", onCallersExecutor),
         module("AuditBackends", uses: "Audit KubeClient Posix Timeouts Transport Wire", onCallersExecutor),
         module(
             "AuthorizationWebhooks",
             uses:
-                "APIErrors Authentication Authorization CEL KubeClient Kubernetes Monitoring PKI Timeouts Transport Wire"
+                """
+                APIErrors Authentication Authorization ByteText CEL KubeClient Kubernetes Monitoring PKI Timeouts
+                Transport Wire
+                """
         ),
-        module("FlowControl", uses: "Monitoring", onCallersExecutor),
-        module("OpenIDConnect", uses: "APIErrors Authentication CEL Encodings Logging PKI Timeouts Transport Wire"),
+        module("FlowControl", uses: "ByteText Monitoring", onCallersExecutor),
+        module(
+            "OpenIDConnect", uses: "APIErrors Authentication ByteText CEL Encodings Logging PKI Timeouts Transport Wire"
+        ),
     ])
 
 // MARK: Storage
@@ -239,11 +252,11 @@ targets += group(
 targets += group(
     "Sources/Server/Storage",
     [
-        module("Etcd", uses: "GRPC Kubernetes PKI Transport Wire"),
-        module("EtcdStorage", uses: "Etcd Kubernetes Store StoreCore Timeouts Wire"),
-        module("Joining", uses: "Encodings PKI"),
-        module("KeyManagement", uses: "Encodings GRPC Monitoring PKI Transport"),
-        module("Peers", uses: "DequeModule Joining NIOCore NIOPosix PKI Transport"),
+        module("Etcd", uses: "ByteText GRPC Kubernetes PKI Transport Wire"),
+        module("EtcdStorage", uses: "ByteText Etcd Kubernetes Store StoreCore Timeouts Wire"),
+        module("Joining", uses: "ByteText Encodings PKI"),
+        module("KeyManagement", uses: "ByteText Encodings GRPC Monitoring PKI Transport"),
+        module("Peers", uses: "ByteText DequeModule Joining NIOCore NIOPosix PKI Transport"),
     ])
 
 // MARK: Objects
@@ -252,14 +265,14 @@ targets += group(
     "Sources/Server/Objects",
     [
         module("Discovery", uses: "BuildInfo Encodings Kubernetes PKI Wire"),
-        module("PodSecurity", uses: "APIErrors Kubernetes Wire"),
+        module("PodSecurity", uses: "APIErrors ByteText Kubernetes Wire"),
         module("Tables", uses: "APIErrors Kubernetes Wire"),
-        module("Validation", uses: "APIErrors CEL Kubernetes RegularExpressions Wire"),
+        module("Validation", uses: "APIErrors ByteText CEL Kubernetes RegularExpressions Wire"),
         module(
             "Registry",
             uses: """
-                APIErrors Authentication Authorization CEL Discovery Encodings Kubernetes Monitoring PKI PodSecurity
-                Store StoreCore Tables Threads Validation Wire
+                APIErrors Authentication Authorization ByteText CEL Discovery Encodings Kubernetes Monitoring PKI
+                PodSecurity Store StoreCore Tables Threads Timeouts Validation Wire
                 """, onCallersExecutor),
         module("Webhooks", uses: "KubeClient Registry Timeouts Transport"),
     ])
@@ -276,21 +289,21 @@ targets += group(
         module(
             "API",
             uses: """
-                APIErrors Audit Authentication Authorization CEL Crashes Discovery Encodings FlowControl Kubernetes
-                Monitoring OpenAPI Registry SPDY StoreCore Tables Threads Timeouts Validation WebSockets Wire
+                APIErrors Audit Authentication Authorization ByteText CEL Crashes DequeModule Discovery Encodings FlowControl
+                Kubernetes Monitoring OpenAPI Registry SPDY StoreCore Tables Threads Timeouts Validation WebSockets Wire
                 """, onCallersExecutor),
         module(
             "Bulk",
             uses: """
-                API APIErrors Authentication Authorization DequeModule GRPC Kubernetes Registry StoreCore Threads
-                Transport Wire
+                API APIErrors Authentication Authorization ByteText DequeModule GRPC Kubernetes Registry StoreCore
+                Threads Transport Wire
                 """),
-        module("Forwarding", uses: "API GRPC Timeouts Transport"),
+        module("Forwarding", uses: "API ByteText GRPC Timeouts Transport"),
         module(
             "HTTPAdapter",
             uses: """
-                API APIClient APIErrors Authentication Authorization Bulk Encodings GRPC Kubernetes PKI Registry
-                Transport Wire
+                API APIClient APIErrors Authentication Authorization Bulk ByteText Encodings GRPC Kubernetes PKI
+                Registry Transport Wire
                 """, onCallersExecutor),
         module("InProcess", uses: "API APIClient APIErrors Authentication Registry StoreCore Timeouts Wire"),
     ])
@@ -300,13 +313,13 @@ targets += group(
 targets += group(
     "Sources/Server/Scheduling",
     [
-        module("SchedulerEngine", uses: "Crashes CSchedulerABI"),
+        module("SchedulerEngine", uses: "ByteText Crashes CSchedulerABI"),
         cModule("CSandbox", [.define("_GNU_SOURCE")]),
-        module("StrategyHost", uses: "Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
+        module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
         module(
             "Scheduler",
             uses: """
-                APIClient APIErrors CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI Posix
+                APIClient APIErrors ByteText CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI Posix
                 SchedulerEngine StrategyHost Threads Timeouts Transport Wire
                 """),
     ])
@@ -318,20 +331,23 @@ targets += group(
     [
         module(
             "Controllers",
-            uses: "APIClient APIErrors Authentication CEL Encodings Kubernetes Logging Monitoring PKI Wire"),
+            uses: "APIClient APIErrors Authentication ByteText CEL Encodings Kubernetes Logging Monitoring PKI Wire"),
         module(
             "Backups",
-            uses: "CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire",
+            uses: """
+                ByteText CZlib KubeClient Logging Monitoring PKI Posix Registry Store StoreCore Timeouts Transport Wire
+                """,
             onCallersExecutor),
-        module("Doctor", uses: "KubeClient PKI Transport Wire"),
+        module("Doctor", uses: "ByteText KubeClient PKI Transport Wire"),
         module("SimulatedNodes", uses: "APIClient APIErrors Controllers Kubernetes Logging Wire"),
         module(
             "ControlPlane",
             uses: """
                 API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks Backups
-                BuildInfo BuiltInObjects CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding HTTPAdapter InProcess
-                Joining KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers PKI Posix Registry
-                Scheduler SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation Webhooks Wire
+                BuildInfo BuiltInObjects ByteText CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding
+                HTTPAdapter InProcess Joining KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers
+                PKI Posix Registry Scheduler SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation
+                Webhooks Wire
                 """, onCallersExecutor),
     ])
 
@@ -345,8 +361,8 @@ targets += group(
         module(
             "Console",
             uses: """
-                APIClient APIErrors Authorization CConsolePage Encodings KubeClient Kubernetes PKI Scheduler Threads
-                Transport WebSockets Wire
+                APIClient APIErrors Authorization ByteText CConsolePage Encodings KubeClient Kubernetes PKI Scheduler
+                Threads Transport WebSockets Wire
                 """),
     ])
 targets += group(
@@ -362,12 +378,15 @@ targets += group(
                 Manifests PKI PodSecurity Posix Registry Store StoreCore Validation Wire
                 """),
         module(
-            "Repositories", uses: "APIErrors Encodings KubeClient Manifests OfflineValidation PKI Posix Transport Wire"),
+            "Repositories",
+            uses: """
+                APIErrors ByteText Encodings KubeClient Manifests OfflineValidation PKI Posix Timeouts Transport Wire
+                """),
         module(
             "WireProgram",
             uses: """
-                APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects Controllers Encodings GRPC KubeClient
-                Kubernetes Manifests OfflineValidation Posix Repositories Transport Wire
+                APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects ByteText Controllers Encodings GRPC
+                KubeClient Kubernetes Manifests OfflineValidation Posix Repositories Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
     ])
@@ -376,11 +395,11 @@ targets += directory(
     program(
         "martlet",
         uses: """
-            API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization Backups
-            AuthorizationWebhooks BuildInfo Console Controllers ControlPlane Discovery Encodings Etcd Forwarding Joining
-            KubeClient Kubernetes Logging Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix
-            Registry Scheduler SchedulerEngine SimulatedNodes
-            CNotices CStrategyTemplates Doctor Store StoreCore StrategyHost Transport Validation Webhooks Wire
+            API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
+            AuthorizationWebhooks Backups BuildInfo ByteText CNotices Console Controllers ControlPlane
+            CStrategyTemplates Discovery Doctor Encodings Etcd Forwarding Joining KubeClient Kubernetes Logging
+            Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix Registry Scheduler
+            SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
             WireProgram
             """, onCallersExecutor, linker: standalone))
 
@@ -484,6 +503,7 @@ targets += group(
         tests("Crashes", uses: "Crashes Posix"),
         tests("Discovery", uses: "Discovery Examples Kubernetes Wire"),
         tests("Doctor", uses: "CaseFiles Doctor Wire", data: ["Cases"]),
+        tests("ByteText", uses: "ByteText SeededRandomness"),
         tests("Encodings", uses: "Encodings"),
         tests("EtcdStorage", uses: "Etcd EtcdStorage Kubernetes SeededRandomness StoreCore StoreHistory Wire"),
         tests("Etcd", uses: "Etcd GRPC Kubernetes SeededRandomness Wire", data: ["Cases"]),

@@ -23,6 +23,9 @@ build_release() {
         rm -f "$here/.build/release/martlet.inputs"
         in_cache release build_martlet release swift_build -c release
     fi
+    # The linker keeps this function only if Swift's library calls it.
+    nm "$here/.build/release/martlet" | grep __wrap__swift_stdlib_getNormData >/dev/null \
+        || fail "hashing text can take quadratic time with this Swift: use 6.3, or adapt CPortability/string_comparison.c"
     printf '%s\n' "$here/.build/release"
 }
 

@@ -1,6 +1,7 @@
 import ArgumentParser
 import BuildInfo
 import Backups
+import ByteText
 import ControlPlane
 import Glibc
 import KubeClient

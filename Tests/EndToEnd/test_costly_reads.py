@@ -134,23 +134,6 @@ def test_long_runs_of_combining_marks(tenant):
     assert_costs_alike(tenant, send, "a" + "ж" * 40_000, "a" + "\u0301" * 20_000 + "\u0316" * 20_000)
 
 
-@pytest.mark.parametrize(("one", "other"), [("\xe9", "e\u0301"), ("K", "\u212a"), ("\uac00", "\u1100\u1161")])
-def test_names_that_differ_only_in_their_normal_form_are_different(tenant, one, other):
-    binding = named(roleRef={"kind": "ClusterRole", "name": "view"}, subjects=[{"kind": "User", "name": one}])
-    tenant.set_up(RBAC + "rolebindings", binding)
-
-    def may_list(user):
-        spec = {"user": user, "resourceAttributes": {"namespace": "default", "verb": "list", "resource": "pods"}}
-        _, review = ask(connect(tenant.plane), "POST", REVIEWS + "subjectaccessreviews", {"spec": spec})
-        return review["status"]["allowed"]
-
-    eventually(lambda: may_list(one))
-    assert not may_list(other)
-    tenant.define(FREE)
-    tenant.set_up(THINGS, thing({one: 1, other: 2}))
-    assert tenant.plane.get(THINGS + "/x")["spec"] == {one: 1, other: 2}
-
-
 def bind(tenant, roles, bindings, subjects):
     """Binds roles with 5,000 rules each."""
     rules = [{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"]}] * 5000

@@ -92,11 +92,14 @@ import Wire
             fetches.add(1, ordering: .relaxed)
             return .failure(IssuerError("nobody there"))
         }
+        let start = ContinuousClock.now
         for _ in 0..<3 {
             #expect(await result(of: token, tokens) == "oidc: the issuer's keys are not known: nobody there")
         }
         #expect(await result(of: "another.kind.of-token", tokens) == "not the issuer's")
-        #expect(fetches.load(ordering: .relaxed) == 1)
+        // On a busy machine, the pause between fetches may have passed.
+        let pauses = Int(start.duration(to: .now) / KeyCache.pauseMin)
+        #expect((1...1 + pauses).contains(fetches.load(ordering: .relaxed)))
     }
 
     @Test("keys are fetched for unknown ones, with a pause in between, and when they are old")

@@ -1,4 +1,5 @@
 import Authorization
+import ByteText
 import Encodings
 
 /// What `--read-only` lets through: requests that change nothing and open no connection into a pod.

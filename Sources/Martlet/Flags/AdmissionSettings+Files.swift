@@ -9,7 +9,7 @@ extension AdmissionSettings {
     /// - Parameter path: Absolute.
     /// - Returns: Warnings for the log.
     mutating func configure(file path: String) throws(Problem) -> [String] {
-        let directory = path.prefix(through: path.lastIndex(of: "/") ?? path.startIndex)
+        let directory = path.dropLast { $0 != "/" }
         let warnings = try configure(Self.read(path)) { (inner) throws(Problem) in
             try Self.read(inner.hasPrefix("/") ? inner : directory + inner)
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ByteText
 import ControlPlane
 import Etcd
 import KubeClient
@@ -61,7 +62,7 @@ struct EtcdFlags: ParsableArguments {
         do throws(FileError) { text = String(decoding: try Files.read(etcdUserFile), as: UTF8.self) } catch {
             throw SettingError("--etcd-user-file", "\(error)")
         }
-        let line = text.prefix { !$0.isNewline }
+        let line = text.lines.first ?? ""
         guard let colon = line.firstIndex(of: ":"), colon > line.startIndex else {
             throw SettingError("--etcd-user-file", "\(etcdUserFile) does not have NAME:PASSWORD in its first line")
         }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ByteText
 
 /// The flags of a command with their values, for /flagz.
 enum FlagValues {
@@ -21,7 +22,7 @@ enum FlagValues {
             }
             let name =
                 customNames[label]
-                ?? label.dropFirst().map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
+                ?? label.dropFirst().runes.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
             flags[name] = classified.contains(name) && !text(value).isEmpty ? "CLASSIFIED" : text(value)
         }
         return flags

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Authentication
+import ByteText
 import ControlPlane
 import Forwarding
 import PKI
@@ -80,9 +81,7 @@ struct FrontProxyFlags: ParsableArguments {
 
     private static func list(_ text: String, _ flag: String) throws(SettingError) -> [String] {
         if text.isEmpty { return [] }
-        let names = text.split(separator: ",", omittingEmptySubsequences: false).map { name in
-            String(name.drop(while: \.isWhitespace).reversed().drop(while: \.isWhitespace).reversed())
-        }
+        let names = text.split(separator: ",", omittingEmptySubsequences: false).map { String($0.trimmed) }
         guard !names.contains("") else { throw SettingError(flag, "empty value in \"\(flag.dropFirst(2))\"") }
         return names
     }

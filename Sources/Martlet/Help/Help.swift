@@ -1,4 +1,5 @@
 import ArgumentParser
+import ByteText
 
 /// Decides what a request for help prints.
 ///

@@ -1,3 +1,5 @@
+import ByteText
+
 /// The text of `--help`, split into the parts that ArgumentParser prints.
 struct HelpPage: CustomStringConvertible {
     struct Section {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// Selects the address at which clients on other machines reach a server.
 package enum AdvertisedAddress {
     /// Returns the address that the server listens at. If it is a wildcard or reachable only from this machine,

@@ -3,6 +3,7 @@ import APIClient
 import APIErrors
 import Authentication
 import BuiltInObjects
+import ByteText
 import Controllers
 import InProcess
 import Joining

@@ -1,4 +1,5 @@
 import API
+import ByteText
 import Glibc
 import Posix
 

@@ -1,3 +1,5 @@
+import ByteText
+
 /// One result of a check.
 package struct Finding: Equatable, Sendable {
     package enum Status: String, Sendable {

@@ -23,7 +23,8 @@ public struct ClusterNodeCount: Sendable {
 
     /// - Parameter count: The number that this member asks for; may be 0.
     public init(member: String, count: Int, client: any APIClient, time: any TimeSource, logger: Logger) {
-        key = String(member.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == ".") ? $0 : "-" }.prefix(253))
+        key = String(
+            member.runes.map { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == ".") ? $0 : "-" }.prefix(253))
         ownCount = count
         self.client = client
         self.time = time

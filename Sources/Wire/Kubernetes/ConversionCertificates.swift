@@ -1,3 +1,5 @@
+import ByteText
+
 extension ApiextensionsV1.WebhookClientConfig {
     /// Whether `caBundle` is set, but has no certificate.
     public var hasUnreadableCertificates: Bool {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ByteText
 import WireProgram
 
 /// The manifests that `martlet dev` applies before it runs a command.

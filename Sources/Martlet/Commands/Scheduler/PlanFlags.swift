@@ -40,7 +40,7 @@ struct PlanFlags: ParsableArguments {
         options.headroomPercent = headroomPercent
         options.allow = allow.flatMap { $0.split(separator: ",") }.map { String($0) }
         if let problem = options.problems.first {
-            let flag: String = problem.field.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
+            let flag: String = problem.field.runes.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
             throw ValidationError("--\(flag) takes \(problem.expected), not \(problem.value)")
         }
         return MartletSchedulingV1.ConsolidationSpec {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Backups
+import ByteText
 import ControlPlane
 import KubeClient
 import Posix

@@ -19,7 +19,7 @@ struct StoredObjects {
             guard let resource = type.resource else { continue }
             let path = "\(type.group.isEmpty ? "core" : type.group)/\(resource.name)"
             // If a kind has several versions, the newest one is stored.
-            if let known = types[path], known.version > type.version { continue }
+            if let known = types[path], type.version < known.version { continue }
             types[path] = type
         }
         let definitions = KeyRange.prefix(

@@ -62,7 +62,9 @@ struct KubernetesFlag: Sendable {
                 let flag = KubernetesFlag(
                     name: word.filter { !"?,".contains($0) }, treatment: treatment, isBoolean: word.hasSuffix("?"),
                     isList: word.hasSuffix(","))
-                for component in head[0].compactMap(Component.init) { all[component, default: [:]][flag.name] = flag }
+                for component in head[0].runes.compactMap(Component.init) {
+                    all[component, default: [:]][flag.name] = flag
+                }
             }
         }
         return all

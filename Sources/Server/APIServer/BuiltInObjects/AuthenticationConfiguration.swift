@@ -50,7 +50,7 @@ extension BuiltInObject {
     private static func certificates(_ pem: String) -> [String] {
         var certificates: [String] = []
         var lines = ""
-        for line in pem.split(separator: "\n") {
+        for line in pem.lines where !line.isEmpty {
             if line.hasPrefix("-----BEGIN") { lines = "" }
             lines += "\(line)\n"
             if line.hasPrefix("-----END"), !certificates.contains(lines) { certificates.append(lines) }

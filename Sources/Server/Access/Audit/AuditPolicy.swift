@@ -1,5 +1,6 @@
 import Authentication
 public import Authorization
+import ByteText
 
 /// The audit.k8s.io/v1 Policy: how much of which requests is logged.
 public struct AuditPolicy: Sendable {
@@ -94,7 +95,7 @@ extension AuditPolicy.Rule {
     }
 
     private static func matches(_ path: String, pattern: String) -> Bool {
-        pattern == path || pattern.hasSuffix("*") && path.hasPrefix(pattern.dropLast())
+        pattern == path || pattern.hasSuffix("*") && path.hasPrefix(String(pattern.dropLast()))
     }
 }
 

@@ -1,4 +1,5 @@
 import Authorization
+import ByteText
 
 /// The rules of an audit policy that can match each resource and verb, in the policy's order.
 struct RuleIndex: Sendable {

@@ -35,7 +35,7 @@ package struct AuditLogRotation: Sendable {
     /// - Parameter names: All files of the directory.
     func expired(_ names: [String], of name: String, at time: Timestamp) -> [String] {
         let stem = Self.parts(of: name).stem
-        let backups = names.filter { Self.isBackup($0, of: name) }.sorted(by: >)
+        let backups = names.filter { Self.isBackup($0, of: name) }.sorted { $1 < $0 }
         let oldest = stem + Self.stamp(Timestamp(seconds: time.seconds - Int64(daysMax) * 86_400))
         return backups.enumerated().filter { index, backup in
             backupsMax > 0 && index >= backupsMax || daysMax > 0 && backup < oldest
@@ -64,12 +64,12 @@ package struct AuditLogRotation: Sendable {
 
     /// `2026-12-21T13-00-00.000`
     private static func stamp(_ time: Timestamp) -> String {
-        String(time.rfc3339Micro.prefix(23).map { $0 == ":" ? "-" : $0 })
+        String(time.rfc3339Micro.prefix(23).replacing(":", with: "-"))
     }
 
     private static func isStamp(_ text: Substring) -> Bool {
         let pattern = "0000-00-00T00-00-00.000"
         return text.count == pattern.count
-            && zip(text, pattern).allSatisfy { $1 == "0" ? $0.isASCII && $0.isNumber : $0 == $1 }
+            && zip(text.runes, pattern.runes).allSatisfy { $1 == "0" ? $0.isASCII && $0.isNumber : $0 == $1 }
     }
 }

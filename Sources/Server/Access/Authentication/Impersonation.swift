@@ -1,4 +1,5 @@
 public import APIErrors
+import ByteText
 import Encodings
 
 /// The user that a request impersonates with its `Impersonate-` headers.

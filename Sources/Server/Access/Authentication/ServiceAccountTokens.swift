@@ -64,7 +64,7 @@ public struct ServiceAccountTokens: Sendable {
         guard let known = verified(token) else { return nil }
         let claims: ServiceAccountClaims = known.claims
         let own = claims.audiences.isEmpty ? audiences : claims.audiences
-        let shared = own == wanted ? own : own.filter(Set(wanted).contains)
+        let shared = own == wanted ? own : own.filter(TextSet(wanted).contains)
         if shared.isEmpty, !audiences.isEmpty {
             throw refusal(
                 "token audiences \(own.quotedList) is invalid for the target audiences "

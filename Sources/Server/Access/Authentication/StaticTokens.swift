@@ -1,3 +1,5 @@
+import ByteText
+
 /// The bearer tokens of `--token-auth-file`.
 ///
 /// The file has a line `token,user,uid,"group1,group2"` for each token. The groups are optional. A quote within quotes
@@ -41,7 +43,7 @@ public struct StaticTokens: Sendable {
 
     /// Reads a token file. If several lines have the same token, the last one is used.
     public init(csv: [UInt8]) throws(FileError) {
-        var reader = CSVReader(csv)
+        var reader = CSVReader(Array(csv.trimmingPrefix("\u{FEFF}".utf8)))
         while let record = try reader.next() {
             guard record.columns.count >= 3 else {
                 throw FileError(

@@ -213,7 +213,7 @@ public struct TokenRequests: Sendable {
         _ claims: inout ServiceAccountClaims, lifetimeSeconds: Int64
     ) {
         guard lifetime.isExtendedInPods, lifetimeSeconds == Self.projectedLifetimeSeconds, claims.pod != nil,
-            Set(claims.audiences).isSubset(of: audiences)
+            claims.audiences.allSatisfy({ audiences.contains($0) })
         else { return }
         claims.warnsAfter = claims.expiresAt
         claims.expiresAt = claims.issuedAt + Self.extendedLifetimeSeconds

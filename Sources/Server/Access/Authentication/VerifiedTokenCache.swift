@@ -1,3 +1,4 @@
+import ByteText
 import Synchronization
 
 /// What a token with a valid signature says. Each request checks whether it has expired or is revoked.
@@ -17,8 +18,8 @@ final class VerifiedToken: Sendable {
 /// used moves to the young one.
 final class VerifiedTokenCache: Sendable {
     private struct Generations {
-        var young: [String: VerifiedToken] = [:]
-        var old: [String: VerifiedToken] = [:]
+        var young: [TextKey: VerifiedToken] = [:]
+        var old: [TextKey: VerifiedToken] = [:]
     }
 
     private let generations = Mutex(Generations())
@@ -35,7 +36,7 @@ final class VerifiedTokenCache: Sendable {
         get {
             generations.withLock { generations in
                 if let claims = generations.young[token] { return claims }
-                guard let claims = generations.old.removeValue(forKey: token) else { return nil }
+                guard let claims = generations.old.removeValue(forKey: TextKey(token)) else { return nil }
                 insert(token, claims, in: &generations)
                 return claims
             }

@@ -20,7 +20,7 @@ public struct AttributePolicies: Sendable {
     /// Reads a file with one policy as JSON in each line, and comments.
     public init(_ text: String) throws(ConfigurationError) {
         var policies: [Policy] = []
-        for (index, line) in text.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+        for (index, line) in text.lines.enumerated() {
             let line = line.drop(while: \.isWhitespace)
             guard !line.isEmpty, !line.hasPrefix("#") else { continue }
             do { policies.append(try Policy(try Value(json: Array(line.utf8)))) } catch {
@@ -87,7 +87,7 @@ extension AttributePolicies.Policy {
             !isReadOnly || Self.readingVerbs.contains(asked.verb)
         else { return false }
         guard asked.isResourceRequest else {
-            return path == asked.path || path.hasSuffix("*") && asked.path.hasPrefix(path.prefix { $0 != "*" })
+            return path == asked.path || path.hasSuffix("*") && asked.path.hasPrefix(String(path.prefix { $0 != "*" }))
         }
         return Self.matches(namespace, asked.namespace) && Self.matches(resource, asked.resource)
             && Self.matches(apiGroup, asked.apiGroup)

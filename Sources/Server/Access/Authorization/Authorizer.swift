@@ -1,5 +1,6 @@
 public import APIErrors
 import Authentication
+import ByteText
 public import Monitoring
 public import Threads
 

@@ -1,5 +1,6 @@
 import APIErrors
 public import Authentication
+import ByteText
 
 /// An authorizer's decision.
 public struct Verdict: Hashable, Sendable {

@@ -1,3 +1,4 @@
+import ByteText
 import Synchronization
 
 /// Divides the server's time among clients, so that none can keep the others from it.

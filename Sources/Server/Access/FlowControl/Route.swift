@@ -1,3 +1,5 @@
+import ByteText
+
 /// The way of the requests that match a flow schema.
 final class Route: Sendable {
     let schema: FlowSchema

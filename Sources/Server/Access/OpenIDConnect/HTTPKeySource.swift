@@ -1,3 +1,4 @@
+import ByteText
 import Timeouts
 public import Transport
 

@@ -1,3 +1,4 @@
+import ByteText
 import CEL
 public import PKI
 

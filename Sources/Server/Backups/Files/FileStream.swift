@@ -1,3 +1,4 @@
+import ByteText
 internal import CZlib
 import Glibc
 import Posix

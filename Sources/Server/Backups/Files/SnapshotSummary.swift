@@ -1,3 +1,4 @@
+import ByteText
 import Registry
 import Store
 import StoreCore

@@ -1,3 +1,4 @@
+import ByteText
 import Dispatch
 import Logging
 import Monitoring

@@ -1,3 +1,4 @@
+import ByteText
 import Registry
 
 /// What has become of one object.

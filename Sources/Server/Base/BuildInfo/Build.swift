@@ -1,3 +1,5 @@
+import ByteText
+
 /// Defined by CCommit, or by CNoCommit in a product without it.
 @_extern(c, "martlet_commit")
 private func linkedCommit() -> UnsafePointer<CChar>

@@ -1,6 +1,6 @@
-// Swift compares and hashes strings in Unicode's normal form C. Kubernetes compares their bytes, and normalizing a run
-// of combining marks takes quadratic time. A release is linked so that Swift's library calls this function in place of
-// its own table. A debug build uses the shared library, and still normalizes.
+// Swift compares and hashes strings in Unicode's normal form C. The module ByteText makes decisions by bytes, but
+// hashing still normalizes, which takes quadratic time for a run of combining marks. A release is linked so that
+// Swift's library calls this function in place of its own table.
 #include <stdint.h>
 
 // Zero describes a scalar that is never reordered, composed or decomposed.

@@ -1,3 +1,5 @@
+import ByteText
+
 #if FAULT_INJECTION
     import Glibc
 

@@ -1,3 +1,5 @@
+import ByteText
+
 /// What a task or thread is working on. If the process traps, the signal handler records it as the cause.
 package struct Activity: Hashable, Sendable {
     /// Such as `job-controller`.

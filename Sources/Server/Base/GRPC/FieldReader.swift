@@ -1,3 +1,5 @@
+import ByteText
+
 /// Reads the fields of a protobuf message in their order. For messages that are read once, without a schema.
 public struct FieldReader: Sendable {
     public enum Value: Equatable, Sendable {

@@ -1,3 +1,4 @@
+import ByteText
 import Encodings
 import Synchronization
 public import Transport

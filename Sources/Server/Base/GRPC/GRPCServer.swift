@@ -1,3 +1,4 @@
+import ByteText
 import Synchronization
 public import Transport
 

@@ -1,3 +1,4 @@
+import ByteText
 internal import COpenSSL
 
 /// An X.509 certificate.

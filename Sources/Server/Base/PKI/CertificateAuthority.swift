@@ -1,3 +1,4 @@
+import ByteText
 internal import COpenSSL
 
 /// A CA's certificate and key. Issues certificates.

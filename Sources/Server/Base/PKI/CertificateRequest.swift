@@ -1,3 +1,4 @@
+import ByteText
 internal import COpenSSL
 
 /// A certificate signing request (PKCS #10).

@@ -1,3 +1,5 @@
+import ByteText
+
 /// Why a value cannot be encrypted at the moment. It must not be stored as it is.
 public struct EncryptionFailure: Error, Equatable, CustomStringConvertible {
     public let description: String

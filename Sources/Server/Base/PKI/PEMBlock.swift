@@ -1,3 +1,4 @@
+import ByteText
 internal import COpenSSL
 
 /// One `-----BEGIN ...-----` block of a PEM text.

@@ -1,3 +1,4 @@
+import ByteText
 import Glibc
 
 /// The process that has started this one and waits for it, such as a shell.

@@ -1,3 +1,4 @@
+import ByteText
 import Glibc
 
 /// A process with those that it has started, and those that these have started.

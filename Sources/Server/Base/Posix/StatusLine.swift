@@ -1,3 +1,4 @@
+import ByteText
 import Glibc
 
 /// One line on a terminal that says what a command is doing.

@@ -1,3 +1,5 @@
+import ByteText
+
 extension String {
     /// The text as one line that a terminal or a CI system only displays.
     ///

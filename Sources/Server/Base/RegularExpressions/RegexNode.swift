@@ -1,3 +1,5 @@
+import ByteText
+
 /// A node of the syntax tree of a regular expression.
 indirect enum RegexNode {
     case empty

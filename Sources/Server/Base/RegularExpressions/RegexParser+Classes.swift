@@ -1,3 +1,5 @@
+import ByteText
+
 extension RegexParser {
     /// `[a-z[:digit:]\d]`.
     mutating func bracketed() throws(RegularExpressionError) -> ScalarSet {

@@ -108,7 +108,7 @@ package struct FieldLocation {
     }
 
     private func find(_ value: String, named name: String?, backwards: Bool) -> FieldLocation? {
-        if node.text == value, name == nil || keys.last == name { return self }
+        if node.text == value, name == nil || keys.last.flatMap(\.self) == name { return self }
         let members = node.members
         let count = members.count + node.elements.count
         for step in 0..<count {

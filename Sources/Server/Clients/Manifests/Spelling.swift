@@ -1,3 +1,5 @@
+import ByteText
+
 /// Finds the name that was meant.
 package enum Spelling {
     /// Longer words are no names, and would be slow to compare.

@@ -2,6 +2,7 @@ import API
 import APIErrors
 import Authorization
 import Backups
+import ByteText
 import Joining
 import Peers
 import Posix

@@ -1,3 +1,4 @@
+import ByteText
 import KubeClient
 import PKI
 import Posix

@@ -1,4 +1,5 @@
 import BuildInfo
+import ByteText
 import Registry
 
 /// A member, and what it has published.

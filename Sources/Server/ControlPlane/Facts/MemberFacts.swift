@@ -1,4 +1,5 @@
 import BuildInfo
+import ByteText
 import FoundationEssentials
 
 /// What a member publishes about itself, as JSON. Other versions read it, so a new property must be optional.

@@ -1,3 +1,4 @@
+import ByteText
 import EtcdStorage
 import Store
 import StoreCore

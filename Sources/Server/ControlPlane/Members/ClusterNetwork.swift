@@ -1,4 +1,5 @@
 import APIClient
+import ByteText
 import Glibc
 import Joining
 import Logging

@@ -1,3 +1,4 @@
+import ByteText
 import Joining
 import Logging
 import Peers

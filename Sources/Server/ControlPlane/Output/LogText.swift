@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 
 /// Texts in log lines. None has a character that ends a line or that a terminal acts on.
 enum LogText {

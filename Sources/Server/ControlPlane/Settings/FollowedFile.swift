@@ -1,4 +1,5 @@
 import APIClient
+import ByteText
 import Logging
 import PKI
 import Posix

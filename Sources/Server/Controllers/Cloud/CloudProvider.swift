@@ -1,3 +1,4 @@
+import ByteText
 public import Kubernetes
 
 /// What a cloud does for a cluster. ``LoadBalancerController``, ``CloudNodeController``,

@@ -1,4 +1,5 @@
 import APIErrors
+import CEL
 import Kubernetes
 import Wire
 
@@ -132,7 +133,7 @@ private struct Approval {
         } else if given.hasPrefix("unapproved") {
             (isGiven, reason) = (false, "UnapprovedAnnotation")
             message = "not approved: \(given.quoted)"
-        } else if given.wholeMatch(of: /[a-zA-Z][a-zA-Z0-9+.\-]*:\/\/[^\/\s]+.*/) != nil {
+        } else if let url = WebURL(request: given), !url.scheme.isEmpty, !url.host.isEmpty {
             (isGiven, reason, message) = (true, "ApprovedAnnotation", "approved in \(given)")
         } else {
             (isGiven, reason) = (false, "InvalidAnnotation")

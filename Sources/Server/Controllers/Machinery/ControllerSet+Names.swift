@@ -1,3 +1,5 @@
+import ByteText
+
 /// Controllers by their name in Kubernetes.
 private struct NamedControllers: Sendable {
     let name: String

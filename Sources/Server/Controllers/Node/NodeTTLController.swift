@@ -32,7 +32,7 @@ public final class NodeTTLController: Controller {
     private static let annotation = "node.alpha.kubernetes.io/ttl"
 
     static func writes(_ node: CoreV1.Node, seconds: Int) -> [Write] {
-        guard !node.metadata.isBeingDeleted, node.metadata.annotation(annotation) != "\(seconds)" else { return [] }
+        guard !node.metadata.isBeingDeleted, node.metadata.annotation(annotation) != String(seconds) else { return [] }
         let json = "{\"metadata\":{\"annotations\":{\"\(annotation)\":\"\(seconds)\"}}}"
         return [.patch(node.tree, Patch(.merge, json: json))]
     }

@@ -102,7 +102,7 @@ struct LegacyTokenReview {
         guard !secret.metadata.isBeingDeleted, let created = secret.metadata.creationTimestamp,
             Self.day(created) < limit
         else { return nil }
-        if let lastUsed = labels[Self.lastUsedLabel], !Self.isDay(lastUsed) || lastUsed >= limit { return nil }
+        if let lastUsed = labels[Self.lastUsedLabel], !Self.isDay(lastUsed) || !(lastUsed < limit) { return nil }
         guard let invalidSince = labels[Self.invalidLabel], Self.isDay(invalidSince) else {
             var marked = secret
             marked.metadata.labels[Self.invalidLabel] = today

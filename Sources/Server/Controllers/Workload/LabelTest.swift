@@ -1,3 +1,5 @@
+import ByteText
+
 /// A question about the labels of many objects, which is asked again only if they differ from the last ones. The pods of
 /// a template share their labels in memory, so that comparing them costs nothing.
 struct LabelTest {

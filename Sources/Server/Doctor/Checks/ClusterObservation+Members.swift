@@ -1,3 +1,5 @@
+import ByteText
+
 extension ClusterObservation {
     /// Requests that a member has rejected or failed.
     var accessFindings: [Finding] {

@@ -1,3 +1,5 @@
+import ByteText
+
 extension ClusterObservation {
     var versionFindings: [Finding] {
         let older = "an older build that reports no version"
@@ -32,12 +34,12 @@ extension ClusterObservation {
 
     /// - Parameter sentence: A server's message, which has its remedy after the last colon.
     private func problem(_ sentence: String, at member: String?) -> Finding {
-        guard let colon = sentence.ranges(of: ": ").last else {
+        var parts = sentence.split(separator: ": ", omittingEmptySubsequences: false)
+        guard let remedy = parts.popLast(), !parts.isEmpty else {
             return Finding(.problem, at: member, sentence, remedy: "Give all members the same keys and settings.")
         }
-        let remedy = sentence[colon.upperBound...]
         return Finding(
-            .problem, at: member, String(sentence[..<colon.lowerBound]),
+            .problem, at: member, parts.joined(separator: ": "),
             remedy: "\(remedy.prefix(1).uppercased())\(remedy.dropFirst()).")
     }
 

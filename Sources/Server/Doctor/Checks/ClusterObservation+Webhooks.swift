@@ -1,3 +1,5 @@
+import ByteText
+
 extension ClusterObservation {
     static let webhookFailures: String = "martlet_webhook_consecutive_failures"
 

@@ -1,3 +1,5 @@
+import ByteText
+
 /// Everything that the checks know about a cluster.
 struct ClusterObservation: Sendable {
     /// Seconds since 1970.

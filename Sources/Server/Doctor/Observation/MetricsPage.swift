@@ -1,3 +1,5 @@
+import ByteText
+
 /// The gauges and counters of a page in Prometheus' text format.
 package struct MetricsPage: Sendable {
     struct Sample: Sendable {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// The standards of a namespace, from its labels.
 public struct NamespacePolicy: Hashable, Sendable {
     /// Pods that violate this standard are refused.

@@ -4,7 +4,7 @@ public import Wire
 public struct PodSecurityConfiguration: Hashable, Sendable {
     public var defaults = NamespacePolicy()
     /// Users whose requests are not checked.
-    public var usernames: Set<String> = []
+    public var usernames: TextSet = []
     public var namespaces: Set<String> = []
     public var runtimeClasses: Set<String> = []
     /// The minor version that `latest` stands for. Offline validation sets it to that of its target.
@@ -59,17 +59,18 @@ public struct PodSecurityConfiguration: Hashable, Sendable {
 
     private mutating func readExemptions(_ exemptions: ValueMap) throws(Problem) {
         for entry in exemptions.entries {
-            var names: Set<String> = []
+            var seen = TextSet()
             guard case .list(let list) = entry.value else {
                 throw Problem(description: "exemptions.\(entry.key): takes a list of names")
             }
             for name in list {
-                guard case .string(let name) = name, !name.isEmpty, names.insert(name).inserted else {
+                guard case .string(let name) = name, !name.isEmpty, seen.insert(name).inserted else {
                     throw Problem(description: "exemptions.\(entry.key): takes names, each once")
                 }
             }
+            let names = Set(list.compactMap { String($0) })
             switch entry.key {
-            case "usernames": usernames = names
+            case "usernames": usernames = seen
             case "namespaces": namespaces = names
             case "runtimeClasses": runtimeClasses = names
             default: throw Problem(description: "exemptions.\(entry.key): unknown field")

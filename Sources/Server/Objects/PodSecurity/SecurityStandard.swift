@@ -1,3 +1,5 @@
+import ByteText
+
 /// A level of the Pod Security Standards, from the least to the most strict.
 public enum SecurityLevel: String, CaseIterable, Comparable, Sendable {
     case privileged, baseline, restricted

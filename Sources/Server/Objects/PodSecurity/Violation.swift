@@ -1,4 +1,5 @@
 internal import APIErrors
+import ByteText
 
 /// Why a pod fails a check.
 public struct Violation: Hashable, Sendable {

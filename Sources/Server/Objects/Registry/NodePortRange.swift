@@ -1,3 +1,4 @@
+import ByteText
 import Kubernetes
 
 /// The ports that services can have on all nodes.

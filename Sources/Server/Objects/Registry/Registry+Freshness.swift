@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 import StoreCore
 
 // In a cluster with several members, this one may be behind. A read without a resourceVersion returns the newest state

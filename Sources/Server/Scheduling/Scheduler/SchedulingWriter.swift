@@ -162,7 +162,7 @@ extension String {
     fileprivate func shortened(toBytes bytesMax: Int) -> String {
         guard utf8.count > bytesMax else { return self }
         let mark = " ..."
-        var text = self[...]
+        var text = self
         while text.utf8.count > bytesMax - mark.utf8.count { text.removeLast(max(1, (text.utf8.count - bytesMax) / 4)) }
         return text + mark
     }

@@ -1,3 +1,4 @@
+import ByteText
 import Crashes
 
 /// A decision to bind a pod to a node.

@@ -1,3 +1,4 @@
+import ByteText
 internal import CSandbox
 internal import Glibc
 internal import PKI

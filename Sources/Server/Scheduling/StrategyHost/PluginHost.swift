@@ -1,3 +1,4 @@
+import ByteText
 import Crashes
 internal import CSchedulerABI
 public import SchedulerEngine

@@ -1,3 +1,4 @@
+import ByteText
 internal import CSchedulerABI
 internal import Glibc
 internal import Synchronization

@@ -1,3 +1,5 @@
+import ByteText
+
 /// Records which strategies were in use when the process ended without a clean stop.
 ///
 /// The cause of such an exit is unknown. A strategy that was in use at two exits within ``window`` is not

@@ -1,3 +1,5 @@
+import ByteText
+
 /// How a member starts or joins its cluster, from the flags of `martlet serve`.
 public struct ClusterPlan: Equatable, Sendable {
     public enum Start: Equatable, Sendable {

@@ -1,3 +1,4 @@
+import ByteText
 import Encodings
 internal import PKI
 

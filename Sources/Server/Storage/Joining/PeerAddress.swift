@@ -1,3 +1,5 @@
+import ByteText
+
 /// Where a member listens for other members: `10.0.0.1:6480`, `[::1]:6480`, `n1.example:6480`.
 public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
     /// A DNS name or an IP address, without brackets.
@@ -11,6 +13,7 @@ public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// Parses `HOST:PORT`, with an IPv6 address in brackets. Returns nil for any other format.
     public init?(_ text: some StringProtocol) {
+        let text = String(text)
         guard let colon = text.lastIndex(of: ":"),
             let port = UInt16(text[text.index(after: colon)...]), port > 0
         else { return nil }
@@ -28,7 +31,7 @@ public struct PeerAddress: Hashable, Sendable, CustomStringConvertible {
 
     /// Parses `https://HOST:PORT`, with or without a trailing slash.
     public init?(url: some StringProtocol) {
-        let scheme = "https://"
+        let (url, scheme) = (String(url), "https://")
         guard url.hasPrefix(scheme) else { return nil }
         let rest = url.dropFirst(scheme.count)
         self.init(rest.hasSuffix("/") ? rest.dropLast() : rest)

@@ -1,3 +1,4 @@
+import ByteText
 import GRPC
 public import PKI
 import Synchronization

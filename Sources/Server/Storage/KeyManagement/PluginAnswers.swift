@@ -1,3 +1,4 @@
+import ByteText
 import GRPC
 
 /// The methods of `v2.KeyManagementService`, which a plugin serves.

@@ -1,3 +1,4 @@
+import ByteText
 public import Joining
 import NIOCore
 import NIOPosix

@@ -1,3 +1,4 @@
+import ByteText
 import Synchronization
 
 /// Frames queued for each member. Any thread adds frames; the network's thread removes them.

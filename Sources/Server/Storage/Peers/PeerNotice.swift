@@ -1,3 +1,4 @@
+import ByteText
 public import Transport
 
 /// An event on a connection, for operators. Its text is one sentence.

@@ -1,3 +1,5 @@
+import ByteText
+
 /// The syntax of `--feature-gates`.
 ///
 /// - Source: staging/src/k8s.io/component-base/featuregate/feature_gate.go, including the messages.

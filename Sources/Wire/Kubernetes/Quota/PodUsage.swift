@@ -14,11 +14,11 @@ enum PodUsage {
 
     /// Whether a quota limits a resource of a device plugin or a device class.
     static func isExtendedRequest(_ name: String) -> Bool {
-        name.hasPrefix("requests.") && isExtended(name.dropFirst("requests.".count))
+        name.hasPrefix("requests.") && isExtended(String(name.trimmingPrefix("requests.")))
     }
 
     /// Whether a resource belongs to a device plugin or a device class, and not to Kubernetes.
-    private static func isExtended(_ name: some StringProtocol) -> Bool {
+    private static func isExtended(_ name: String) -> Bool {
         name.hasPrefix("deviceclass.resource.kubernetes.io/")
             || name.contains("/") && !name.contains("kubernetes.io/") && !name.hasPrefix("requests.")
     }

@@ -1,3 +1,6 @@
+// Every file that imports Wire handles text as Kubernetes does.
+@_exported import ByteText
+
 /// The UTF-8 bytes of a text, or a part of them. Faster to read than a string's own view.
 ///
 /// It must not outlive the `withBytes` that created it.

@@ -65,7 +65,7 @@ public struct Outline: Sendable {
                 path.removeLast()
             }
         case .map(let members):
-            var keys: Set<String> = []
+            var keys: TextSet = []
             for (key, value) in members where found.count < InputLimits.issuesMax {
                 // The map that the merge refers to has its own duplicates.
                 if case .yaml(let node) = value.source, node.isMerged { continue }

@@ -19,7 +19,7 @@ public struct FieldSelector: Hashable, Sendable {
     struct Condition: Hashable, Sendable {
         let field: String
         fileprivate var required: String?
-        fileprivate var excluded: Set<String> = []
+        fileprivate var excluded: TextSet = []
 
         fileprivate mutating func add(_ requirement: Requirement) {
             if requirement.isNegated {

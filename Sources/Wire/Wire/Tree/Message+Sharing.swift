@@ -73,12 +73,9 @@ extension Value {
         }
     }
 
-    /// Whether one value can replace the other. Unlike `==`, distinguishes the Unicode forms of a text, and 0 from -0.
+    /// Whether one value can replace the other. Unlike `==`, distinguishes 0 from -0.
     func isIdentical(to other: Value) -> Bool {
         switch self {
-        case .string(let text):
-            guard case .string(let others) = other else { return false }
-            return text.hasSameBytes(as: others)
         case .double(let number):
             guard case .double(let others) = other else { return false }
             return number.bitPattern == others.bitPattern
@@ -89,13 +86,13 @@ extension Value {
             guard case .map(let others) = other else { return false }
             return map.isKnownToEqual(others)
                 || map.entries.elementsEqual(others.entries) {
-                    $0.key.hasSameBytes(as: $1.key) && $0.value.isIdentical(to: $1.value)
+                    $0.key == $1.key && $0.value.isIdentical(to: $1.value)
                 }
         case .message(let message):
             guard case .message(let others) = other, message.fieldNumbers.bits == others.fieldNumbers.bits
             else { return false }
             return message.slots.allSatisfy { others.holds($0.value, at: $0.number) }
-        case .null, .bool, .int, .bytes, .timestamp: return self == other
+        case .null, .bool, .int, .string, .bytes, .timestamp: return self == other
         }
     }
 }

@@ -77,7 +77,7 @@ extension JSONSyntax {
 
     private func has(_ expected: String, at range: Range<Int>) -> Bool {
         let inner = range.lowerBound + 1..<range.upperBound - 1
-        if cursor.contains(UInt8(ascii: "\\"), in: inner) { return text(range).hasSameBytes(as: expected) }
+        if cursor.contains(UInt8(ascii: "\\"), in: inner) { return text(range) == expected }
         return expected.withBytes { cursor.equals(inner, $0.cursor, 0..<$0.endIndex) }
     }
 }

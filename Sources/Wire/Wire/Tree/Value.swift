@@ -110,7 +110,7 @@ public struct ValueMap: Hashable, Sendable {
             if own.isEmpty { own = added } else { own += added }
             return []
         }
-        let isThere = Set(entries.map(\.key))
+        let isThere = TextSet(entries.map(\.key))
         let order = added.indices.sorted {
             let (a, b) = (added[$0].key, added[$1].key)
             return a == b ? $0 < $1 : a.precedes(b)
@@ -136,8 +136,7 @@ public struct ValueMap: Hashable, Sendable {
         for end in sortedCount..<entries.count {
             var index = end
             while index > 0 {
-                // Texts with different bytes can be equal unless they are ASCII.
-                if heads[index - 1] != heads[index], (heads[index - 1] | heads[index]) & 0x8080_8080_8080_8080 == 0 {
+                if heads[index - 1] != heads[index] {
                     if heads[index - 1] < heads[index] { break }
                 } else {
                     if entries[index - 1].key.precedes(entries[index].key) { break }
@@ -203,7 +202,7 @@ public struct ValueMap: Hashable, Sendable {
             for (key, value) in changes { self[key] = value }
             return
         }
-        let keys = Set(changes.map(\.key))
+        let keys = TextSet(changes.map(\.key))
         detach()
         own.removeAll { keys.contains($0.key) }
         add(changes.compactMap { key, value in value.map { Entry(key: key, value: $0) } })
@@ -255,9 +254,5 @@ extension String {
             for index in 0..<bytes.endIndex { head |= UInt64(bytes[index]) &<< UInt64(56 - 8 * index) }
             return head
         }
-    }
-
-    func hasSameBytes(as other: String) -> Bool {
-        withBytes { one in other.withBytes { one.cursor.equals(0..<one.endIndex, $0.cursor, 0..<$0.endIndex) } }
     }
 }

@@ -151,7 +151,7 @@ private struct TimestampParser {
 
 /// Quotes like Go's package time: characters other than printable ASCII as `\x00`.
 func goQuoted(_ bytes: some Collection<UInt8>) -> String {
-    let hex = Array("0123456789abcdef")
+    let hex = Array("0123456789abcdef".runes)
     var quoted = "\""
     for byte in bytes {
         switch byte {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// A part of a string that another tool replaces before the object reaches a cluster.
 package struct Placeholder {
     package let range: Range<Int>

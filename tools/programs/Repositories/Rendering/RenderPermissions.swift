@@ -1,3 +1,5 @@
+import ByteText
+
 /// What helm and kustomize may do.
 package struct RenderPermissions: Sendable {
     package var network = false

@@ -62,11 +62,10 @@ final class SourceMap {
     }
 
     private static func mentions(_ word: String, _ line: String) -> Bool {
-        let code: Substring = line.prefix { $0 != "#" }
-        return code.ranges(of: word).contains { range in
-            [code[..<range.lowerBound].last, code[range.upperBound...].first].allSatisfy {
-                " \"'/:=,[]{}".contains($0 ?? " ")
-            }
+        let around: [Substring] = " \(line.prefix { $0 != "#" }) "
+            .split(separator: word, omittingEmptySubsequences: false)
+        return zip(around, around.dropFirst()).contains { before, after in
+            [before.last, after.first].allSatisfy { $0.map { " \"'/:=,[]{}".contains($0) } ?? false }
         }
     }
 

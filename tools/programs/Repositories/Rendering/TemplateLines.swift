@@ -1,3 +1,4 @@
+import ByteText
 import Manifests
 
 /// Finds fields in a Helm template by their keys and indentation, since a template is not YAML.
@@ -48,7 +49,8 @@ struct TemplateLines {
 
     /// The text of the object's name after its last directive.
     private static func nameEnding(_ document: [Item]) -> String {
-        String((document.first { $0.key == "name" }?.value ?? "").reversed().prefix { $0 != "}" }.reversed())
+        let name = document.first { $0.key == "name" }?.value ?? ""
+        return String(name[name.dropLast { $0 != "}" }.endIndex...])
     }
 
     private static func index(of step: RenderedField.Step, value: String?, in scope: ArraySlice<Item>) -> Int? {

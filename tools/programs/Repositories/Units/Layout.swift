@@ -1,3 +1,4 @@
+import ByteText
 import Manifests
 
 /// Divides files and directories into units.

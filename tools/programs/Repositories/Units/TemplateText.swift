@@ -1,3 +1,5 @@
+import ByteText
+
 /// Tells a template from a YAML file with a mistake.
 enum TemplateText {
     private static let delimiters: [(open: String, close: String)] = [

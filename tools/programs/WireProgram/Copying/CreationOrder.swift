@@ -1,3 +1,4 @@
+import ByteText
 import Manifests
 
 /// Objects are created in this order.

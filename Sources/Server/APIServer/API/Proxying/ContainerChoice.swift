@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 import Kubernetes
 
 extension CoreV1.Pod {

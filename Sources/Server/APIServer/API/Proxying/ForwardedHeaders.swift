@@ -1,4 +1,5 @@
 import Authentication
+import ByteText
 import Encodings
 import Registry
 

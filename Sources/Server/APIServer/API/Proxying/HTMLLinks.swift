@@ -1,3 +1,4 @@
+import ByteText
 import Registry
 
 /// Rewrites the links of a page that arrives in parts, so that a browser follows them through this server.

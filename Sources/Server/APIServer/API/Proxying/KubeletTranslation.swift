@@ -1,5 +1,6 @@
 import APIErrors
 import Authorization
+import ByteText
 import Registry
 import WebSockets
 

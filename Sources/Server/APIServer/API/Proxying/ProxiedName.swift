@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 
 /// The name in a path of `proxy`: `NAME`, `NAME:PORT` or `SCHEME:NAME:PORT`.
 struct ProxiedName: Equatable {

@@ -1,4 +1,5 @@
 import Authorization
+import ByteText
 import Registry
 import Synchronization
 

@@ -1,5 +1,6 @@
 import Authentication
 import Authorization
+import ByteText
 import FlowControl
 public import Monitoring
 import Registry

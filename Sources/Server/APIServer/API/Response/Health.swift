@@ -1,5 +1,6 @@
 import APIErrors
 import Authorization
+import ByteText
 import Monitoring
 import Registry
 import Synchronization

@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 import WebSockets
 
 /// The server's part of a WebSocket's opening (RFC 6455, 4.2).

@@ -1,3 +1,4 @@
+import ByteText
 import Registry
 
 /// The header field `Sec-WebSocket-Protocol`. Browsers can't set `Authorization`, so they send their token as one of the

@@ -1,3 +1,4 @@
+import ByteText
 import GRPC
 
 struct Batch: Sendable {

@@ -2,6 +2,7 @@ import API
 import APIErrors
 import Authentication
 import Authorization
+import ByteText
 import GRPC
 import Registry
 

@@ -1,3 +1,4 @@
+import ByteText
 public import Kubernetes
 
 /// The relations between nodes and stored objects that the node authorizer needs.

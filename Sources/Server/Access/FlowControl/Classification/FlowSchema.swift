@@ -1,3 +1,5 @@
+import ByteText
+
 /// Which requests belong to a priority level, and how they are divided into flows.
 ///
 /// - Source: k8s.io/apiserver/pkg/util/flowcontrol/rule.go.

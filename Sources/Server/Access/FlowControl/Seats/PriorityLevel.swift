@@ -1,3 +1,5 @@
+import ByteText
+
 /// The settings of a priority level.
 public struct PriorityLevel: Equatable, Sendable {
     public struct Queuing: Equatable, Sendable {

@@ -1,3 +1,4 @@
+import ByteText
 import Synchronization
 
 /// The name of a resource with its group.

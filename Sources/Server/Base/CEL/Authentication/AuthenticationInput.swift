@@ -17,7 +17,11 @@ public struct AuthenticationInput: Sendable {
 }
 
 extension CELValue {
-    fileprivate init(escapable fields: [String: CELValue]) { self = .map(CELMap(EscapableFields(fields: fields))) }
+    fileprivate init(escapable fields: [String: CELValue]) { self.init(escapable: fields.map { (TextKey($0), $1) }) }
+
+    private init(escapable fields: [(TextKey, CELValue)]) {
+        self = .map(CELMap(EscapableFields(fields: Dictionary(fields) { $1 })))
+    }
 
     fileprivate init(plain value: Value) {
         switch value {
@@ -27,8 +31,7 @@ extension CELValue {
         case .string(let text): self = .string(text)
         case .list(let list): self = .list(CELList(list.map(CELValue.init(plain:))))
         case .map(let map):
-            self.init(
-                escapable: Dictionary(uniqueKeysWithValues: map.entries.map { ($0.key, CELValue(plain: $0.value)) }))
+            self.init(escapable: map.entries.map { (TextKey($0.key), CELValue(plain: $0.value)) })
         // JSON has no others.
         case .null, .timestamp, .bytes, .message: self = .null
         }
@@ -37,9 +40,9 @@ extension CELValue {
 
 /// Fields whose names can be escaped in expressions: `claims.example__dot__com`.
 private struct EscapableFields: LazyFields {
-    let fields: [String: CELValue]
+    let fields: [TextKey: CELValue]
 
-    var names: [String] { fields.keys.sorted() }
+    var names: [String] { fields.keys.map(\.text).sorted(by: <) }
 
     func value(_ name: String) -> CELValue? { fields[FieldName.unescaped(name)] }
 }

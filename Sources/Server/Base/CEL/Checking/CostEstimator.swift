@@ -1,3 +1,5 @@
+import ByteText
+
 /// Estimates the cost of an expression before it runs, as cel-go and Kubernetes do.
 ///
 /// Whether a definition is valid depends on the estimate. So it is the same one, also where it looks arbitrary.

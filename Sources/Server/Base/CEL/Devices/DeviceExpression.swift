@@ -1,3 +1,5 @@
+import ByteText
+
 /// An expression that selects devices for a claim, compiled once.
 ///
 /// - Source: dynamic-resource-allocation/cel/compile.go.

@@ -1,3 +1,5 @@
+import ByteText
+
 /// A function or operator of expressions.
 ///
 /// The checker uses its signatures. The implementation inspects the values, because the types of arguments may be
@@ -79,7 +81,7 @@ private struct Signature {
         rest.removeFirst()
         var arguments: [CELType] = []
         while rest.first != ")" { arguments.append(type()) }
-        rest.removeFirst(2)
+        rest = rest.dropFirst(2)
         return (name, Function.Overload(isMember: isMember, arguments: arguments, result: type()))
     }
 

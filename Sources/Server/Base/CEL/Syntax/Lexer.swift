@@ -1,3 +1,5 @@
+import ByteText
+
 /// A token of an expression's source.
 struct Token {
     enum Kind: Equatable {

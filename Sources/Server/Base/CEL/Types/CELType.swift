@@ -1,3 +1,5 @@
+import ByteText
+
 /// The type of an expression.
 public indirect enum CELType: Hashable, Sendable {
     /// Checked at run time.

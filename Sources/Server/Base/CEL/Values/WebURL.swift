@@ -1,3 +1,4 @@
+import ByteText
 import Encodings
 
 /// A URL, parsed as in Go's package `net/url`.

@@ -1,3 +1,5 @@
+import ByteText
+
 extension HTTPClientError {
     /// The message of Go's HTTP client for the same error, because operators know these messages and search for them.
     ///

@@ -1,3 +1,5 @@
+import ByteText
+
 /// The length of a message's body, from its head (RFC 9112, section 6).
 enum BodyFraming: Equatable {
     case none

@@ -1,3 +1,5 @@
+import ByteText
+
 /// The method of a request.
 public enum HTTPMethod: Sendable, Hashable {
     case get, head, post, put, patch, delete, options, connect, trace

@@ -1,3 +1,4 @@
+import ByteText
 import Synchronization
 
 /// An event on a server's connections, for operators. Its text is one sentence.

@@ -1,3 +1,4 @@
+import ByteText
 internal import COpenSSL
 
 /// Verifies client certificates against the trusted CAs. Owns an `X509_STORE *`.

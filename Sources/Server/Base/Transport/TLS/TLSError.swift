@@ -1,3 +1,4 @@
+import ByteText
 internal import COpenSSL
 
 /// Errors of certificates, keys and TLS connections.

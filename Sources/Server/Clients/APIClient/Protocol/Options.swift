@@ -1,3 +1,5 @@
+import ByteText
+
 /// Selects the objects of a list or a watch. Empty selects all.
 public struct Selection: Hashable, Sendable {
     /// `app=web,tier in (front,back)`

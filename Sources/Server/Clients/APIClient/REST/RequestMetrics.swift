@@ -1,3 +1,4 @@
+import ByteText
 public import Monitoring
 
 /// The requests of this process to API servers, as client-go reports them.

@@ -1,3 +1,4 @@
+import ByteText
 import Transport
 
 /// What a client presents to a server at one time.

@@ -1,3 +1,4 @@
+import ByteText
 import Posix
 
 /// A file that may have objects.

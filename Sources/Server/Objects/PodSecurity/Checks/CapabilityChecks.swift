@@ -1,3 +1,4 @@
+import ByteText
 internal import Kubernetes
 
 /// Which capabilities containers may add, and must drop.

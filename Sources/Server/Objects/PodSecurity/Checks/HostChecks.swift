@@ -1,3 +1,4 @@
+import ByteText
 internal import Kubernetes
 
 /// What a pod may share with its node.

@@ -1,3 +1,4 @@
+import ByteText
 internal import Kubernetes
 
 /// How far containers may leave their isolation.

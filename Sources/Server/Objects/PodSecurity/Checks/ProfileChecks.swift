@@ -1,4 +1,5 @@
 internal import APIErrors
+import ByteText
 internal import Kubernetes
 
 /// Which AppArmor and seccomp profiles pods may choose.

@@ -1,5 +1,6 @@
 import APIErrors
 import Authorization
+import ByteText
 import Kubernetes
 import PKI
 

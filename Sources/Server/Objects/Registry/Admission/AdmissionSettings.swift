@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 import Kubernetes
 public import PodSecurity
 public import Validation

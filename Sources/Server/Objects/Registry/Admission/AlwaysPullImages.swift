@@ -21,8 +21,8 @@ struct AlwaysPullImages: MutatingPlugin, OptionalPlugin {
     /// Returns the pod with the policy `Always`; nil if the request brings no new image.
     private func pulling(_ request: AdmissionRequest) -> CoreV1.Pod? {
         guard var pod = request.writtenPod else { return nil }
-        func images(_ pod: CoreV1.Pod) -> Set<String> {
-            Set((pod.spec.initContainers + pod.spec.containers).map(\.image))
+        func images(_ pod: CoreV1.Pod) -> TextSet {
+            TextSet((pod.spec.initContainers + pod.spec.containers).map(\.image))
         }
         if let old = request.old.flatMap(CoreV1.Pod.init), images(pod).isSubset(of: images(old)) { return nil }
         pod.spec.initContainers.updateEach { $0.imagePullPolicy = "Always" }

@@ -39,7 +39,7 @@ final class EventLimit: Sendable {
     private let rate: Double
     private let burst: Double
     private let bucketsMax: Int
-    private let buckets = Mutex<[String: (tokens: Double, at: Timestamp)]>([:])
+    private let buckets = Mutex<[TextKey: (tokens: Double, at: Timestamp)]>([:])
 
     static func all(of configuration: Value) throws(ConfigurationError) -> [EventLimit] {
         let file = try ConfigurationMap(

@@ -6,16 +6,16 @@ import Wire
 /// - Source: Kubernetes' admission plugin ServiceAccount, including the messages.
 struct MountableSecrets {
     private let account: String
-    private let secrets: Set<String>
-    private let pullSecrets: Set<String>
+    private let secrets: TextSet
+    private let pullSecrets: TextSet
 
     /// Nil if the account does not restrict its pods.
     init?(of account: CoreV1.ServiceAccount) {
         let enforces = account.metadata.annotations["kubernetes.io/enforce-mountable-secrets"] ?? ""
         guard ["1", "t", "T", "TRUE", "true", "True"].contains(enforces) else { return nil }
         self.account = account.metadata.name
-        secrets = Set(account.secrets.map(\.name))
-        pullSecrets = Set(account.imagePullSecrets.map(\.name))
+        secrets = TextSet(account.secrets.map(\.name))
+        pullSecrets = TextSet(account.imagePullSecrets.map(\.name))
     }
 
     /// Why a new pod is refused; nil if it uses only what it may.

@@ -1,3 +1,4 @@
+import ByteText
 import Monitoring
 
 /// The remote APIs of a catalog, and what is known about their contents.

@@ -1,3 +1,4 @@
+import ByteText
 import Synchronization
 
 /// A parsed Accept header.

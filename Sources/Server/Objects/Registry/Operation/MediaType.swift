@@ -1,3 +1,5 @@
+import ByteText
+
 /// The format of a response: its encoding, and the representation of objects that the client requests.
 public struct ResponseFormat: Sendable, Hashable {
     public enum Encoding: Sendable, Hashable {
@@ -57,7 +59,7 @@ public struct ResponseFormat: Sendable, Hashable {
         let clauses = accept.split(separator: ",").enumerated().map { index, clause in
             let parts = clause.split(separator: ";").map(trimmed)
             let quality = parts.first { $0.hasPrefix("q=") }?.dropFirst(2) ?? "1"
-            let wildcards = parts.first?.count { $0 == "*" } ?? 0
+            let wildcards = parts.first?.runes.count { $0 == "*" } ?? 0
             // As in Kubernetes, an invalid `q` is 0.
             return (rank: (-(Double(quality) ?? 0), wildcards, index), clause: clause)
         }

@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 import Synchronization
 
 /// Warnings about a request that is accepted; they become Warning headers of the response.

@@ -1,4 +1,5 @@
 package import APIErrors
+import ByteText
 import Store
 import StoreCore
 import Synchronization

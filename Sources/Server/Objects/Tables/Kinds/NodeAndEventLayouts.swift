@@ -130,12 +130,3 @@ extension CoreV1.ObjectReference {
         name.isEmpty ? kind.lowercased() : "\(kind.lowercased())/\(name)"
     }
 }
-
-extension String {
-    fileprivate var trimmed: String {
-        guard let first = firstIndex(where: { !$0.isWhitespace }),
-            let last = lastIndex(where: { !$0.isWhitespace })
-        else { return "" }
-        return String(self[first...last])
-    }
-}

@@ -211,12 +211,5 @@ extension DefinitionExpressions {
 }
 
 extension String {
-    /// The text without leading and trailing white space.
-    var trimmed: String {
-        let start = drop(while: \.isWhitespace)
-        guard let last = start.lastIndex(where: { !$0.isWhitespace }) else { return "" }
-        return String(start[...last])
-    }
-
     var hasLineBreaks: Bool { utf8.contains(10) || utf8.contains(13) }
 }

@@ -152,7 +152,7 @@ struct FieldPathInSchema {
         var tokens: [String] = []
         var current = ""
         var isQuoted = false
-        for character in path {
+        for character in path.runes {
             if isQuoted {
                 current.append(character)
                 if character == "'", !current.hasSuffix("\\'") {

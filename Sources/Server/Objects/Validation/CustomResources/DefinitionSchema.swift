@@ -217,7 +217,7 @@ struct DefinitionSchema {
                 "items.type", items.type,
                 "must be object if parent array's x-kubernetes-list-type is map")
         }
-        var seen: Set<String> = []
+        var seen: TextSet = []
         for key in keys {
             if let property = items.property(key) {
                 if ["array", "object"].contains(property.type) {
@@ -246,7 +246,7 @@ struct DefinitionSchema {
             errors.forbidden("items.nullable", "cannot be nullable when x-kubernetes-list-type is \(type)")
         }
         guard type == "map" else { return }
-        let required = Set(items.required)
+        let required = TextSet(items.required)
         for key in schema.xKubernetesListMapKeys where Budget.spend(steps: 10) {
             guard let property = items.property(key) else { continue }
             let field = "items.properties[\(key)]"

@@ -113,7 +113,7 @@ func goText(_ number: Double) -> String {
     let parts = text.split(separator: "e")
     let whole = parts[0].split(separator: ".").first.map(String.init) ?? "0"
     let fraction = parts[0].split(separator: ".").dropFirst().first.map(String.init) ?? ""
-    let digits = Array((whole + (fraction == "0" ? "" : fraction)).drop { $0 == "0" })
+    let digits = Array((whole + (fraction == "0" ? "" : fraction)).drop { $0 == "0" }.runes)
     let leadingZeros = whole == "0" ? fraction.prefix { $0 == "0" }.count : 0
     let exponent = (parts.count > 1 ? Int(parts[1]) ?? 0 : 0) + (whole == "0" ? -leadingZeros - 1 : whole.count - 1)
     let sign = number < 0 ? "-" : ""

@@ -11,7 +11,7 @@ enum MountChecks {
             errors.pod.mountPaths = []
             let devices = container.volumeDevices
             errors.pod.deviceNames = Set(devices.map(\.name))
-            errors.pod.devicePaths = Set(devices.map(\.devicePath))
+            errors.pod.devicePaths = TextSet(devices.map(\.devicePath))
             errors.pod.isPrivileged = container.securityContext?.privileged == true
         },
         // Kubernetes reports the errors after the first rule's at the list.
@@ -74,14 +74,14 @@ enum MountChecks {
     static let devices = Check.message(if: "volumeDevices") { container, errors in
         let mounts: [CoreV1.VolumeMount] = container.views(ContainerField.volumeMounts)
         let devices: [CoreV1.VolumeDevice] = container.views(ContainerField.volumeDevices)
-        var (names, paths) = (Set<String>(), Set<String>())
-        let mounted = (names: Set(mounts.map(\.name)), paths: Set(mounts.map(\.mountPath)))
+        var (names, paths) = (Set<String>(), TextSet())
+        let mounted = (names: Set(mounts.map(\.name)), paths: TextSet(mounts.map(\.mountPath)))
         errors.each("volumeDevices", of: devices) { device($1, mounted, &names, &paths, &$0) }
     }
 
     private static func device(
-        _ device: CoreV1.VolumeDevice, _ mounts: (names: Set<String>, paths: Set<String>), _ names: inout Set<String>,
-        _ paths: inout Set<String>, _ errors: inout ErrorCollector
+        _ device: CoreV1.VolumeDevice, _ mounts: (names: Set<String>, paths: TextSet), _ names: inout Set<String>,
+        _ paths: inout TextSet, _ errors: inout ErrorCollector
     ) {
         let (name, path) = (device.name, device.devicePath)
         if name.isEmpty { errors.required("name") }

@@ -14,9 +14,9 @@ struct PodContext {
     var containerNames: Set<String> = []
     /// Of the current container.
     var portNames: Set<String> = []
-    var mountPaths: Set<String> = []
+    var mountPaths: TextSet = []
     var deviceNames: Set<String> = []
-    var devicePaths: Set<String> = []
+    var devicePaths: TextSet = []
     var isPrivileged: Bool = false
     var graceSeconds: Int?
     var restartPolicy = ""

@@ -12,7 +12,7 @@ enum ProjectedVolumeChecks {
     @Sendable private static func sources(
         _ volume: CoreV1.ProjectedVolumeSource, _ errors: inout ErrorCollector
     ) {
-        var paths: Set<String> = []
+        var paths: TextSet = []
         func add(_ path: String, shown: String, _ errors: inout ErrorCollector) {
             guard !path.isEmpty, !paths.insert(path).inserted else { return }
             errors.invalid(nil, shown, "conflicting duplicate paths")

@@ -81,7 +81,7 @@ enum CertificateRequestRules {
         errors.each("usages", of: spec.usages) { errors, usage in
             if !usages.contains(usage) { errors.notSupported(nil, usage, usages) }
         }
-        var seen: Set<String> = []
+        var seen: TextSet = []
         errors.each("usages", of: spec.usages) { if !seen.insert($1).inserted { $0.duplicate(nil, $1) } }
         signer(spec.signerName, &errors)
         if let seconds = spec.expirationSeconds, seconds < 600 {

@@ -126,7 +126,7 @@ struct JobStatusChecks {
             errors.invalid("ready", ready, "cannot set more ready pods than active")
         }
         guard let uncounted = new.uncountedTerminatedPods else { return }
-        var seen: Set<String> = []
+        var seen: TextSet = []
         for (field, names) in [("succeeded", uncounted.succeeded), ("failed", uncounted.failed)] {
             errors.each("uncountedTerminatedPods.\(field)", of: names) { errors, name in
                 if name.isEmpty {

@@ -63,7 +63,7 @@ enum StorageDriverRules {
     // MARK: Drivers
 
     @Sendable private static func driverSpec(_ spec: StorageV1.CSIDriverSpec, _ errors: inout ErrorCollector) {
-        var audiences: Set<String> = []
+        var audiences: TextSet = []
         errors.each("tokenRequests", of: spec.tokenRequests) { errors, request in
             if !audiences.insert(request.audience).inserted {
                 return errors.duplicate("audience", request.audience)

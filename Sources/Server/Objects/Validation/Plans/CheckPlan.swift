@@ -206,7 +206,7 @@ extension ErrorCollector {
     }
 
     private mutating func elements(_ elements: [Value], _ plan: CheckPlan?, uniqueBy key: String?) {
-        var seen: Set<String> = []
+        var seen: TextSet = []
         messages(elements) { errors, message in
             plan?.run(message, &errors)
             guard let key, elements.count > 1, case .string(let text)? = message[key] else { return }

@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 internal import Kubernetes
 
 /// Warnings about services and other objects that hold addresses.

@@ -9,7 +9,7 @@ final class DeviceSelectors: DeviceSelecting {
     static let expressionsMax = 1024
 
     private typealias Compiled = Result<DeviceExpression, DeviceExpression.Problem>
-    private let expressions = Mutex<[String: Compiled]>([:])
+    private let expressions = Mutex<[TextKey: Compiled]>([:])
 
     func selects(
         _ device: DeviceDescription, of driver: String, by source: String, steps: inout Int

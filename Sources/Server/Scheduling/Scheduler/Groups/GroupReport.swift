@@ -1,3 +1,4 @@
+import ByteText
 import SchedulerEngine
 
 /// Whether the pods of a PodGroup were placed, for its status.

@@ -1,3 +1,4 @@
+import ByteText
 import Monitoring
 import SchedulerEngine
 import Synchronization

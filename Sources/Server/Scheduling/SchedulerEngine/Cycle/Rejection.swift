@@ -1,3 +1,5 @@
+import ByteText
+
 /// A decision that a pod fits on no node at present.
 public struct Rejection: Equatable, Sendable {
     public var pod: PodName

@@ -1,3 +1,5 @@
+import ByteText
+
 /// Selects pods by their namespace and labels, within a domain of a topology.
 public struct PodAffinityTerm: Hashable, Sendable {
     /// Nodes with the same value of this label are in the same domain.

@@ -1,3 +1,5 @@
+import ByteText
+
 /// One label of a node or pod.
 public struct Label: Hashable, Sendable {
     public var key: String

@@ -1,3 +1,5 @@
+import ByteText
+
 /// A condition on a field of a node. Kubernetes supports metadata.name only.
 public struct FieldRequirement: Hashable, Sendable {
     public var field: String

@@ -1,3 +1,5 @@
+import ByteText
+
 /// Namespace and name of a pod.
 public struct PodName: Hashable, Sendable, CustomStringConvertible {
     public var namespace: String

@@ -1,3 +1,5 @@
+import ByteText
+
 /// A group of pods that name it.
 public struct PodGroupDescription: Equatable, Sendable {
     public var uid: String

@@ -1,3 +1,5 @@
+import ByteText
+
 /// An amount of an extended resource, such as `example.com/gpu` or hugepages.
 public struct ExtendedAmount: Hashable, Sendable {
     public var name: String

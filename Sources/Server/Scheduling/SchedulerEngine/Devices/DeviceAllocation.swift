@@ -1,3 +1,5 @@
+import ByteText
+
 /// The devices of one claim.
 public struct DeviceAllocation: Hashable, Sendable {
     public struct Device: Hashable, Sendable {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// Finds devices on one node for the claims of a pod.
 ///
 /// Tries all combinations until one satisfies all requests, as Kubernetes does: the devices in the order of their

@@ -1,3 +1,5 @@
+import ByteText
+
 /// What a claim asks for. Equal for the claims that are made from one template.
 public struct DeviceClaimSpec: Hashable, Sendable {
     public var requests: [DeviceRequest]

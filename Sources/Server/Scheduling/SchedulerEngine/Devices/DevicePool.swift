@@ -1,3 +1,5 @@
+import ByteText
+
 /// Evaluates the expressions that select devices. They are in CEL, which the engine does not know.
 public protocol DeviceSelecting: Sendable {
     /// - Parameters:
@@ -31,7 +33,7 @@ final class PoolDevice {
     let description: DeviceDescription
     /// The nodes that reach it.
     let nodes: DeviceNodes
-    private var results: [String: Result<Bool, DeviceSelectorError>] = [:]
+    private var results: [TextKey: Result<Bool, DeviceSelectorError>] = [:]
     /// Largest number of results that are kept.
     private static let resultsMax = 64
 

@@ -1,3 +1,4 @@
+import ByteText
 internal import CSchedulerABI
 
 // Strategies see devices as numbers: a driver, and millionths of a device.

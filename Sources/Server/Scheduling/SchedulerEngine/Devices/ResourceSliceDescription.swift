@@ -1,3 +1,5 @@
+import ByteText
+
 /// The name of a device, which is unique in the cluster.
 public struct DeviceID: Hashable, Sendable {
     public var driver: String

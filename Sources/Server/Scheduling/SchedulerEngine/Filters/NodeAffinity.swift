@@ -1,3 +1,5 @@
+import ByteText
+
 /// NodeAffinity: the node selector and the required node affinity.
 extension NodeDemand {
     func matchesAffinity(of node: NodeDescription) -> Bool {

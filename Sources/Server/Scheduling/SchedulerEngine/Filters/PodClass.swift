@@ -1,3 +1,5 @@
+import ByteText
+
 /// All properties of a pod that affect its scheduling.
 struct PodClassKey: Hashable {
     var demand: NodeDemand

@@ -1,3 +1,5 @@
+import ByteText
+
 /// What the filters of pods on nodes and the scores of resources read of a pod.
 struct RequestKey: Hashable {
     var requests: PodRequests

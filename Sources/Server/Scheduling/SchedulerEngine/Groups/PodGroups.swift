@@ -1,3 +1,5 @@
+import ByteText
+
 /// The groups and their pods, whichever is known first.
 struct PodGroups {
     struct Group {

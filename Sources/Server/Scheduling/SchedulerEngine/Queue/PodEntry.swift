@@ -1,3 +1,5 @@
+import ByteText
+
 /// A pod and its scheduling state.
 final class PodEntry {
     enum SchedulingState {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// How far a move has come.
 public enum MoveState: Equatable, Sendable {
     /// The eviction, or the replacement of a surge, has not been seen yet.

@@ -1,5 +1,7 @@
 // MARK: - Reserving
 
+import ByteText
+
 extension SchedulerEngine {
     /// Like ``check(_:leaving:replacement:_:)``, but keeps the place on the target if the move is possible.
     public mutating func reserve(

@@ -1,3 +1,5 @@
+import ByteText
+
 /// PodTopologySpread: fewer pods of the same group in the domains of a node are better.
 struct PodTopologySpreadScore {
     private struct Part {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// NodeResourcesFit and NodeResourcesBalancedAllocation. They depend only on the node and the pod's
 /// requests.
 extension NodeTable {

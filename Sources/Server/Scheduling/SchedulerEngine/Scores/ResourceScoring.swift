@@ -1,3 +1,5 @@
+import ByteText
+
 /// The scoring strategy of NodeResourcesFit.
 public struct ResourceScoring: Hashable, Sendable {
     public enum Strategy: Hashable, Sendable {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// All that decisions depend on, as plain values. Another engine can begin with it.
 public struct ClusterContents: Sendable {
     public var nodes: [NodeDescription] = []

@@ -1,3 +1,5 @@
+import ByteText
+
 /// The pods on nodes that carry a term of affinity.
 final class TermCarriers {
     let term: PodAffinityTerm

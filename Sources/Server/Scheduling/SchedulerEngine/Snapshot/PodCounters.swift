@@ -1,3 +1,5 @@
+import ByteText
+
 /// Counts the matching pods on each node, and in the domains of the topologies in use.
 final class PodCounter {
     enum Key: Hashable {

@@ -1,3 +1,4 @@
+import ByteText
 internal import CSchedulerABI
 
 /// The node labels that a strategy has selected.

@@ -1,3 +1,4 @@
+import ByteText
 internal import CSchedulerABI
 
 // All calls of the strategy.

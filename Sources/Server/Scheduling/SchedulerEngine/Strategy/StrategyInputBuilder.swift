@@ -1,3 +1,4 @@
+import ByteText
 internal import CSchedulerABI
 
 /// Builds the input of a strategy. Reuses its memory for each decision.

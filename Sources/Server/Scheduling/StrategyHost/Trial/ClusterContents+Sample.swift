@@ -1,3 +1,4 @@
+import ByteText
 internal import SchedulerEngine
 
 extension ClusterContents {

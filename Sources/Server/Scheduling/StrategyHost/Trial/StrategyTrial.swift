@@ -1,3 +1,4 @@
+import ByteText
 public import SchedulerEngine
 
 /// Runs a strategy on generated clusters, without a server.

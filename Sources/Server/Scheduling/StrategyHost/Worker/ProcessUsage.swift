@@ -1,3 +1,4 @@
+import ByteText
 internal import Glibc
 
 /// What the kernel reports about a process, or about one thread.

@@ -1,3 +1,4 @@
+import ByteText
 internal import Glibc
 
 /// What a custom strategy may use, from the file `libmartlet-ID.permissions` beside its library.
@@ -19,8 +20,7 @@ struct StrategyPermissions: Equatable, Sendable {
         var permissions = StrategyPermissions()
         guard unsafe access(path, F_OK) == 0 else { return permissions }
         let file = try PluginFile(path: path, id: id)
-        let lines = String(decoding: file.bytes, as: UTF8.self)
-            .split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+        let lines = String(decoding: file.bytes, as: UTF8.self).lines
         for (index, line) in lines.enumerated() where !permissions.add(line) {
             throw PluginRefusal(
                 id: id,

@@ -1,3 +1,4 @@
+import ByteText
 internal import CSchedulerABI
 internal import SchedulerEngine
 
@@ -101,7 +102,7 @@ struct WorkerReport: Equatable {
     }
 
     private static func onOneLine(_ text: String) -> String {
-        String(text.map { $0.isNewline ? " " : $0 })
+        String(text.runes.map { $0.isNewline ? " " : $0 })
     }
 }
 

@@ -1,3 +1,4 @@
+import ByteText
 import GRPC
 
 /// The keys from `start` up to, and without, `end`; only `start` if `end` is nil.

@@ -12,7 +12,7 @@ enum StoredKinds {
                 !["events.k8s.io", "metrics.k8s.io"].contains(type.group)
             else { continue }
             let collection = Collection(group: type.group.isEmpty ? "core" : type.group, resource: resource.name)
-            if let known = types[collection], known.version > type.version { continue }
+            if let known = types[collection], type.version < known.version { continue }
             types[collection] = type
         }
         return types

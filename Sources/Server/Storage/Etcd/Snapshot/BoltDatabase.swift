@@ -1,3 +1,4 @@
+import ByteText
 import FoundationEssentials
 
 /// Why a file is no etcd snapshot that can be read.

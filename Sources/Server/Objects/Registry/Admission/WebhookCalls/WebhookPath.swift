@@ -1,3 +1,4 @@
+import ByteText
 import Encodings
 
 /// The paths at which webhooks are called.

@@ -1,3 +1,4 @@
+import ByteText
 import Store
 
 /// The ciphers of each resource, resolved when a configuration is loaded.

@@ -1,4 +1,5 @@
 import APIErrors
+import ByteText
 
 /// The encryption of a stored value, which is `k8s:enc:PROVIDER:v1:KEYNAME:` and encrypted bytes, as in Kubernetes.
 public struct EncryptedValue: Sendable, Hashable, CustomStringConvertible {

@@ -1,3 +1,4 @@
+import ByteText
 import PKI
 
 /// The keys of an EncryptionConfiguration, by resource.

@@ -1,3 +1,4 @@
+import ByteText
 import PKI
 
 /// One key of a provider, or a service that has keys. Values are as Kubernetes writes them.

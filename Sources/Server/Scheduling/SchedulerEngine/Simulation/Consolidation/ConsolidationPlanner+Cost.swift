@@ -1,5 +1,7 @@
 // Lowering the sum of the prices of the nodes in use.
 
+import ByteText
+
 extension ConsolidationPlanner {
     /// Up to this number of nodes that may be freed or opened, all their combinations are considered.
     private static let choicesMax = 12

@@ -1,5 +1,7 @@
 // What keeps a pod or a node out of a move, whatever room there is. Plans and their execution apply the same rules.
 
+import ByteText
+
 extension SchedulerEngine {
     /// Why a running pod must not be evicted; nil if it may be. Considers neither its workload nor disruption budgets.
     func anchor(of pod: PodDescription, options: PlanOptions, nowSeconds: Int64) -> KeptNode.Cause? {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// Moves pods between the nodes of a simulation's engine, and can take the moves back.
 struct TrialMoves {
     /// A pod that was taken from its node.
