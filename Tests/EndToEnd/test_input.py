@@ -69,6 +69,12 @@ def tar(files, mode="w:gz", **options):
     return stream.getvalue()
 
 
+def as_v7(archive):
+    """Removes everything after the link's name from the first header."""
+    header = archive[:148] + b" " * 8 + archive[156:257].ljust(356, b"\0")
+    return header[:148] + b"%06o\0 " % sum(header) + header[156:] + archive[512:]
+
+
 def save(path, content):
     """A dictionary is a directory, and a tuple a link."""
     path.parent.mkdir(parents=True, exist_ok=True)
@@ -121,6 +127,7 @@ FORMS = {
         },
         format=tarfile.GNU_FORMAT,
     ),
+    "v7": lambda a, b: as_v7(tar({"a.json": json.dumps(listed(a, b))}, "w", format=tarfile.USTAR_FORMAT)),
     "insights": lambda a, b: tar(
         {
             f"{DEEP[:99]}/pod/default/{a['metadata']['name']}.json": json.dumps(untyped(a)),
@@ -220,8 +227,8 @@ def test_a_large_data_file_is_not_parsed(tmp_path, start):
     assert peak_kilobytes() - before < 40_000
 
 
-@pytest.mark.parametrize("version", ["2", "4"])
-def test_validate_skips_what_git_ignores(tmp_path, version):
+@pytest.mark.parametrize("form", ["--index-version=2", "--index-version=4", "--split-index"])
+def test_validate_skips_what_git_ignores(tmp_path, form):
     def git(*words):
         return subprocess.run(["git", *words], cwd=tmp_path, check=True, capture_output=True, text=True).stdout
 
@@ -237,7 +244,7 @@ def test_validate_skips_what_git_ignores(tmp_path, version):
     )
     git("init")
     git("add", "-f", "a.yaml", "out/tracked.yaml")
-    git("update-index", "--index-version", version)
+    git("update-index", form)
 
     def checked(directory):
         report = json.loads(run("martlet-wire", "validate", "--json", directory, cwd=tmp_path, status=1).stdout)

@@ -1,3 +1,5 @@
+import ByteText
+import Encodings
 import Posix
 
 /// The files that a git repository tracks, which no pattern ignores. The index is read when it is first needed.
@@ -25,8 +27,10 @@ package final class GitIndex {
         }
         guard Files.exists("\(directory)/index") else { return [] }
         guard let index = Self.content(of: "\(directory)/index") else { return nil }
+        func shared(_ hash: String) -> [UInt8]? { Self.content(of: "\(directory)/sharedindex.\(hash)") }
         // SHA-1 or SHA-256.
-        return Self.paths(in: index, hashBytes: 20) ?? Self.paths(in: index, hashBytes: 32)
+        return Self.paths(in: index, hashBytes: 20, shared: shared)
+            ?? Self.paths(in: index, hashBytes: 32, shared: shared)
     }
 
     private static func content(of path: String) -> [UInt8]? {
@@ -34,7 +38,11 @@ package final class GitIndex {
     }
 
     /// Returns the files of an index of version 2 to 4, and their directories; nil for other bytes.
-    package static func paths(in index: [UInt8], hashBytes: Int) -> Set<Substring>? {
+    ///
+    /// - Parameter shared: Returns the other part of a split index by its hash. Files that were removed from it count too.
+    package static func paths(
+        in index: [UInt8], hashBytes: Int, shared: (String) -> [UInt8]? = { _ in nil }
+    ) -> Set<Substring>? {
         var rest = index.dropFirst(4)
         func number(_ byteCount: Int) -> Int {
             defer { rest = rest.dropFirst(byteCount) }
@@ -54,11 +62,23 @@ package final class GitIndex {
             if version == 4, removed >= 0x80 { removed = (removed - 0x7f) << 7 | number(1) }
             guard let end = rest.prefix(pathBytesMax).firstIndex(of: 0) else { return nil }
             path = Array(path.dropLast(removed) + rest[..<end])
-            guard !path.isEmpty, path.count == flags & 0xfff else { return nil }
+            guard path.count == flags & 0xfff else { return nil }
             rest = rest[end...].dropFirst(version == 4 ? 1 : 8 - (end - start) % 8)
             var name = Substring(decoding: path, as: UTF8.self)
             while paths.insert(name).inserted, let slash = name.lastIndex(of: "/") { name = name[..<slash] }
         }
-        return paths
+        // Only a split index has entries without a path, which replace those of its other part.
+        let hasReplacements: Bool = paths.remove("") != nil
+        while rest.count >= 8 + hashBytes {
+            let isLink: Bool = rest.starts(with: "link".utf8)
+            rest = rest.dropFirst(4)
+            let size: Int = number(4)
+            if isLink, case let hash = Array(rest.prefix(hashBytes)), hash.contains(where: { $0 != 0 }) {
+                return shared(Hexadecimal.encode(hash)).flatMap { Self.paths(in: $0, hashBytes: hashBytes) }?.union(
+                    paths)
+            }
+            rest = rest.dropFirst(size)
+        }
+        return hasReplacements ? nil : paths
     }
 }

@@ -1,4 +1,6 @@
-/// Reads the regular files of a tar archive in the ustar, pax or GNU format, in one pass. Writes nothing to disk.
+import ByteText
+
+/// Reads the regular files of a tar archive in the V7, ustar, pax or GNU format, in one pass. Writes nothing to disk.
 final class TarArchive {
     static let blockBytes: Int = 512
     /// Of a long name, or of the pax records of a member.
@@ -15,7 +17,7 @@ final class TarArchive {
 
     /// Whether a block has the checksum of a header.
     static func isHeader(_ block: [UInt8]) -> Bool {
-        guard block.count == blockBytes, block[257...].starts(with: "ustar".utf8) else { return false }
+        guard block.count == blockBytes else { return false }
         let checksum: Range<Int> = 148..<156
         return number(block[checksum]) == block.indices.reduce(0) { $0 + (checksum ~= $1 ? 0x20 : Int(block[$1])) }
     }
@@ -29,7 +31,7 @@ final class TarArchive {
             case UInt8(ascii: "x"): longPath = Self.path(inRecords: try extensionData()) ?? longPath
             case 0, UInt8(ascii: "0"), UInt8(ascii: "7"):
                 // GNU's format has times in place of the prefix.
-                let prefix = header[262] == 0 ? Self.text(header[345..<500]) : ""
+                let prefix = header[257...].starts(with: "ustar\0".utf8) ? Self.text(header[345..<500]) : ""
                 let path = (longPath ?? "\(prefix)/\(Self.text(header[..<100]))").split(separator: "/")
                     .filter { $0 != "." && $0 != ".." }.joined(separator: "/")
                 return (path, ByteSource(name: "\(source.name)/\(path)", piece))
