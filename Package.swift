@@ -560,6 +560,7 @@ targets += group(
             "Store",
             uses: "Checksum CrashPoints martlet-store-bench Raft Replica SeededRandomness Store StoreCore Waiting"),
         tests("Tables", uses: "APIErrors CaseFiles Examples Kubernetes Tables Wire", data: ["Cases"]),
+        tests("Timeouts", uses: "Timeouts"),
         tests(
             "Transport",
             uses: "COpenSSL NIOCore NIOEmbedded NIOPosix PKI SeededRandomness Transport Waiting", data: ["Cases"]),

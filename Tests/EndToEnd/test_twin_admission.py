@@ -5,6 +5,8 @@ import http.server
 import json
 import random
 import re
+import socket
+import struct
 import subprocess
 import threading
 
@@ -12,7 +14,7 @@ import pytest
 
 from conftest import eventually
 from plane import BIN, ControlPlane
-from twins import JSON, MERGE, Twins
+from twins import JSON, MERGE, Request, Twins
 from upstream import KUBERNETES, SERVER, needs_kubernetes
 from waiting import PATIENCE_SECONDS
 
@@ -38,7 +40,21 @@ class Backend(http.server.BaseHTTPRequestHandler):
         images = {container["image"] for container in review["spec"].get("containers", [])}
         review["status"] = {"allowed": not images & {"bad", "mute"}, "reason": "unsigned" if "bad" in images else ""}
         body = json.dumps(review).encode()
-        self.send_response(500 if "broken" in images else 200)
+        is_first = self.server.specs.count(review["spec"]) % 2 == 1
+        if "vague" in images:
+            body = body.replace(b"true", b'"yes"')
+        if "moved" in images and self.path.startswith("/review"):
+            self.send_response(307)
+            self.send_header("Location", "/elsewhere")
+        elif "busy" in images and is_first:
+            self.send_response(503)
+            self.send_header("Retry-After", "1")
+        elif "lost" in images and is_first:
+            self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            self.connection.close()
+            return
+        else:
+            self.send_response(500 if "broken" in images else 200)
         self.send_header("Content-Type", JSON)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -252,6 +268,7 @@ def test_owner_references(twins, prefix, resource):
         ("POST", "", owned("ox", "mine", apiVersion="v1", kind="Node"), 403),
         ("POST", "", owned("ox", "mine", kind="Unknown"), 403),
         ("POST", "", owned("ox", "theirs", blockOwnerDeletion=False), 201),
+        ("POST", "", owned("oy", "mine", kind="deployment"), 201),
         ("PATCH", "/o1", {"metadata": {"labels": {"a": "b"}}}, 200),
         ("PATCH", "/o1", {"metadata": {"ownerReferences": None}}, 403),
         ("PATCH", "/o0", owned("o0", "theirs", blockOwnerDeletion=False), 200),
@@ -341,6 +358,15 @@ def test_controllers_may_set_their_owner_references(tmp_path):
     eventually(lambda: sum("podIP" in one["status"] for one in plane.get("/api/v1/pods")["items"]) == 5)
     slices = "/apis/discovery.k8s.io/v1/endpointslices?labelSelector=kubernetes.io/service-name=services"
     eventually(lambda: plane.get(slices)["items"][0]["endpoints"])
+
+
+@pytest.mark.parametrize("image", ["moved", "busy", "lost", "vague"])
+def test_an_image_backend_that_does_not_answer_at_once(twins, image):
+    body = pod(image=image)
+    if image != "vague":
+        body["spec"]["containers"].append({"name": "other", "image": "bad"})
+    theirs, ours = twins.send(Request("POST", pods_in(twins, f"backend-{image}"), body))
+    assert theirs.status == ours.status == (201 if image == "vague" else 403)
 
 
 def test_a_failing_backend_denies_by_default_with_the_oldest_file_format(tmp_path, backend):

@@ -8,11 +8,7 @@ import Transport
 ///
 /// - Source: plugin/pkg/audit/webhook and buffered of apiserver.
 package final class AuditWebhook: AuditBackend {
-    /// How often a batch is sent until it is lost.
-    private static let attemptsMax = 5
     private static let requestTimeout = Duration.seconds(30)
-    /// What the server may answer, which is not read.
-    private static let answerBytesMax = 1 << 20
     /// How long the end of this process waits for the last events.
     private static let flushDurationMax = Duration.seconds(5)
     /// How often the age of waiting events is checked.
@@ -78,32 +74,22 @@ package final class AuditWebhook: AuditBackend {
         var body = Array(#"{"kind":"EventList","apiVersion":"audit.k8s.io/v1","metadata":{},"items":["#.utf8)
         body += batch.joined(separator: [UInt8(ascii: ",")])
         body += Array("]}".utf8)
-        var pause = settings.firstPause
-        for attempt in 1...Self.attemptsMax {
-            guard let problem = await post(body) else { return lost.succeed() }
-            guard attempt < Self.attemptsMax else { return lost.lose(batch.count, because: problem) }
-            // Members that lost the server together return one after the other.
-            do { try await Task.sleep(for: pause * Double.random(in: 1...1.2)) } catch {
-                return lost.lose(batch.count, because: problem)
-            }
-            pause = pause * 1.5
+        // Events are worth another attempt after any failure.
+        func advice(_ result: Result<WebhookResponse, HTTPClientError>) -> RetryRule.Advice {
+            if case .success(let response) = result, (200..<300).contains(response.status) { return .stop }
+            if case .wait(let pause) = result.advice { return .wait(min(pause, Self.requestTimeout)) }
+            return .backOff
         }
-    }
-
-    /// Returns why the server does not have the events; nil if it has.
-    private func post(_ body: [UInt8]) async -> String? {
-        let headers: HTTPHeaders = ["content-type": "application/json", "accept": "application/json"]
-        let target = settings.server.pathPrefix.isEmpty ? "/" : ""
-        let request = HTTPClientRequest(.post, target, headers: headers, body: body)
-        let problem: String?? = await within(Self.requestTimeout) { [client] in
-            let response: HTTPClientResponse
-            do throws(HTTPClientError) { response = try await client.send(request) } catch { return "\(error)" }
-            do throws(RequestBodyError) { _ = try await response.body.collect(upTo: Self.answerBytesMax) } catch {
-                // The status is enough.
+        do throws(HTTPClientError) {
+            let response = try await RetryRule(backoff: settings.firstPause, timeLimit: Self.requestTimeout * 5).run(
+                advice: advice
+            ) {
+                (_: Duration) async throws(HTTPClientError) -> WebhookResponse in
+                try await client.post(json: body, timeout: Self.requestTimeout)
             }
-            return (200..<300).contains(response.status) ? nil : "it answers with the status \(response.status)"
-        }
-        return problem ?? "it does not answer within \(Self.requestTimeout)"
+            if (200..<300).contains(response.status) { return lost.succeed() }
+            lost.lose(batch.count, because: "it answers with the status \(response.status)")
+        } catch { lost.lose(batch.count, because: "\(error)") }
     }
 
     package var losses: [(plugin: String, events: Int64)] { [("webhook", lost.events)] }

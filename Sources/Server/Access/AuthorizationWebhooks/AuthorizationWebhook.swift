@@ -27,9 +27,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
         }
     }
 
-    private static let attemptsMax = 5
     private static let firstPause = Duration.milliseconds(500)
-    private static let answerBytesMax = 1 << 20
     /// Longer requests may be attempts to fill the memory.
     private static let cachedBytesMax = 10_000
     /// Threads that wait for this webhook at a time.
@@ -61,32 +59,21 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
 
     public func verdict(on asked: Attributes) async -> Verdict {
         let body = AccessQuestion(asked).body(version: settings.version)
-        var pause = Self.firstPause
-        for attempt in 1... {
+        let rule = RetryRule(backoff: Self.firstPause, timeLimit: settings.timeout)
+        let answer: Answer = await rule.run(advice: { (result: Result<Answer, Never>) in result.get().advice }) { _ in
             let start = environment.uptime()
             let answer = await ask(body)
-            let now = environment.uptime()
-            environment.metrics.record(answer.result, of: name, now - start)
-            switch answer {
-            case .answered(let verdict):
-                keep(verdict, on: asked, now: now)
-                return verdict
-            case .failed(let failure):
-                if failure.isTransient, attempt < Self.attemptsMax {
-                    do {
-                        // Requests that failed together ask again one after the other.
-                        try await Task.sleep(for: pause * Double.random(in: 1...1.2))
-                        pause = pause * 1.5
-                        continue
-                    } catch { return unanswered(failure.reason) }
-                }
-                if !settings.refusesWithoutAnswer {
-                    environment.metrics.recordIgnoredFailure(failure.result, of: name)
-                }
-                return unanswered(failure.reason)
-            }
+            environment.metrics.record(answer.result, of: name, environment.uptime() - start)
+            return answer
         }
-        preconditionFailure("the last attempt returns")
+        switch answer {
+        case .answered(let verdict):
+            keep(verdict, on: asked, now: environment.uptime())
+            return verdict
+        case .failed(let failure):
+            if !settings.refusesWithoutAnswer { environment.metrics.recordIgnoredFailure(failure.result, of: name) }
+            return unanswered(failure.reason)
+        }
     }
 
     public func waitForVerdict(on asked: Attributes) -> Verdict {
@@ -135,13 +122,14 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     private struct Failure {
         var reason: String
         var result = WebhookMetrics.Result.error
-        /// Whether the question may succeed soon.
-        var isTransient = false
+        var advice: RetryRule.Advice = .stop
     }
 
     private enum Answer {
         case answered(Verdict)
         case failed(Failure)
+
+        var advice: RetryRule.Advice { if case .failed(let failure) = self { failure.advice } else { .stop } }
 
         var result: WebhookMetrics.Result {
             switch self {
@@ -152,26 +140,19 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     }
 
     private func ask(_ body: [UInt8]) async -> Answer {
-        let headers: HTTPHeaders = ["content-type": "application/json", "accept": "application/json, */*"]
         let path = server.pathPrefix.isEmpty ? "/" : server.pathPrefix
         let timeout = GoDuration(nanoseconds: Int64(settings.timeout / .nanoseconds(1))).text
-        var request = HTTPClientRequest(
-            .post, "\(server.pathPrefix.isEmpty ? "/" : "")?timeout=\(timeout)", headers: headers, body: body)
-        // A question has no side effects.
-        request.isRepeatable = true
         let scheme = server.tls == nil ? "http" : "https"
         let url = "\(scheme)://\(server.host):\(server.port)\(path)?timeout=\(timeout)"
         // All threads of the global executor may be waiting for this answer.
-        let answer = await within(settings.timeout, on: environment.threads) { [client, request] () -> Answer in
+        let answer = await within(settings.timeout, on: environment.threads) { [client, settings] () -> Answer in
             do throws(HTTPClientError) {
-                let response = try await client.send(request)
-                do throws(RequestBodyError) {
-                    return Self.answer(response.status, try await response.body.collect(upTo: Self.answerBytesMax))
-                } catch {
-                    return .failed(Failure(reason: "Post \"\(url)\": the answer ended early", isTransient: true))
-                }
+                return Self.answer(
+                    try await client.post(json: body, query: "?timeout=\(timeout)", timeout: settings.timeout * 2))
             } catch {
-                return .failed(Failure(reason: "Post \"\(url)\": \(error)", isTransient: error == .disconnected))
+                return .failed(
+                    Failure(
+                        reason: "Post \"\(url)\": \(error)", advice: Result<WebhookResponse, _>.failure(error).advice))
             }
         }
         if let answer { return answer }
@@ -181,16 +162,16 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
         return .failed(Failure(reason: "Post \"\(url)\": context deadline exceeded", result: .timeout))
     }
 
-    private static func answer(_ status: Int, _ body: [UInt8]) -> Answer {
+    private static func answer(_ response: WebhookResponse) -> Answer {
+        let status: Int = response.status
         guard (200..<300).contains(status) else {
-            let isTransient = [429, 500, 504].contains(status)
             return .failed(
                 Failure(
                     reason: "the webhook answers with the status \(status)", result: status == 504 ? .timeout : .error,
-                    isTransient: isTransient))
+                    advice: RetryRule.Advice(status: status, retryAfterSeconds: response.retryAfterSeconds)))
         }
         let value: Value
-        do { value = try Value(json: body) } catch {
+        do { value = try Value(json: response.body) } catch {
             return .failed(Failure(reason: "the webhook's answer is no JSON: \(error)"))
         }
         guard case .map(let review) = value, case .map(let status)? = review["status"] else {

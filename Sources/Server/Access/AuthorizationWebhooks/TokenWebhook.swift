@@ -3,6 +3,7 @@ public import KubeClient
 import Kubernetes
 import PKI
 import Synchronization
+import Timeouts
 import Transport
 import Wire
 
@@ -11,7 +12,6 @@ import Wire
 /// - Source: plugin/pkg/authenticator/token/webhook of apiserver.
 public final class TokenWebhook: Sendable {
     private static let timeout: Duration = .seconds(30)
-    private static let answerBytesMax: Int = 1 << 20
     private static let cachedMax: Int = 8192
 
     private let connection: ClusterConnection
@@ -62,16 +62,13 @@ public final class TokenWebhook: Sendable {
             $0.spec.token = token
             $0.spec.audiences = audiences
         }
-        var request = HTTPClientRequest(
-            .post, connection.config.pathPrefix.isEmpty ? "/" : "",
-            headers: ["content-type": "application/json", "accept": "application/json"],
-            body: ObjectCodec.encode(review.tree, .json, apiVersion: apiVersion))
-        request.isRepeatable = true
-        request.timeout = Self.timeout
-        let response: HTTPClientResponse = try await connection.send(request)
+        let json: [UInt8] = ObjectCodec.encode(review.tree, .json, apiVersion: apiVersion)
+        let response = try await RetryRule(backoff: .milliseconds(500), timeLimit: Self.timeout).run(advice: \.advice) {
+            (_: Duration) async throws(HTTPClientError) -> WebhookResponse in
+            try await connection.post(json: json, timeout: Self.timeout)
+        }
         guard (200..<300).contains(response.status) else { throw Failure(description: "status \(response.status)") }
-        guard case .map(let members) = try Value(json: try await response.body.collect(upTo: Self.answerBytesMax))
-        else {
+        guard case .map(let members) = try Value(json: response.body) else {
             throw Failure(description: "the response is no object")
         }
         // Both versions have the same fields.

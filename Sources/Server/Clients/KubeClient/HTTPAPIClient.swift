@@ -22,6 +22,7 @@ extension ClusterConnection: RESTTransport {
             HTTPMethod(request.method), request.target, headers: ["accept": request.accept], body: request.body)
         if !request.contentType.isEmpty { outgoing.headers.add("content-type", request.contentType) }
         outgoing.timeout = request.timeout
+        outgoing.followsRedirects = true
         let began = ContinuousClock.now
         var status: Int?
         defer { RequestMetrics.shared.record(request.method, to: config.authority, status, began.duration(to: .now)) }

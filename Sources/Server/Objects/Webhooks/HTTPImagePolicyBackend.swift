@@ -4,8 +4,6 @@ import Transport
 
 /// Sends ImageReviews to the server of a kubeconfig.
 public struct HTTPImagePolicyBackend: ImagePolicyBackend {
-    private static let timeout: Duration = .seconds(30)
-
     private let connection: ClusterConnection
 
     /// - Throws: `KubeconfigError`, or `TLSError` if the certificates or the key are invalid.
@@ -14,17 +12,16 @@ public struct HTTPImagePolicyBackend: ImagePolicyBackend {
     }
 
     public func post(_ review: [UInt8]) async throws(WebhookFailure) -> WebhookAnswer {
-        var request = HTTPClientRequest(
-            .post, connection.config.pathPrefix.isEmpty ? "/" : "",
-            headers: ["content-type": "application/json", "accept": "application/json"], body: review)
-        request.isRepeatable = true
-        request.timeout = Self.timeout
-        do {
-            let response: HTTPClientResponse = try await connection.send(request)
+        do throws(HTTPClientError) {
+            let response = try await connection.post(
+                json: review, timeout: ImagePolicy.timeout, bytesMax: WebhookAnswer.bytesMax)
             return WebhookAnswer(
-                status: response.status, contentType: response.headers["content-type"] ?? "",
-                body: try await response.body.collect(upTo: WebhookAnswer.bytesMax),
-                retryAfterSeconds: response.headers["retry-after"].flatMap { Int($0) })
-        } catch { throw WebhookFailure("the call to the image policy backend failed: \(error)") }
+                status: response.status, contentType: response.headers["content-type"] ?? "", body: response.body,
+                retryAfterSeconds: response.retryAfterSeconds)
+        } catch {
+            var failure = WebhookFailure("the call to the image policy backend failed: \(error)")
+            failure.isDisconnection = error == .disconnected
+            throw failure
+        }
     }
 }

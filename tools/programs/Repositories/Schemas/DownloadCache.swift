@@ -1,9 +1,11 @@
+import ByteText
 import Encodings
 import FoundationEssentials
 import Glibc
 import KubeClient
 import PKI
 import Posix
+import Timeouts
 import Transport
 
 /// Downloads files from one source, and keeps them in the user's cache directory. An empty file records a 404.
@@ -67,9 +69,10 @@ final class DownloadCache {
 
     private static func download(_ address: String) async throws -> [UInt8] {
         var address: String = address
-        for attempt in 1...requestsMax {
+        for _ in 1...requestsMax {
             let server = try ServerURL(address)
-            let (status, headers, body) = try await get(server)
+            let (status, headers, body) = try await RetryRule(backoff: .milliseconds(250), timeLimit: .seconds(20))
+                .run(advice: advice) { _ in try await get(server) }
             switch status {
             case 200 where body.first { $0 > 0x20 } == UInt8(ascii: "<"):
                 throw RepositoryError(.unreachable, "the response is a web page, not the raw file")
@@ -80,12 +83,17 @@ final class DownloadCache {
                     next.scheme == "https" || !server.isSecure
                 else { throw RepositoryError(.unreachable, "the redirect has no https URL") }
                 address = next.absoluteString
-            case 429 where attempt < 3, 500...599 where attempt < 3:
-                try await Task.sleep(for: .seconds(min(10, headers["retry-after"].flatMap { UInt($0) } ?? 1)))
             default: throw RepositoryError(.unreachable, "HTTP \(status)")
             }
         }
         throw RepositoryError(.unreachable, "too many redirects")
+    }
+
+    private static func advice(_ result: Result<(Int, HTTPHeaders, [UInt8]), any Error>) -> RetryRule.Advice {
+        guard case .success((let status, let headers, _)) = result else { return .stop }
+        let seconds: Int? = headers["retry-after"].flatMap { Int($0) }
+        // The hosts of files also use 503 for a short overload.
+        return status == 503 && seconds == nil ? .backOff : RetryRule.Advice(status: status, retryAfterSeconds: seconds)
     }
 
     private static func get(_ server: ServerURL) async throws -> (Int, HTTPHeaders, [UInt8]) {

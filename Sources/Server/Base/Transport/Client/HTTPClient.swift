@@ -1,3 +1,4 @@
+import ByteText
 import Encodings
 import Glibc
 import NIOConcurrencyHelpers
@@ -60,6 +61,29 @@ public final class HTTPClient: Sendable {
     public func send(_ request: HTTPClientRequest) async throws(HTTPClientError)
         -> HTTPClientResponse
     {
+        var request: HTTPClientRequest = request
+        for _ in 0..<(request.followsRedirects ? Self.redirectsMax : 0) {
+            let response: HTTPClientResponse = try await sendOnce(request)
+            guard let target = redirection(of: request, by: response) else { return response }
+            request.target = target
+        }
+        return try await sendOnce(request)
+    }
+
+    private static let redirectsMax: Int = 10
+
+    private func redirection(of request: HTTPClientRequest, by response: HTTPClientResponse) -> String? {
+        guard (307...308).contains(response.status) || (301...303).contains(response.status) && request.method == .get,
+            let location = response.headers["location"]
+        else { return nil }
+        let origin: String = "\(tlsContext == nil ? "http" : "https")://\(request.headers["host"] ?? authority)"
+        let standardPort: String = tlsContext == nil ? ":80" : ":443"
+        let short: String = origin.hasSuffix(standardPort) ? String(origin.dropLast(standardPort.count)) : origin
+        let target: Substring = location.trimmingPrefix(location.hasPrefix(origin) ? origin : short)
+        return target.hasPrefix("/") && !target.hasPrefix("//") && !target.contains(" ") ? String(target) : nil
+    }
+
+    private func sendOnce(_ request: HTTPClientRequest) async throws(HTTPClientError) -> HTTPClientResponse {
         let bytes = encode(request)
         let kind: ClientConnection.RequestKind = request.method == .head ? .head : .plain
         if let kept = try popIdle() {

@@ -1,3 +1,5 @@
+import ByteText
+
 /// A server's address, and the client's credentials and limits.
 public struct HTTPClientConfiguration: Sendable {
     public var host: String
@@ -68,6 +70,8 @@ public struct HTTPClientRequest: Sendable {
     public var body: [UInt8]
     /// Whether the request is idempotent; nil if the method decides.
     public var isRepeatable: Bool?
+    /// Whether redirects to other paths of the same server are followed. Credentials never go to another one.
+    public var followsRedirects: Bool = false
     /// The time from the sending of the request to the end of the response. Then the connection is closed. The default
     /// is longer than an API server takes to report its own timeout. Nil is for a stream that its reader ends.
     public var timeout: Duration? = .seconds(70)

@@ -3,6 +3,7 @@ import Kubernetes
 import PKI
 import Synchronization
 internal import Threads
+import Timeouts
 import Wire
 
 /// Sends ImageReviews. This module has no sockets; the module Webhooks implements the client.
@@ -13,7 +14,7 @@ public protocol ImagePolicyBackend: Sendable {
 
 /// The configuration of the plugin ImagePolicyWebhook, and the cached decisions of its backend.
 public final class ImagePolicy: Sendable {
-    private static let attemptsMax: Int = 5
+    public static let timeout: Duration = .seconds(30)
     private static let cachedMax: Int = 1024
     /// A response may repeat the review, so a client can make it long.
     private static let cachedResponseBytesMax: Int = 16 * 1024
@@ -58,7 +59,10 @@ public final class ImagePolicy: Sendable {
         }
         request.operation.slot?.pause()
         defer { request.operation.slot?.resume() }
-        let answer: WebhookAnswer = try await post(review, to: backend, request.registry.environment)
+        let answer: WebhookAnswer = try await RetryRule(backoff: firstBackoff, timeLimit: Self.timeout)
+            .run(sleep: request.registry.environment.sleep, advice: \.advice) {
+                (_: Duration) async throws(WebhookFailure) -> WebhookAnswer in try await backend.post(review)
+            }
         let status = try ImageReviewStatus(answer)
         guard answer.body.count <= Self.cachedResponseBytesMax else { return status }
         cache.withLock { cache in
@@ -68,19 +72,5 @@ public final class ImagePolicy: Sendable {
             cache[key] = (status, now)
         }
         return status
-    }
-
-    private func post(
-        _ review: [UInt8], to backend: any ImagePolicyBackend, _ environment: Registry.Environment
-    ) async throws(WebhookFailure) -> WebhookAnswer {
-        var backoff: Duration = firstBackoff
-        for _ in 1..<Self.attemptsMax {
-            let answer: WebhookAnswer = try await backend.post(review)
-            let asksForRetry: Bool = answer.status >= 500 && answer.retryAfterSeconds != nil
-            guard asksForRetry || [429, 500, 504].contains(answer.status) else { return answer }
-            do { try await environment.sleep(backoff) } catch { throw .timedOut }
-            backoff = backoff * 1.5
-        }
-        return try await backend.post(review)
     }
 }

@@ -15,6 +15,9 @@ struct ImageReviewStatus: Sendable {
         do throws(JSONError) { status = try Value(json: answer.body).setting("status") } catch {
             throw WebhookFailure("the response of the image policy backend is not JSON: \(error)")
         }
+        guard [.bool(true), .bool(false), .null].contains(status.setting("allowed")) else {
+            throw WebhookFailure("status.allowed in the response of the image policy backend is neither true nor false")
+        }
         isAllowed = status.setting("allowed") == .bool(true)
         if case .string(let text) = status.setting("reason") { reason = text }
         guard case .map(let annotations) = status.setting("auditAnnotations") else { return }

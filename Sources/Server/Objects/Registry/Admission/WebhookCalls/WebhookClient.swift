@@ -1,3 +1,5 @@
+import ByteText
+
 /// Sends requests to webhooks. This module has no sockets; the module Webhooks implements the client.
 public protocol WebhookClient: Sendable {
     /// Posts JSON and returns the response, whatever its status.
@@ -64,6 +66,8 @@ public struct WebhookFailure: Error, Equatable, Sendable {
     public var reason: String
     /// Whether reading the response's body failed, not sending the request.
     public var isOfBody: Bool
+    /// Whether the connection was lost, so that another attempt may succeed.
+    public var isDisconnection: Bool = false
 
     public init(_ reason: String, isOfBody: Bool = false) {
         self.reason = reason

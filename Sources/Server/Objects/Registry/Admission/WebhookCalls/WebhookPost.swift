@@ -1,6 +1,7 @@
 import APIErrors
 import Encodings
 import Kubernetes
+import Timeouts
 import Wire
 
 /// Sends a body to an admission or conversion webhook. Errors have Kubernetes' messages.
@@ -17,9 +18,6 @@ struct WebhookPost {
     let authoritiesPEM: [UInt8]
     /// For all attempts together.
     let timeout: Duration
-
-    /// The number of times that a request is repeated for a webhook that asks for it, as in client-go.
-    private static let retriesMax = 10
 
     /// The timeout in seconds, for the webhook.
     private var query: String {
@@ -77,15 +75,11 @@ struct WebhookPost {
         guard let client = registry.admission.settings.webhookClient else {
             throw failure(url, "this server has no client for webhooks")
         }
-        var (left, retries) = (timeout, 0)
-        while true {
-            let start = ContinuousClock.now
-            let answer = try await answer(to: body, endpoint, url, client, timeout: left)
-            left -= start.duration(to: .now)
-            guard let pause = answer.pauseBeforeRetry, pause < left, retries < Self.retriesMax else { return answer }
-            do { try await registry.environment.sleep(pause) } catch { throw failure(url, "context canceled") }
-            left -= pause
-            retries += 1
+        return try await RetryRule(backoff: nil, timeLimit: timeout).run(
+            sleep: registry.environment.sleep, advice: \.advice
+        ) {
+            (left: Duration) async throws(WebhookFailure) -> WebhookAnswer in
+            try await answer(to: body, endpoint, url, client, timeout: left)
         }
     }
 
@@ -107,13 +101,12 @@ struct WebhookPost {
     }
 }
 
-extension WebhookAnswer {
-    /// The pause before the request is repeated; nil if the webhook does not ask for it.
-    ///
-    /// - Source: checkWait in client-go/rest/with_retry.go.
-    fileprivate var pauseBeforeRetry: Duration? {
-        guard status == 429 || status >= 500 else { return nil }
-        return retryAfterSeconds.map { .seconds(max(0, $0)) }
+extension Result<WebhookAnswer, WebhookFailure> {
+    var advice: RetryRule.Advice {
+        switch self {
+        case .success(let answer): RetryRule.Advice(status: answer.status, retryAfterSeconds: answer.retryAfterSeconds)
+        case .failure(let failure): failure.isDisconnection ? .backOff : .stop
+        }
     }
 }
 
