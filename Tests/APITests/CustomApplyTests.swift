@@ -149,7 +149,9 @@ struct CustomApplyTests {
         try await world.must(.apply(path(), rack("{color: red, tags: [x]}"), by: "one"))
         let refused = try await world.ask(.apply(path("v2"), rack("{color: blue}", "v2"), by: "two"))
         #expect(refused["message"] == #"Apply failed with 1 conflict: conflict with "one": .spec.color"#)
-        let shared = try await world.must(.apply(path("v2"), rack("{color: red, width: 1}", "v2"), by: "two"))
+        let unknown = try await world.ask(.apply(path("v2"), rack("{width: 1}", "v2"), by: "two"))
+        #expect(unknown["message"] == "failed to convert new object: .spec.width: field not declared in schema")
+        let shared = try await world.must(.apply(path("v2"), rack("{color: red}", "v2"), by: "two"))
         #expect(shared.each("apiVersion", in: "metadata.managedFields") == ["example.com/v1", "example.com/v2"])
         // Who applies goes on in another version, with one entry.
         let moved = try await world.must(.apply(path("v2"), rack("{tags: [x]}", "v2"), by: "one"))

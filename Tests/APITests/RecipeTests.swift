@@ -241,7 +241,7 @@ struct RecipeTests {
             for index in 1...5 { try await world.must(pod("p\(index)")) }
             counts.append(
                 try await world.must(.get("/metrics")).text.split(separator: "\n").filter {
-                    $0.hasPrefix("pod_security") || $0.hasPrefix("apiserver_admission") && $0.contains("_count")
+                    $0.hasPrefix("pod_security") || $0.hasPrefix("apiserver_admission_step") && $0.contains("_count")
                 })
         }
         #expect(counts[0] == counts[1] && counts[0].count >= 3)

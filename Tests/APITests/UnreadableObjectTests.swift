@@ -18,14 +18,13 @@ struct UnreadableObjectTests {
     /// Bytes that no field begins with.
     private static let garbage = [UInt8](repeating: 0xFF, count: 40)
 
-    /// A config map whose time no answer could show.
-    private static var outOfTime: [UInt8] {
+    /// A config map whose metadata is followed by an entry that is cut off.
+    private static var cutOff: [UInt8] {
         let map = CoreV1.ConfigMap {
             $0.metadata.name = "bad"
             $0.metadata.namespace = "a"
-            $0.metadata.deletionTimestamp = Timestamp(seconds: .max / 2)
         }
-        return ObjectCodec.bytes(map.tree)
+        return ObjectCodec.bytes(map.tree) + [0x12, 2, 0x0A, 9]
     }
 
     private static let forms = [
@@ -38,7 +37,7 @@ struct UnreadableObjectTests {
         try await world.ask(.get(maps), of: server).each("metadata.name")
     }
 
-    @Test("fails the lists that include it, in every form", arguments: [garbage, outOfTime])
+    @Test("fails the lists that include it, in every form", arguments: [garbage, cutOff])
     func lists(bytes: [UInt8]) async throws {
         let world = try await World()
         try await world.configMap("good")
@@ -99,7 +98,7 @@ struct UnreadableObjectTests {
         }
         _ = try await world.store.propose(
             Transaction(then: [
-                put("bad", Self.garbage), put("good", ObjectCodec.bytes(good.tree)), put("worse", Self.outOfTime),
+                put("bad", Self.garbage), put("good", ObjectCodec.bytes(good.tree)), put("worse", Self.cutOff),
             ]))
         try await world.must(.get("\(maps)/good"))
         #expect(world.server.registry.unreadableCount == 2)
@@ -109,7 +108,7 @@ struct UnreadableObjectTests {
     @Test("is named to whoever asks for it, and removed if that is wanted")
     func deletion() async throws {
         let world = try await World()
-        _ = try await world.store.put(world.key("configmaps", "bad", in: "a"), Self.outOfTime)
+        _ = try await world.store.put(world.key("configmaps", "bad", in: "a"), Self.cutOff)
         for call in [Call.get("\(maps)/bad"), .delete("\(maps)/bad")] {
             let refused = try await world.ask(call)
             #expect(refused.status == 500)
@@ -176,7 +175,7 @@ struct UnreadableObjectTests {
         let key = world.key("configmaps", "m", in: "a")
         let good = try #require(try world.store.get(key)?.value)
         _ = try await world.store.put(key, Self.garbage)
-        _ = try await world.store.put(key, Self.outOfTime)
+        _ = try await world.store.put(key, Self.cutOff)
         _ = try await world.store.put(key, good)
         try await world.configMap("last")
         let told = try await world.must(

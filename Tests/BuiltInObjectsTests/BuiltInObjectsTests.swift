@@ -186,24 +186,24 @@ struct ServiceRangeTests {
 
     @Test("each address of a service has an IPAddress, which goes with it")
     func addresses() throws {
-        guard case .create(var made) = IPs.decide("10.0.0.5", service("10.0.0.5"), nil) else {
+        let now = Timestamp(seconds: 1_000)
+        guard case .create(var made) = IPs.decide("10.0.0.5", service("10.0.0.5"), nil, now: now) else {
             Issue.record("no IPAddress is made")
             return
         }
         #expect(made.metadata.name == "10.0.0.5")
         #expect(made.spec.parentRef?.name == "s")
         made.metadata.uid = "u1"
-        #expect(IPs.decide("10.0.0.5", service("10.0.0.5"), made) == .nothing)
-        #expect(IPs.decide("10.0.0.5", service("10.0.0.5", "other"), made) == .delete(uid: "u1"))
-        #expect(IPs.decide("10.0.0.5", nil, made) == .delete(uid: "u1"))
+        #expect(IPs.decide("10.0.0.5", service("10.0.0.5"), made, now: now) == .nothing)
+        #expect(IPs.decide("10.0.0.5", service("10.0.0.5", "other"), made, now: now) == .delete(uid: "u1"))
+        #expect(IPs.decide("10.0.0.5", nil, made, now: now) == .delete(uid: "u1"))
         // kube-apiserver writes the service after it.
-        let now = Timestamp(seconds: 1_000)
         made.metadata.creationTimestamp = now
         #expect(IPs.decide("10.0.0.5", nil, made, now: now + .seconds(20)) == .wait(.seconds(40)))
         #expect(IPs.decide("10.0.0.5", nil, made, now: now + .seconds(60)) == .delete(uid: "u1"))
         #expect(IPs.decide("10.0.0.5", service("10.0.0.5", "other"), made, now: now) == .delete(uid: "u1"))
         made.metadata.labels = [:]
-        #expect(IPs.decide("10.0.0.5", nil, made) == .nothing)
+        #expect(IPs.decide("10.0.0.5", nil, made, now: now) == .nothing)
     }
 }
 

@@ -7,6 +7,7 @@ import json
 from long_objects import BASES, DATA, build
 from metered_server import Failure
 from production import ADMISSION, admission_policies
+from readable import check_readable
 
 DEFAULT = "/api/v1/namespaces/default"
 TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
@@ -51,6 +52,10 @@ class Trial:
         self.paths = []
         for title in dict.fromkeys(field.title for field in fields):
             self.write(title, [field for field in fields if field.title == title])
+        try:
+            check_readable(server.plane, self.paths)
+        except AssertionError as error:
+            raise Failure(f"a stored object cannot be listed, watched or written back: {error}") from error
         for path in reversed(self.paths):
             self.delete(path)
         if any(field.title == "StatefulSet" for field in fields):

@@ -219,6 +219,47 @@ def test_a_policy_that_ignores_failures_is_not_bypassed(tenant, outcome, make):
 
 
 @pytest.mark.parametrize(
+    "spec",
+    [
+        {"validations": [{"expression": f"{DOUBLED} != {DOUBLED}"}]},
+        {"auditAnnotations": [{"key": "a", "valueExpression": "string(object.absent)"}]},
+        {"validations": [{"expression": "true"}], "paramKind": {"apiVersion": "example.com/v1", "kind": "Absent"}},
+        {"validations": [{"expression": "true"}], "paramKind": {"apiVersion": "v1", "kind": "ConfigMap"}},
+    ],
+    ids=["budget", "annotation", "kind of parameter", "parameter"],
+)
+def test_a_policy_that_only_audits_never_rejects(tenant, spec):
+    group = "/apis/admissionregistration.k8s.io/v1/"
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}
+    spec = spec | {"matchConstraints": {"resourceRules": [rule]}}
+    tenant.set_up(group + "validatingadmissionpolicies", named(spec=spec))
+    reference = {"name": "absent", "parameterNotFoundAction": "Deny"}
+    binding = named(spec={"policyName": "x", "validationActions": ["Audit"], "paramRef": reference})
+    tenant.set_up(group + "validatingadmissionpolicybindings", binding)
+    tenant.expect(201, "POST", CORE + "secrets", named())
+    eventually(lambda: "/validation_failure" in (tenant.plane.folder / "audit.log").read_text())
+
+
+def test_each_binding_has_its_own_budget(tenant):
+    group = "/apis/admissionregistration.k8s.io/v1/"
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
+    validation = {"expression": "!object.data.a.matches('(?i)secret|token')"}
+    spec = {"matchConstraints": {"resourceRules": [rule]}, "validations": [validation]}
+    tenant.set_up(group + "validatingadmissionpolicies", named(spec=spec))
+    bindings = (named(name, spec={"policyName": "x", "validationActions": ["Deny"]}) for name in names(30))
+    tenant.fill(group + "validatingadmissionpolicybindings", bindings)
+    tenant.expect(201, "POST", CORE + "configmaps", named(data={"a": "set " * 200_000}))
+
+
+def test_a_user_can_bind_her_own_large_role(tenant):
+    rules = [{"apiGroups": [name], "resources": [name], "verbs": ["get", "list"]} for name in names(4000)]
+    tenant.set_up(RBAC + "roles", named("large", rules=rules))
+    binding = {"roleRef": {"kind": "Role", "name": "large"}, "subjects": [{"kind": "User", "name": "nobody"}]}
+    tenant.set_up(RBAC + "rolebindings", named("first", **binding))
+    tenant.expect(201, "POST", RBAC + "rolebindings", named("second", **binding))
+
+
+@pytest.mark.parametrize(
     "schema",
     [LONG_DEFAULT, array({"type": "object", "allOf": [{"maxProperties": 1}] * 5000})],
     ids=["defaults", "allOf"],

@@ -61,6 +61,10 @@ def test_an_object_that_becomes_unreadable_is_not_deleted(tmp_path, etcd, value)
     check_that_the_owner_exists(plane)
     events = plane.curl(f"{SECRETS}?watch=1&resourceVersion={version}&timeoutSeconds=120")[1]
     assert [json.loads(line)["type"] for line in events.splitlines()] == ["ERROR"]
+    assert 'martlet_unreadable_object_info{object="core/secrets/default/owner"} 1' in plane.curl("/metrics")[1]
+    words = [BIN / "martlet", "doctor", "--kubeconfig", plane.kubeconfig]
+    doctor = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert (doctor.returncode, "core/secrets/default/owner" in doctor.stdout) == (1, True)
     assert (
         plane.curl(f"{SECRETS}/owner?ignoreStoreReadErrorWithClusterBreakingPotential=true", "-X", "DELETE")[0] == 200
     )

@@ -13,6 +13,7 @@ from conftest import eventually
 from extremes import BASES, NAMED, NEVER_STORED, find, numbers, schemas_of, variants, version_path
 from members import ask, connect
 from plane import ControlPlane
+from readable import check_readable
 
 DEFAULT = "/api/v1/namespaces/default"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
@@ -135,11 +136,14 @@ def test_the_server_survives(tmp_path, group):
         paths = [path for base in BASES[group] for path in store(plane, connection, base, names, obstacles)]
         ask(connection, "POST", DEFAULT + "/pods", {"metadata": {"name": "on-any-node"}, "spec": ANY_POD})
         roll_out(connection, "second")
+        check_readable(plane, paths)
         for path in paths:
             assert ask(connection, "DELETE", path, {"gracePeriodSeconds": 2**63 - 1})[0] in (200, 404)
         roll_out(connection, "third")
     except (OSError, http.client.HTTPException):
         pytest.fail(f"status {plane.process.poll()}: {(tmp_path / 'stderr.txt').read_text()[-2000:]}")
+    assert plane.stop() == 0
+    check_readable(plane.start(), paths)
     assert plane.stop() == 0
     untested = [f"{key}: {error}" for key, error in obstacles.items() if error and not NEVER_STORED.match(key)]
     assert not untested, "add a base or a skeleton for:\n" + "\n".join(untested)

@@ -11,6 +11,7 @@ import re
 import pytest
 import yaml
 
+from tenants import definition
 from twins import APPLY, JSON, MERGE, PROTOBUF, Request, Twins, differences, send
 from upstream import needs_kubernetes
 
@@ -24,6 +25,14 @@ PODS, TREES = "/api/v1/namespaces/default/pods", "/apis/example.com/v1/namespace
 REQUESTS_PER_KIND = 60
 ABSENT = object()
 VALUES = [ABSENT, ABSENT, None, "", "a", "A_b", "a/b", "1", 0, 1, -1, 70000, True, {}, [], {"unknown": 1}]
+#: Swift's own strings would join these marks to a separator, and take the Kelvin sign for a K.
+DISGUISES = [
+    lambda text: re.sub(r"(\W|$)", "\\1\u0301", text, count=1),
+    lambda text: f"{text}/../\u0301",
+    lambda text: f"\u0600/../{text}",
+    lambda text: f"/\u0301{text}",
+    lambda text: text.replace("K", "\u212a") if "K" in text else f"{text}\r\n",
+]
 META = "g=meta.k8s.io;v=v1"
 ACCEPTS = [
     f"{PROTOBUF},{JSON}",
@@ -39,7 +48,7 @@ ACCEPTS = [
 
 #: A pattern for "REQUEST -> DIFFERENCE", and the reason.
 KNOWN = {
-    r"PartialObjectMetadata.*deprecated\.daemonset\.template": "oddity: only whole DaemonSets have this annotation",
+    r"as=(Partial|Table).*deprecated\.daemonset\.template": "oddity: only whole DaemonSets have this annotation",
     r"service\.name='1' -> 422 in Kubernetes": "version skew: v1.36 allows Service names that start with a digit",
     r"managed \[.*managedFields\.unknown/Update": "oddity: a manager named unknown takes over a custom object",
     r"^head -> 405 in Kubernetes": "improvement: HEAD works like GET",
@@ -81,6 +90,8 @@ def vary(document, chance):
     if isinstance(parent, list) and chance.random() < 0.3:
         parent.append(copy.deepcopy(parent[key]))
         return f"{name} twice"
+    if isinstance(parent[key], str) and chance.random() < 0.3:
+        value = chance.choice(DISGUISES)(parent[key])
     if value is ABSENT:
         del parent[key]
         return f"{name} absent"
@@ -175,6 +186,11 @@ FIXED = {
         f"{PODS}/stored/ephemeralcontainers?dryRun=All",
         {"spec": {"ephemeralContainers": [{"name": "e", "image": "a", "ports": []}]}},
         MERGE,
+    ),
+    "empty rules": create("/apis/rbac.authorization.k8s.io/v1/clusterroles", rules=[]),
+    "empty limits": create("/api/v1/namespaces/default/limitranges", spec={"limits": []}),
+    "step back before an accent": create(
+        PODS, spec={**SPEC, "volumes": [{"name": "a", "hostPath": {"path": "/a/../\u0301"}}]}
     ),
     "empty policies": create(
         "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers",
@@ -277,6 +293,73 @@ def test_metadata_of_access_reviews(twins, path, metadata, status):
     spec = {"user": "a", "resourceAttributes": {"namespace": "default", "verb": "get", "resource": "pods"}}
     request = Request("POST", f"/apis/authorization.k8s.io/v1/{path}", {"metadata": metadata, "spec": spec})
     assert [response.status for response in twins.send(request)] == [status, status]
+
+
+def sized(amount):
+    return {"containers": [{"name": "a", "image": "a", "resources": {"limits": {"memory": amount}}}]}
+
+
+def workload(amount, **spec):
+    template = {"metadata": {"labels": {"a": "b"}}, "spec": sized(amount) | spec}
+    return {"template": template, "selector": {"matchLabels": {"a": "b"}}}
+
+
+def claim(amount):
+    return {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": amount}}}
+
+
+WITH_AMOUNT = {
+    PODS: sized,
+    "/api/v1/namespaces/default/persistentvolumeclaims": claim,
+    "/apis/apps/v1/namespaces/default/deployments": workload,
+    "/apis/batch/v1/namespaces/default/jobs": lambda amount: (
+        workload(amount, restartPolicy="Never") | {"manualSelector": True}
+    ),
+    "/apis/apps/v1/namespaces/default/statefulsets": lambda amount: (
+        workload("1") | {"volumeClaimTemplates": [{"metadata": {"name": "a"}, "spec": claim(amount)}]}
+    ),
+}
+
+
+@pytest.mark.parametrize("path", WITH_AMOUNT, ids=lambda path: path.rpartition("/")[2])
+def test_other_units_are_no_change(twins, path):
+    twins.must("POST", path, {"metadata": {"name": "units"}, "spec": WITH_AMOUNT[path]("1Gi")})
+    for amount in ("1073741824", "1073741825"):
+        body = {"spec": WITH_AMOUNT[path](amount)}
+        request = Request("PATCH", f"{path}/units?dryRun=All", body, "application/strategic-merge-patch+json")
+        is_accepted, lines = compare(twins, amount, request)
+        assert lines == []
+        assert is_accepted or amount.endswith("5")
+    twins.must("DELETE", f"{path}/units?gracePeriodSeconds=0")
+
+
+def test_an_address_changes_with_its_service(twins):
+    services = "/api/v1/namespaces/default/services"
+    for cluster in 10 * [*twins.clusters]:
+        body = {"metadata": {"name": "brief"}, "spec": {"ports": [{"port": 1}]}}
+        address = send(cluster, Request("POST", services, body)).body["spec"]["clusterIP"]
+        read = Request("GET", f"/apis/networking.k8s.io/v1/ipaddresses/{address}")
+        assert send(cluster, read).body["spec"]["parentRef"]["name"] == "brief"
+        assert [send(cluster, one).status for one in (Request("DELETE", f"{services}/brief"), read)] == [200, 404]
+
+
+def test_a_dropped_field_raises_the_generation_of_a_slice(twins):
+    path = "/apis/resource.k8s.io/v1/resourceslices"
+    spec = {"driver": "a", "nodeName": "a", "pool": {"name": "a", "resourceSliceCount": 1}, "devices": [{"name": "a"}]}
+    twins.must("POST", path, {"metadata": {"name": "dropped"}, "spec": spec})
+    # Kubernetes v1.34 drops the first field, and v1.36 the second.
+    fields = [{"bindsToNode": True}, {"nodeAllocatableResourceMappings": {"cpu": {}}}]
+    for cluster, field in zip(twins.clusters, fields, strict=True):
+        patch = {"spec": {"devices": [{"name": "a", **field}]}}
+        body = send(cluster, Request("PATCH", f"{path}/dropped", patch, MERGE)).body
+        assert (body["spec"]["devices"], body["metadata"]["generation"]) == (spec["devices"], 2)
+
+
+def test_a_duration_in_capitals(twins):
+    rules = [{"rule": "self == duration('5m')"}]
+    wait = {"type": "string", "format": "duration", "default": "5M", "x-kubernetes-validations": rules}
+    request = Request("POST", f"{DEFINITIONS}?dryRun=All", definition(wait))
+    assert [response.status for response in twins.send(request)] == [201, 201]
 
 
 def test_managed_fields_have_the_same_bytes(twins):

@@ -50,7 +50,8 @@ def send(cluster, request):
 def leaves(value, path=""):
     """The plain values of a document by their paths, without what is bound to differ."""
     if isinstance(value, list) and path.endswith("managedFields"):
-        value = {f"{entry.get('manager')}/{entry.get('operation')}": entry for entry in value}
+        identity = ("manager", "operation", "apiVersion", "subresource")
+        value = {"/".join(entry[key] for key in identity if key in entry): entry for entry in value}
     if isinstance(value, dict) and value:
         for key, inner in value.items():
             yield from leaves("…" if OWN_VALUES.fullmatch(key) else inner, f"{path}.{key}")

@@ -67,9 +67,8 @@ struct MessageFormTests {
 
     @Test("but values that a decoder would change or refuse are not called canonical")
     func irregular() {
-        let late = CoreV1.Pod { $0.metadata.deletionTimestamp = Timestamp(seconds: .max / 2) }
         let large = CoreV1.Pod { $0.spec.priority = 1 << 40 }
-        for pod in [late, large] { #expect(!ObjectCodec.storedBytes(pod.tree).isCanonical) }
+        #expect(!ObjectCodec.storedBytes(large.tree).isCanonical)
     }
 
     @Test("when the same is changed in both", arguments: UInt64(0)..<4)

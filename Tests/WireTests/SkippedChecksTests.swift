@@ -4,10 +4,10 @@ import Wire
 
 @Suite("A check that skips what is known")
 struct SkippedChecksTests {
-    @Test("trusts no custom object that may be nested too deeply", arguments: [(3, true), (800, false)])
+    @Test("trusts no custom object that is nested too deeply", arguments: [(3, true), (100, false)])
     func brackets(count: Int, isTrusted: Bool) {
         var object = Message(CustomObjectTests.widget)
-        object.content["spec"] = .list(Array(repeating: .list([]), count: count))
+        object.content["spec"] = (0..<count).reduce(Value.null) { inner, _ in .list([inner]) }
         let (bytes, isValid) = ObjectCodec.storedBytes(custom: object)
         #expect(bytes == ObjectCodec.bytes(object) && isValid == isTrusted)
     }

@@ -52,7 +52,7 @@ struct StrictnessTests {
     @Test("depth and size are bounded in every encoding")
     func bounds() throws {
         let deep = String(repeating: "[", count: 200) + String(repeating: "]", count: 200)
-        #expect(throws: JSONError.tooDeep(offset: 100)) { try Value(json: Array(deep.utf8)) }
+        #expect(throws: JSONError.tooDeep(offset: 128)) { try Value(json: Array(deep.utf8)) }
         let type = Schema.messageType("kubernetes.core.v1.ConfigMap")
         #expect(throws: DecodeError.unrecognized("yaml: line 1: exceeded max depth")) {
             try ObjectCodec.decode(Array(deep.utf8), .yaml, default: type)

@@ -28,6 +28,19 @@ spec:
     count/daemonsets.apps: "5"
     count/jobs.batch: "100"
     count/cronjobs.batch: "20"
+    count/replicationcontrollers: "20"
+    count/horizontalpodautoscalers.autoscaling: "50"
+    count/poddisruptionbudgets.policy: "50"
+    count/ingresses.networking.k8s.io: "50"
+    count/networkpolicies.networking.k8s.io: "50"
+    count/leases.coordination.k8s.io: "50"
+    count/resourceclaimtemplates.resource.k8s.io: "20"
+    count/resourceclaims.resource.k8s.io: "200"
+    count/events: "5000"
+    # Controllers create these. Add each custom resource that aggregates to the role edit.
+    count/controllerrevisions.apps: "300"
+    count/endpoints: "50"
+    count/endpointslices.discovery.k8s.io: "200"
 ---
 # Without these defaults, the quota would reject containers that specify no resources.
 apiVersion: v1

@@ -35,7 +35,7 @@ package struct DoctorReport: Sendable {
             }
             findings += (results.isEmpty ? [Finding(.unknown, "not checked")] : results.merged).map { (check, $0) }
         }
-        self.findings = findings
+        self.findings = findings + cluster.unreadableFindings.merged.map { (check: "objects", finding: $0) }
         largestResources = cluster.largestResources
     }
 

@@ -196,10 +196,7 @@ public struct BuiltInObjects: Sendable {
     public func maintain(_ publication: Publication) async {
         await withDiscardingTaskGroup { group in
             group.addTask {
-                await ServiceIPAddresses(
-                    client: client, time: time, logger: logger, failures: failures,
-                    isShared: publication.hostsOfAll != nil
-                ).run()
+                await ServiceIPAddresses(client: client, time: time, logger: logger, failures: failures).run()
             }
             var members = LiveMembers()
             var isComplete = false

@@ -4,22 +4,19 @@ import Kubernetes
 import Logging
 import Wire
 
-/// Maintains an IPAddress for each address of a service, and deletes those whose service is gone.
+/// Repairs the IPAddresses of services, which the API server writes with each service.
 struct ServiceIPAddresses: Sendable {
     let client: any APIClient
     let time: any TimeSource
     let logger: Logger
     let failures: FailureLog
-    /// Whether kube-apiservers may serve the cluster too. They write an IPAddress before its service.
-    let isShared: Bool
 
     private static let byAddress = ObjectIndex("clusterIP") { object in
         CoreV1.Service(object).map(addresses) ?? []
     }
-    private static let managerLabel = "ipaddress.kubernetes.io/managed-by"
-    private static let manager = "ipallocator.k8s.io"
     private static let workerCount = 4
-    /// The longest time that kube-apiserver takes to write a service.
+    /// The longest time that kube-apiserver takes to write a service after its IPAddress. The informers can also show them
+    /// in that order.
     private static let grace = Duration.seconds(60)
 
     private static func addresses(_ service: CoreV1.Service) -> [String] {
@@ -50,7 +47,7 @@ struct ServiceIPAddresses: Sendable {
                 let service = services.views(CoreV1.Service.self, Self.byAddress, address).first
                 let decision = Self.decide(
                     address, service, stored.view(NetworkingV1.IPAddress.self, ObjectKey(name: address)),
-                    now: isShared ? time.now : nil)
+                    now: time.now)
                 return await execute(decision, address)
             }
             group.cancelAll()
@@ -65,37 +62,18 @@ struct ServiceIPAddresses: Sendable {
         case delete(uid: String)
     }
 
-    /// - Parameters:
-    ///   - service: The service that has the address.
-    ///   - now: The time if kube-apiservers may serve the cluster too; nil for other clusters.
+    /// - Parameter service: The service that has the address.
     static func decide(
-        _ address: String, _ service: CoreV1.Service?, _ stored: NetworkingV1.IPAddress?, now: Timestamp? = nil
+        _ address: String, _ service: CoreV1.Service?, _ stored: NetworkingV1.IPAddress?, now: Timestamp
     ) -> Decision {
-        let parent = service.map { service in
-            NetworkingV1.ParentReference {
-                $0.resource = "services"
-                $0.namespace = service.metadata.namespace
-                $0.name = service.metadata.name
-            }
-        }
-        guard let stored else {
-            guard let parent else { return .nothing }
-            return .create(
-                NetworkingV1.IPAddress {
-                    $0.metadata.name = address
-                    $0.metadata.labels = [
-                        "ipaddress.kubernetes.io/ip-family": address.contains(":") ? "IPv6" : "IPv4",
-                        managerLabel: manager,
-                    ]
-                    $0.spec.parentRef = parent
-                })
-        }
+        let wanted = service.map { NetworkingV1.IPAddress(address, of: $0) }
+        guard let stored else { return wanted.map { .create($0) } ?? .nothing }
         // Objects of other managers are not changed. The parent of an address is immutable, so an object with another
         // service is deleted and created again.
-        guard stored.metadata.labels[managerLabel] == manager, stored.spec.parentRef != parent else {
+        guard stored.isOfAllocator, stored.spec.parentRef != wanted?.spec.parentRef else {
             return .nothing
         }
-        if let now, service == nil, let written = stored.metadata.creationTimestamp {
+        if service == nil, let written = stored.metadata.creationTimestamp {
             let rest = written + grace - now
             if rest > .zero { return .wait(rest) }
         }
@@ -118,7 +96,7 @@ struct ServiceIPAddresses: Sendable {
             case .create(let object):
                 // The copies may show a service before its IPAddress, and the end of an IPAddress before that of its
                 // service. A create that is not needed could arrive after both are gone.
-                if isShared, let parent = object.spec.parentRef {
+                if let parent = object.spec.parentRef {
                     guard try await isMissing(address) else { break }
                     let service = try await client.get(
                         CoreV1.Service.self, namespace: parent.namespace, name: parent.name)

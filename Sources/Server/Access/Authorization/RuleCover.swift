@@ -9,7 +9,9 @@ enum RuleCover {
     /// - Throws: 413 if the rules have too many combinations.
     static func missing(from held: [PolicyRule], of wanted: [PolicyRule]) throws(APIError) -> [PolicyRule] {
         var missing: [PolicyRule] = []
-        for rule in wanted {
+        // Whoever binds a role usually has that role.
+        let verbatim: Set<PolicyRule> = wanted.count > 1 ? Set(held) : []
+        for rule in wanted where !verbatim.contains(rule) {
             for group in rule.apiGroups {
                 let ofGroup = try held.narrowed(by: \.apiGroups, group) { $0.apiGroups.holds(group) }
                 for resource in rule.resources {
@@ -41,7 +43,7 @@ enum RuleCover {
             let rules = try held.narrowed(by: \.verbs, verb) { $0.verbs.holds(verb) }
             if rules.contains(where: \.resourceNames.isEmpty) { continue }
             try Budget.chargeRequest(steps: rules.reduce(steps(for: names)) { $0 + steps(for: $1.resourceNames) })
-            let covered = Set(rules.flatMap(\.resourceNames))
+            let covered = TextSet(rules.flatMap(\.resourceNames))
             var atom = subject
             atom.verbs = [verb]
             for part in names.isEmpty ? [[]] : names.filter({ !covered.contains($0) }).map({ [$0] }) {
@@ -91,8 +93,7 @@ extension PolicyRule {
         nonResourceURLs.contains { own in
             if own == path { return true }
             guard own.hasSuffix("*") else { return false }
-            let end = own.lastIndex { $0 != "*" }.map(own.index(after:)) ?? own.startIndex
-            return path.hasPrefix(own[..<end])
+            return path.hasPrefix(String(own.dropLast { $0 == "*" }))
         }
     }
 

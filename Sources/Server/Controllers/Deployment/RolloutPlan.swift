@@ -144,6 +144,6 @@ extension AppsV1.ReplicaSet {
         template.metadata.labels[PodTemplateHash.label] = nil
         var wanted = deployment.spec.template
         wanted.metadata.labels[PodTemplateHash.label] = nil
-        return template == wanted
+        return template.tree.isEquivalent(to: wanted.tree)
     }
 }

@@ -11,6 +11,8 @@ struct AppliedBody: Sendable {
     private let isForced: Bool
     /// False if it is certain that no value of a custom object is null.
     let mayHaveNulls: Bool
+    /// As ``WriteParameters/isOverOtherSchema``.
+    var isOverOtherSchema: Bool = false
 
     /// - Throws: 400 for an invalid body, or one of another kind; 500 for one that does not match the schema. All have
     ///   Kubernetes' messages.
@@ -133,6 +135,10 @@ extension AppliedBody {
         } catch {
             throw .failure("failed to decode managed fields: \(error.message)")
         }
+        if let current, current.type.isCustom, !isOfScale {
+            try checkFits(current, managed, versions)
+            if managed.versions != [manager.apiVersion] || isOverOtherSchema { _ = versions.fit(&managed) }
+        }
         var object: Message
         do throws(ApplyConflicts) {
             var owners = managed
@@ -150,6 +156,23 @@ extension AppliedBody {
         managed.write(into: &object)
         if let current { object.shareUnchangedParts(with: current) }
         return object
+    }
+
+    /// - Throws: 500, as in Kubernetes, unless a custom object and the configuration fit the schemas of all managers.
+    private func checkFits(_ current: Message, _ managed: ManagedFields, _ versions: ObjectVersions) throws(APIError) {
+        let type: MessageType = current.type
+        // An update of an object that does not fit removes its managed fields.
+        if isOverOtherSchema || managed.isEmpty,
+            case let errors = SchemaFit.errors(in: current.content, as: type, allowsDuplicates: true), !errors.isEmpty
+        {
+            let subject =
+                "\(current.metadata.namespace)/\(current.metadata.name); \(Self.name(type.apiVersion, type.kind))"
+            throw .failure("failed to create typed live object (\(subject)): \(AppliedFieldError.message(errors))")
+        }
+        if let why = versions.misfit(current.content, inVersionsOf: managed, except: type) { throw .failure(why) }
+        if let why = versions.misfit(configuration.content, inVersionsOf: managed, except: type) {
+            throw .failure("failed to convert new object: \(why)")
+        }
     }
 
     private func apply(

@@ -8,13 +8,15 @@ public import Wire
 /// The bytes have no metadata.resourceVersion. Responses get it from ``revision``.
 public struct EncodedObject: Sendable {
     public let type: MessageType
-    public let bytes: [UInt8]
+    public private(set) var bytes: [UInt8]
     /// ``Revision/none`` for the result of a dry run.
     public package(set) var revision: Revision
     /// Whether the bytes are known to be exactly what this program writes, so that nobody has to check them again.
     public internal(set) var isCanonical = false
     /// Whether the bytes of a custom object are known to be decodable. They never count as canonical.
     private(set) var isValidCustom = false
+    /// The stored bytes of a custom object that has been converted or given defaults when it was read.
+    var original: [UInt8]?
     /// Whether a write has just removed the object, at a later revision.
     var isRemoved = false
     /// Nil unless several readers may need the object in JSON.
@@ -27,16 +29,40 @@ public struct EncodedObject: Sendable {
     }
 
     /// Encodes an object for the store.
-    init(_ tree: Message, revision: Revision) {
+    ///
+    /// - Parameter lacksDefaults: Whether every read has to add the defaults of a custom object.
+    init(_ tree: Message, revision: Revision, lacksDefaults: Bool = false) {
         var stored = tree
         // New objects have none, and need no copy.
         if !stored.metadata.resourceVersion.isEmpty { stored.removeResourceVersion() }
         if tree.type.isCustom {
             (bytes, isValidCustom) = ObjectCodec.storedBytes(custom: stored)
+            if lacksDefaults { bytes = StoredForm.withoutSchema(bytes) }
         } else {
             (bytes, isCanonical) = ObjectCodec.storedBytes(stored)
         }
         (type, self.revision) = (tree.type, revision)
+    }
+
+    /// Returns why the object could not be read or written back if it were stored; nil if it could.
+    ///
+    /// An object that an earlier version has stored beyond the limits can be changed while it stays readable.
+    func roundTripProblem(replacing old: EncodedObject?) -> ProtobufError? {
+        func problem(of object: EncodedObject) -> ProtobufError? {
+            do throws(ProtobufError) { try ObjectCodec.checkRoundTrip(object.bytes, as: object.type) } catch {
+                return error
+            }
+            return nil
+        }
+        if isCanonical || isValidCustom, bytes.count <= ObjectCodec.surelySentBytesMax {
+            assert(Budget.suspended { problem(of: self) } == nil, "the encoder has missed an unreadable value")
+            return nil
+        }
+        return Budget.suspended {
+            guard let found = problem(of: self) else { return nil }
+            guard let old, problem(of: old)?.reason == found.reason else { return found }
+            return bytes.withRawSpan { Readability.check($0, as: type) }.problem == nil ? nil : found
+        }
     }
 
     /// Whether the object has a deletion timestamp.

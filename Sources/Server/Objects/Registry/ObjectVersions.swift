@@ -29,17 +29,32 @@ struct ObjectVersions {
         guard let kind else { return }
         for entry in object.metadata.managedFields {
             let apiVersion: String = entry.apiVersion
-            guard !kind.types.values.contains(where: { $0.apiVersion == apiVersion }) else { continue }
+            guard kind.type(of: apiVersion) == nil else { continue }
             throw .failure("request to convert CR to an invalid group/version: \(apiVersion)")
         }
+    }
+
+    /// Fits managed fields to the schemas of a custom kind, which may have changed. Returns whether any field is replaced.
+    func fit(_ managed: inout ManagedFields) -> Bool { kind.map { managed.fit(to: $0.type) } ?? false }
+
+    /// Returns why a custom object's content does not fit the version of a manager; nil if it fits all.
+    ///
+    /// - Parameter own: The version of the content, which is not checked. What a webhook converts is not checked either.
+    func misfit(_ content: ValueMap, inVersionsOf managed: ManagedFields, except own: MessageType) -> String? {
+        guard let kind, !takesWebhook, kind.types.count > 1 else { return nil }
+        for type in managed.versions.sorted().compactMap(kind.type) where type !== own {
+            let errors = SchemaFit.errors(in: content, as: type, allowsDuplicates: false)
+            if !errors.isEmpty { return AppliedFieldError.message(errors) }
+        }
+        return nil
     }
 
     /// Returns an object in another apiVersion; nil if its kind does not have that version.
     mutating func convert(_ object: Message, to apiVersion: String) -> Message? {
         if object.type.apiVersion == apiVersion { return object }
         guard let kind else { return Conversion.convert(object, to: apiVersion) }
-        guard let type = kind.types.values.first(where: { $0.apiVersion == apiVersion }) else { return nil }
-        guard takesWebhook else { return kind.converted(object, to: type) }
+        guard let type = kind.type(of: apiVersion) else { return nil }
+        guard takesWebhook else { return object.relabeled(as: type) }
         if let form = known.first(where: { $0.type === type && $0.object == object }) { return form.converted }
         missing.append((object, type))
         return object

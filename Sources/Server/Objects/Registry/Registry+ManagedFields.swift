@@ -54,6 +54,10 @@ extension Registry {
         if isGiven { rehearsal?.refuse() }
         var managed = brought
         let ignored = operation.ignoredFields
+        if object.type.isCustom, !canHaveOwners(object, replacing: old, managed, operation, versions) {
+            object.managedFields = nil
+            return
+        }
         if managed.isEmpty {
             object.managedFields = nil
             // An existing object without managed fields gets them with the first server-side apply.
@@ -61,8 +65,16 @@ extension Registry {
             managed = ManagedFields(
                 creationOf: versions.convert(object, to: manager.apiVersion) ?? object, by: manager,
                 at: environment.now().wholeSeconds, ignoring: ignored)
+            if !object.type.isCustom, let json = operation.document(containing: "[]") {
+                managed.add(
+                    emptyLists: json, of: operation.servedType, by: manager, at: environment.now().wholeSeconds,
+                    ignoring: ignored)
+            }
             return managed.write(into: &object)
         }
+        let isFitted: Bool =
+            object.type.isCustom && (operation.write.isOverOtherSchema || managed.versions != [manager.apiVersion])
+            && versions.fit(&managed)
         var changesByVersion: [(version: String, changes: FieldChanges)] = []
         var isUnconvertible: Bool = false
         let hasChanged = managed.record(updateBy: manager, at: environment.now().wholeSeconds) { version in
@@ -72,18 +84,40 @@ extension Registry {
                 return nil
             }
             var changes = FieldChanges(from: old.flatMap { versions.convert($0, to: version) }, to: after)
-            changes.ignore(ignored)
+            // As in Kubernetes, a custom kind ignores fields only in the version of the request.
+            if !object.type.isCustom || version == manager.apiVersion { changes.ignore(ignored) }
             changesByVersion.append((version, changes))
             return changes
         }
         if isUnconvertible, manager.subresource != "scale" {
             // As in Kubernetes, the write succeeds without managed fields. A Scale only drops the entry.
             object.managedFields = nil
-        } else if hasChanged || isGiven {
+        } else if hasChanged || isGiven || isFitted {
             managed.write(into: &object)
         } else {
             object.managedFields = known
         }
+    }
+
+    /// Whether both states of a custom object fit the schemas of all managers. If not, Kubernetes stores it without any.
+    private func canHaveOwners(
+        _ object: Message, replacing old: Message?, _ managed: ManagedFields, _ operation: Operation,
+        _ versions: ObjectVersions
+    ) -> Bool {
+        // A Scale has managed fields of its own.
+        guard !operation.write.isOfScale, operation.subresource?.name != "scale" else { return true }
+        func fits(_ content: ValueMap) -> Bool {
+            SchemaFit.errors(in: content, as: object.type, allowsDuplicates: true).isEmpty
+        }
+        if operation.write.isOverOtherSchema, let old, !fits(old.content) { return false }
+        // Validation checks the other parts.
+        let isOfStatus: Bool = operation.subresource != nil
+        var discarded: ValueMap = object.content
+        discarded.updateEach { key, value in (key == "status") != isOfStatus && value != old?.content[key] }
+        return fits(discarded)
+            && [object.content, old?.content ?? ValueMap()].allSatisfy {
+                versions.misfit($0, inVersionsOf: managed, except: object.type) == nil
+            }
     }
 
     /// Returns the managed fields in the request if they are valid, else the stored ones.

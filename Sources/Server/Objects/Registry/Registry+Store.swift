@@ -12,18 +12,20 @@ extension Registry {
         _ object: Message, over current: CurrentObject?, _ operation: Operation
     ) async throws(APIError) -> EncodedObject {
         try Budget.chargeRequest()
-        let name = object.metadata.name
         // Kubernetes checks this when it writes, so that the client reads first what validation and admission say.
         if current == nil, !operation.write.isDryRun, !object.metadata.namesNoVersion {
             throw .failure("resourceVersion should not be set on objects to be created")
         }
         rehearsal?.check(object, replacing: current?.tree)
-        var object = object
-        if object.type.isCustom {
-            if operation.write.mayHaveNulls { try object.removeUnknownFields() }
-            if let current, object.isSame(as: current.tree), try !isOutdated(name, operation) { return current.stored }
-            object = try await storageForm(of: object, operation)
-        }
+        guard let kind = operation.definition?.custom else { return try await commit(object, over: current, operation) }
+        return try await store(object, of: kind, over: current, operation)
+    }
+
+    /// Stores an object that has its stored type.
+    func commit(
+        _ object: Message, over current: CurrentObject?, lacksDefaults: Bool = false, _ operation: Operation
+    ) async throws(APIError) -> EncodedObject {
+        let name = object.metadata.name
         try Budget.chargeRequest()
         if current == nil, operation.write.isDryRun { try checkIsFree(name, operation) }
         let hooks = object.type.hooks
@@ -33,7 +35,7 @@ extension Registry {
             defer { if let reservation { storage.whenSettled(reservation.release) } }
             let result: StoreResult
             do throws(StoreError) {
-                result = try await store(given, over: current, claiming: reservation, operation)
+                result = try await store(given, over: current, claiming: reservation, lacksDefaults, operation)
             } catch {
                 guard case .conflict = error else { throw APIError(store: error) }
                 guard current == nil else { throw .conflict(operation.qualified, name) }
@@ -42,6 +44,11 @@ extension Registry {
             switch result {
             case .stored(let written): return written
             case .exceedsQuota(let why): throw .forbidden(operation.qualified, name, because: why)
+            case .unreadable(let problem):
+                let why: String =
+                    problem.reason == .tooDeep
+                    ? "it or its managed fields have more than \(InputLimits.depthMax) levels of nesting" : "\(problem)"
+                throw .badRequest("the object could not be read again, so it was not stored: \(why)")
             case .isTaken: try await confirmNewest()
             }
         }
@@ -62,7 +69,7 @@ extension Registry {
         return error
     }
 
-    private func isOutdated(_ name: String, _ operation: Operation) throws(APIError) -> Bool {
+    func isOutdated(_ name: String, _ operation: Operation) throws(APIError) -> Bool {
         do throws(StoreError) { return try isOutdated(key(operation, name: name), operation) } catch {
             throw APIError(store: error)
         }
@@ -80,15 +87,16 @@ extension Registry {
         /// Another member has allocated one of the object's values.
         case isTaken
         case exceedsQuota(String)
+        case unreadable(ProtobufError)
     }
 
     private func store(
-        _ new: Message, over current: CurrentObject?, claiming reservation: Reservation?,
+        _ new: Message, over current: CurrentObject?, claiming reservation: Reservation?, _ lacksDefaults: Bool,
         _ operation: Operation
     ) async throws(StoreError) -> StoreResult {
         let key = key(operation, name: new.metadata.name)
         let revision = current?.stored.revision ?? .none
-        var object = EncodedObject(new, revision: revision)
+        var object = EncodedObject(new, revision: revision, lacksDefaults: lacksDefaults)
         if let current, new.canBeRemoved, writes(operation) {
             object.revision = try await storage.delete(
                 key, expecting: revision, with: companions(ofDeleted: current.tree, operation))
@@ -99,17 +107,19 @@ extension Registry {
             return .stored(object)
         }
         // Most changes show in the size, which saves encoding both for a comparison.
-        if let current, object.bytes.count == current.stored.bytes.count || !current.tree.isEncoded,
+        if let current, !new.type.isCustom, object.bytes.count == current.stored.bytes.count || !current.tree.isEncoded,
             new.isSame(as: current.tree), try !isOutdated(key, operation)
         {
             return .stored(current.stored)
         }
+        let problem: ProtobufError? = object.roundTripProblem(replacing: current?.stored)
+        if let problem, problem.reason != .tooBig { return .unreadable(problem) }
         guard writes(operation) else {
             // As in Kubernetes, the dry run of a create returns the resourceVersion that it was sent.
             guard current == nil, !new.metadata.resourceVersion.isEmpty else { return .stored(object) }
             return .stored(EncodedObject(type: new.type, bytes: ObjectCodec.bytes(new), revision: .none))
         }
-        let companions = companions(of: new, replacing: current?.tree, reservation, operation)
+        let companions = try companions(of: new, replacing: current?.tree, reservation, operation)
         if operation.write.wantsJSON { object.json = SharedJSON() }
         let isApply: Bool = operation.write.patch == .apply
         let result: ObjectStorage.WriteResult
@@ -117,13 +127,15 @@ extension Registry {
             // An earlier version may have stored a larger object, which can still be applied.
             let isExempt: Bool = isApply && current?.stored.bytes.count ?? 0 > environment.ownedBytesMax
             if object.bytes.count > environment.ownedBytesMax, new.managedFields != nil, !isExempt { throw .tooLarge }
+            if problem != nil { throw .tooLarge }
             result = try await put(limited: object, at: key, with: companions, for: operation)
         } catch {
             // As in Kubernetes, other writes than an apply give up the managed fields.
             guard case .tooLarge = error, !isApply, new.managedFields != nil else { throw error }
             var smaller = new
             smaller.managedFields = nil
-            object = EncodedObject(smaller, revision: revision)
+            object = EncodedObject(smaller, revision: revision, lacksDefaults: lacksDefaults)
+            guard object.roundTripProblem(replacing: current?.stored) == nil else { throw .tooLarge }
             result = try await put(limited: object, at: key, with: companions, for: operation)
         }
         switch result {
@@ -163,7 +175,7 @@ extension Registry {
 
 extension Message {
     /// Whether the object is unchanged. A different time in the managed fields is not a change.
-    fileprivate func isSame(as old: Message) -> Bool {
+    func isSame(as old: Message) -> Bool {
         self == old || equalsExceptTimes(old)
     }
 

@@ -1,6 +1,7 @@
 import APIErrors
 import Authorization
 import Kubernetes
+import Monitoring
 import StoreCore
 import Wire
 
@@ -9,6 +10,18 @@ import Wire
 extension Registry {
     /// The number of stored objects that cannot be read.
     public var unreadableCount: Int { hub.unreadableCount }
+
+    /// Names the first objects that cannot be read.
+    var unreadableFamily: MetricFamily {
+        let samples: [MetricFamily.Sample] = hub.unreadableKeys.sorted { $0.lexicographicallyPrecedes($1) }.prefix(10)
+            .map {
+                MetricFamily.Sample(
+                    [("object", String(decoding: $0.dropFirst(layout.prefix.count), as: UTF8.self))], .integer(1))
+            }
+        return MetricFamily(
+            "martlet_unreadable_object_info", .gauge,
+            "Up to ten objects that cannot be read, as GROUP/RESOURCE/NAMESPACE/NAME.", samples)
+    }
 
     /// Calls `report` for each stored object that cannot be decoded, with the command that removes it.
     public func onUnreadable(_ report: @escaping @Sendable (String) -> Void) {
@@ -31,7 +44,7 @@ extension Registry {
     /// Skips undecodable objects, so that the server starts and an operator can delete them.
     ///
     /// - Throws: 500 if an object cannot be decrypted.
-    func load(_ type: MessageType, _ body: (Message) -> Void) throws(APIError) {
+    package func load(_ type: MessageType, _ body: (Message) -> Void) throws(APIError) {
         var failure: APIError?
         do throws(StoreError) {
             try storage.page(of: hub.range(of: type, namespace: nil)) { key, value, revision in

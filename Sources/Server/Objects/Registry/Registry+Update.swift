@@ -69,11 +69,13 @@ extension Registry {
 
     /// Server-side apply: merges a configuration into an object, or creates it.
     private func apply(_ request: Operation) async throws(APIError) -> Outcome {
-        let body = try AppliedBody(request)
+        var body = try AppliedBody(request)
         let operation = request.applying(body)
         let name = operation.name ?? ""
+        let found: EncodedObject? = try find(operation, name: name)
+        body.isOverOtherSchema = found?.original != nil
         let conversion = operation.conversion
-        if operation.subresource == nil, try find(operation, name: name) == nil {
+        if operation.subresource == nil, found == nil {
             var tree = try await apply(body, to: nil, operation)
             guard tree.metadata.name == name else { throw .nameMismatch(tree.metadata.name, path: name) }
             guard tree.metadata.uid.isEmpty else {
@@ -97,7 +99,7 @@ extension Registry {
             }
         }
         let changed = try await change(operation, name: name, retries: true) {
-            (current: Message) async throws(APIError) in
+            [body] (current: Message) async throws(APIError) in
             let applied = try await apply(body, to: conversion?.served(current) ?? current, operation)
             guard applied.metadata.name == name else { throw .nameMismatch(applied.metadata.name, path: name) }
             return conversion?.stored(applied) ?? applied

@@ -32,6 +32,8 @@ extension Registry {
         while true {
             guard let stored = try find(operation, name: name) else { throw .notFound(operation.qualified, name) }
             let current = CurrentObject(stored: stored, tree: try await requestedForm(of: stored, operation))
+            var operation = operation
+            operation.write.isOverOtherSchema = stored.original != nil
             let wanted = try await propose(current.tree)
             try checkIdentity(wanted, current.tree, operation)
             do throws(APIError) {
@@ -83,7 +85,10 @@ extension Registry {
         var admitted = proposal
         if old == nil { admitted.removeDeletion() }
         if let kind = operation.definition?.custom, admitted.content == old?.content {
-            kind.applyDefaults(to: &admitted)
+            // As in Kubernetes, an apply that changes nothing adds no defaults.
+            var probe: Message = admitted
+            probe.managedFields = old?.managedFields
+            if operation.write.patch != .apply || probe != old { kind.applyDefaults(to: &admitted) }
         } else {
             ObjectRules.applyDefaults(to: &admitted, replacing: old)
         }
@@ -101,6 +106,9 @@ extension Registry {
         if old == nil, object.needsName { object.metadata.name = generatedName(object.metadata.generateName) }
         var context = rulesContext(operation)
         context.isSentWithoutLabels = isSentWithoutLabels
+        if object.type === ResourceV1.ResourceSlice.messageType {
+            context.isSentWithFractions = operation.sendsFractions
+        }
         prepare(&object, replacing: old, operation, context)
         try Budget.chargeRequest()
         try validate(object, replacing: old, operation, context)

@@ -11,6 +11,8 @@ enum Generation {
     case changes(Metadata = [])
     /// Increases with changes of the same fields, but a new object has 0.
     case changesAfterCreation
+    /// Increases also if the changes are not stored: fields of disabled features, and fractions of seconds.
+    case sentChanges
 
     struct Metadata: OptionSet {
         let rawValue: Int
@@ -22,7 +24,7 @@ enum Generation {
     var first: Int? {
         switch self {
         case .none, .changesAfterCreation: nil
-        case .one, .changes: 1
+        case .one, .changes, .sentChanges: 1
         }
     }
 
@@ -30,7 +32,7 @@ enum Generation {
     func grows(from old: Message, to new: Message) -> Bool {
         switch self {
         case .none, .one: return false
-        case .changesAfterCreation: break
+        case .changesAfterCreation, .sentChanges: break
         case .changes(let parts):
             if parts.isEmpty { break }
             let (new, old) = (ObjectRules.metadata(of: new), ObjectRules.metadata(of: old))
@@ -39,7 +41,7 @@ enum Generation {
         }
         return new.type.fields.contains { field in
             field.name != "metadata" && field.name != "status"
-                && !new.hasSame(field.number, as: old)
+                && !new.hasEquivalent(field.number, as: old)
         }
     }
 }

@@ -42,10 +42,14 @@ extension ObjectRules {
         let rules = KindRules.of(new.type)
         keepMetadata(&new, old)
         keepOthersFields(&new, old, subresource, rules)
+        var isSentChanged: Bool = false
+        if case .sentChanges = rules.generation {
+            isSentChanged = context.isSentWithFractions || rules.generation.grows(from: old, to: new)
+        }
         context.disabledFields.remove(from: &new, old: old)
         rules.prepareForUpdate?(&new, old, subresource, context)
         CustomObjectRules.prepareForUpdate(&new, old: old, subresource: subresource)
-        if subresource != "status", rules.generation.grows(from: old, to: new) {
+        if subresource != "status", isSentChanged || rules.generation.grows(from: old, to: new) {
             new.modify("metadata") { (metadata: inout MetaV1.ObjectMeta) in
                 metadata.generation += 1
             }

@@ -80,8 +80,13 @@ public enum ObjectRules {
         errors.at("metadata") {
             MetadataChecks.changed(metadata(of: new), metadata(of: old), of: new.type, &$0)
         }
-        guard isRelease(new, of: old) else { return adding(to: errors, new, old, subresource, &ratcheted) }
-        return Budget.separate { adding(to: errors, new, old, subresource, &ratcheted) } ?? errors.all
+        if isRelease(new, of: old) {
+            return Budget.separate { adding(to: errors, new, old, subresource, &ratcheted) } ?? errors.all
+        }
+        let found = adding(to: errors, new, old, subresource, &ratcheted)
+        // The rules compare quantities as text, but other units are no change.
+        guard !found.isEmpty, case let same = old.inUnits(of: new), same != old else { return found }
+        return adding(to: errors, new, same, subresource, &ratcheted)
     }
 
     /// Whether an update changes nothing but finalizers and owners. A deletion needs such updates, so they succeed even if

@@ -198,21 +198,3 @@ extension StoredEntry {
         (try? ObjectCodec.message(value, as: Kind.messageType)).flatMap { Kind($0) }
     }
 }
-
-extension NetworkingV1.IPAddress {
-    /// - Source: NewIPAllocator in pkg/registry/core/service/ipallocator.
-    fileprivate init(_ address: String, of service: CoreV1.Service, _ metadata: MetaV1.ObjectMeta) {
-        self.init {
-            $0.metadata = metadata
-            $0.metadata.labels = [
-                "ipaddress.kubernetes.io/ip-family": address.contains(":") ? "IPv6" : "IPv4",
-                "ipaddress.kubernetes.io/managed-by": "ipallocator.k8s.io",
-            ]
-            $0.spec.parentRef = .init {
-                $0.resource = "services"
-                $0.namespace = service.metadata.namespace
-                $0.name = service.metadata.name
-            }
-        }
-    }
-}

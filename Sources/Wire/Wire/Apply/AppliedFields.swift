@@ -144,22 +144,7 @@ struct AppliedFields {
     private mutating func step(
         of item: Value, _ keys: [String], _ element: MergeSchema.Element, at index: Int
     ) -> PathElement? {
-        var place: String { "element \(index): " }
-        switch item {
-        case .map(let map) where !keys.isEmpty:
-            guard keys.contains(where: { map[$0] != nil || element.keyDefault($0) != nil }) else {
-                let names = keys.map(goQuoted).joined(separator: " ")
-                return error(
-                    place + "associative list with keys has an element that omits all key fields [\(names)] "
-                        + "(and doesn't have default values for any key fields)")
-            }
-        case .null where !keys.isEmpty: return error(place + "associative list with keys may not have a null element")
-        case _ where !keys.isEmpty: return error(place + "associative list with keys may not have non-map elements")
-        case .map: return error(place + "associative list without keys has an element that's a map type")
-        case .list: return error(place + "not supported: associative list with lists as elements")
-        case .null: return error(place + "associative list without keys has an element that's an explicit null")
-        default: break
-        }
+        if let problem = item.identityProblem(keys, element) { return error("element \(index): \(problem)") }
         return item.step(keys, element)
     }
 

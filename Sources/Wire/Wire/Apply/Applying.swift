@@ -20,10 +20,17 @@ public struct AppliedConfiguration: Sendable {
         guard reader.errors.isEmpty else { throw .invalid(reader.errors) }
         let parsed =
             json.count <= InputLimits.objectBytesMax ? MembersReader(isParsed: true).message(written, as: type) : nil
-        if let parsed { object = parsed } else { object = try Self.decode(json, as: type) }
+        // Kubernetes reads the body as YAML, which makes `1.0` an integer.
+        let text = { type.isCustom ? Value.map(written).json : json }
+        if let parsed { object = parsed } else { object = try Self.decode(text(), as: type) }
+        let misfits = SchemaFit.errors(in: object.content, as: type, allowsDuplicates: false)
+        guard misfits.isEmpty else { throw .invalid(misfits) }
         self.written = written
         self.fields = fields
     }
+
+    /// As ``Message/content``.
+    public var content: ValueMap { object.content }
 
     /// Decodes the text itself, which has raw JSON or a value that may be malformed.
     private static func decode(_ json: [UInt8], as type: MessageType) throws(Failure) -> Message {
@@ -137,12 +144,10 @@ extension AppliedConfiguration {
             var changes: FieldChanges?
             if let before = convert(old, version), let after = convert(new, version) {
                 var found = FieldChanges(from: before, to: after)
-                found.ignore(ignored)
-                if version == manager.apiVersion {
+                // As in Kubernetes, a custom kind ignores fields only in the version of the request.
+                if !object.type.isCustom || version == manager.apiVersion { found.ignore(ignored) }
+                if version == manager.apiVersion, !object.type.isCustom {
                     found.changed = found.changed.union(rewritten)
-                } else if object.type.isCustom {
-                    // A null is changed, not only removed, as it stays in converted custom objects.
-                    found.changed = found.changed.union(found.removed.intersection(applied))
                 }
                 changes = found
             }

@@ -68,6 +68,7 @@ public struct FieldChanges: Equatable, Sendable {
         var inner = FieldChanges()
         switch schema.resolved(old, new) {
         case .whole, .free:
+            if let old, let new, old.equals(json: new) { return }
             if case .free = schema {
                 // A value without a schema may turn into a map, or cease to be one.
                 inner.compare(old?.asMap ?? ValueMap(), new?.asMap ?? ValueMap(), .all(.free))
@@ -87,7 +88,9 @@ public struct FieldChanges: Equatable, Sendable {
         case .set: inner.compare(old?.asList ?? [], new?.asList ?? [], [], .whole)
         }
         inner.sort()
-        changed.append(step, isMember: old == nil, inner.changed)
+        // Null and an empty list or map differ in no part.
+        let isReplaced: Bool = old?.isZero == true && new?.isZero == true && old?.isNull != new?.isNull
+        changed.append(step, isMember: old == nil || isReplaced, inner.changed)
         removed.append(step, isMember: new == nil, inner.removed)
     }
 

@@ -22,7 +22,13 @@ extension ManagedFields {
 
 extension FieldSet {
     fileprivate func fitted(_ members: MergeSchema.Members) -> FieldSet {
-        fitted { members.schema(of: $0.name) }
+        // Kubernetes leaves everything below an object that declares no fields.
+        fitted { step in
+            guard case .fields(let parent) = members, let node = parent.field(step.name), node.kind == .object,
+                !node.hasProperties, node.additionalProperties == nil
+            else { return members.schema(of: step.name) }
+            return .free
+        }
     }
 
     private func fitted(_ schema: (PathElement) -> MergeSchema) -> FieldSet {

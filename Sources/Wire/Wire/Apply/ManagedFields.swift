@@ -87,6 +87,21 @@ public struct ManagedFields: Sendable {
         if json.count > "{}".utf8.count { entries = [Entry(manager: manager, time: now, json: json)] }
     }
 
+    /// Gives the creator of an object the lists that its JSON has as `[]`, where an empty object has null.
+    public mutating func add(
+        emptyLists json: Value, of type: MessageType, by manager: FieldManager, at now: Timestamp,
+        ignoring ignored: FieldSet
+    ) {
+        var changes = FieldChanges()
+        changes.changed = FieldSet(
+            paths: type.nullLists.filter { $0.reduce(json) { $0.asMap?[$1] ?? .null } == .list([]) })
+        changes.ignore(ignored)
+        record(updateBy: manager, at: now) { _ in changes }
+    }
+
+    /// The apiVersions of the managers.
+    public var versions: Set<String> { Set(entries.map(\.manager.apiVersion)) }
+
     /// Removes changed and deleted fields from all managers except one.
     ///
     /// - Returns: Whether a field was removed.

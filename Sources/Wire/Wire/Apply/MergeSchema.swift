@@ -96,7 +96,7 @@ enum MergeSchema {
     init(_ node: SchemaNode) {
         switch node.kind {
         case .object: self = node.isAtomicMap ? .whole : .map(.fields(node))
-        case .any: self = .free
+        case .any, .intOrString: self = .free
         case .array:
             let items = node.items.map(Element.node) ?? .free
             self =
@@ -105,7 +105,7 @@ enum MergeSchema {
                 case .set: .set
                 case .unset, .atomic: .whole
                 }
-        case .string, .integer, .number, .boolean, .intOrString: self = .whole
+        case .string, .integer, .number, .boolean: self = .whole
         }
     }
 
@@ -117,7 +117,7 @@ enum MergeSchema {
 
     private static func resolving(_ old: Value?, _ new: Value?) -> MergeSchema {
         let areMaps = old?.asMap != nil || new?.asMap != nil
-        let isOther = (old != nil && old?.asMap == nil) || (new != nil && new?.asMap == nil)
+        let isOther = (old?.isNull == false && old?.asMap == nil) || (new?.isNull == false && new?.asMap == nil)
         return areMaps && !isOther ? .map(.all(.free)) : .whole
     }
 }

@@ -16,7 +16,8 @@ struct Merging {
         let isItem: Bool
     }
 
-    /// False below a list that ``WrittenValues`` has compared as a whole.
+    /// False for a custom object, which keeps its values as they are written, and below a list that ``WrittenValues``
+    /// has compared as a whole.
     private let findsRewritten: Bool
     /// The ``WrittenValues`` among the members of one message, map or list.
     private var rewritten = FieldSet()
@@ -26,7 +27,7 @@ struct Merging {
     /// - Parameter written: The JSON of `new`.
     /// - Returns: `old` with the fields in `written` replaced by those of `new`, and the ``WrittenValues``.
     static func merge(_ new: Message, written: ValueMap, into old: Message) -> (object: Message, rewritten: FieldSet) {
-        var merging = Merging(findsRewritten: true)
+        var merging = Merging(findsRewritten: !new.type.isCustom)
         var merged = merging.fields(new, written, old) ?? old
         if let structure = new.type.structure {
             var members = written
@@ -142,7 +143,7 @@ struct Merging {
     private static func replacement(_ new: Value?, _ written: Value, _ old: Value?, _ schema: MergeSchema) -> Value? {
         switch (schema.resolved(old, written), written) {
         case (.whole, _), (.free, _): new
-        case (_, .null): old
+        case (_, .null): new == .null && old?.isZero ?? true ? new : old
         case (.list(let keys, let element), .list(let list)): rearranged(new, list, old, keys, element)
         case (.set, .list(let list)): rearranged(new, list, old, [], .whole)
         default: new

@@ -158,3 +158,14 @@ struct NewFields: ~Copyable {
         }
     }
 }
+
+extension MessageType {
+    /// The paths of the lists that the JSON of an empty object has as null.
+    var nullLists: [[String]] {
+        fields.filter(\.isAlwaysWritten).flatMap { field -> [[String]] in
+            if field.isList { return [[field.name]] }
+            guard case .message(let inner) = field.empty, case .message = field.mergeSchema else { return [] }
+            return inner.type.nullLists.map { [field.name] + $0 }
+        }
+    }
+}

@@ -22,9 +22,23 @@ enum Pruning {
             map.entries.compactMap { entry in
                 let name = entry.key
                 guard let node = last[PathElement(field: name)] else { return (name, entry.value) }
-                return prune(entry.value, node, owners, members.schema(of: name), isNamed: members.names(name))
-                    .map { (name, $0) }
+                let (schema, isNamed) = (members.schema(of: name), members.names(name))
+                guard !isNamed || hasFields(entry.value, schema) else { return (name, entry.value) }
+                return prune(entry.value, node, owners, schema, isNamed: isNamed)
+                    .flatMap { !isNamed || hasFields($0, schema) ? (name, $0) : nil }
             })
+    }
+
+    /// False for an empty set or keyed list, and for an object of only such lists. Kubernetes prunes by comparing the
+    /// fields before and after, so it removes what is left without any, whoever owns it.
+    private static func hasFields(_ value: Value, _ schema: MergeSchema) -> Bool {
+        switch (schema, value) {
+        case (.list, .list(let list)), (.set, .list(let list)): !list.isEmpty
+        case (.map(let members), .map(let map)):
+            map.isEmpty
+                || map.entries.contains { !members.names($0.key) || hasFields($0.value, members.schema(of: $0.key)) }
+        default: true
+        }
     }
 
     /// Returns the pruned value, or nil if it is removed.

@@ -79,7 +79,7 @@ enum WrittenValues {
 
 extension Value {
     /// Whether two free forms are equal: 1 is 1.0, but null is not an empty list.
-    fileprivate func equals(json other: Value) -> Bool {
+    func equals(json other: Value) -> Bool {
         switch (self, other) {
         case (.int(let one), .double(let two)), (.double(let two), .int(let one)): Double(one) == two
         case (.list(let one), .list(let two)):

@@ -1,6 +1,12 @@
 extension Timestamp {
     /// The years 0 to 9999, which RFC 3339 can write.
     static let secondsRange: ClosedRange<Int64> = -62_167_219_200...253_402_300_799
+
+    /// The nearest time within ``secondsRange``. A zone offset or a long grace period can lead beyond it.
+    var clamped: Timestamp {
+        let range = Self.secondsRange
+        return Timestamp(seconds: min(max(seconds, range.lowerBound), range.upperBound), nanoseconds: nanoseconds)
+    }
 }
 
 extension ByteWriter {
@@ -8,8 +14,7 @@ extension ByteWriter {
     ///
     /// Clamps a time to ``Timestamp/secondsRange``.
     mutating func append(time: Timestamp, micro: Bool) {
-        let range = Timestamp.secondsRange
-        let seconds = min(max(time.seconds, range.lowerBound), range.upperBound)
+        let seconds = time.clamped.seconds
         let days = flooredQuotient(seconds, 86_400)
         let second = Int(seconds - days * 86_400)
         let day = CivilDate(daysSince1970: days)

@@ -6,8 +6,12 @@ public enum InputLimits {
     public static let storedBytesMax = objectBytesMax + 1024 * 1024
     /// The nesting depth of messages, lists and maps.
     public static let depthMax = 100
+    /// The nesting depth of a JSON or YAML document. An object's managed fields are deeper than the object.
+    static let documentDepthMax: Int = depthMax + 28
+    /// The nesting depth of messages, and of raw JSON, in an object that an earlier version has stored.
+    static let storedDepthMax: Int = 2 * depthMax + 8
     /// The nesting depth of JSON that this program wrote, such as that in a stored custom object.
-    static let writtenDepthMax = 8 * depthMax
+    static let writtenDepthMax = 12 * depthMax
     /// Warnings collected about one object; later ones are dropped, as in Kubernetes.
     public static let issuesMax = 100
     /// The number of times that one object may return to an earlier field or repeat it. Each time may cost as much as

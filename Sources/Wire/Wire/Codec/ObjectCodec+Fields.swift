@@ -33,9 +33,7 @@ extension ObjectCodec {
     public static func storedBytes(custom object: Message) -> (bytes: [UInt8], isValid: Bool) {
         var writer = ByteWriter(capacity: 8 * 1024)
         write(object, into: &writer)
-        let bytes: [UInt8] = writer.array()
-        guard !writer.hasIrregularValue, bytes.count <= InputLimits.objectBytesMax else { return (bytes, false) }
-        return (bytes, bytes.withCursor { $0.hasShallowContent })
+        return (writer.array(), !writer.hasIrregularValue && writer.count <= InputLimits.objectBytesMax)
     }
 }
 
@@ -57,14 +55,5 @@ extension ByteCursor {
             }
         } catch { return 0 }
         return shared
-    }
-
-    /// Whether a custom object has too few opening brackets after its metadata to be nested too deeply.
-    fileprivate var hasShallowContent: Bool {
-        let start: Int
-        do throws(ProtobufError) { start = try metadata()?.end ?? 0 } catch { return false }
-        // `[` and `{` differ in one bit.
-        let count: UInt32 = unsafe buffer(start..<end).reduce(0) { $0 &+ ($1 | 0x20 == UInt8(ascii: "{") ? 1 : 0) }
-        return count < InputLimits.writtenDepthMax
     }
 }

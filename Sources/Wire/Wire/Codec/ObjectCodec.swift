@@ -277,7 +277,7 @@ extension ObjectCodec {
         }
         let (type, apiVersion, kind) = try expected.resolve(envelope.apiVersion, envelope.kind)
         do {
-            let object = try ProtobufDecoder.decode(body, envelope.raw, as: type)
+            let object = try ProtobufDecoder.decode(body, envelope.raw, as: type, depthMax: InputLimits.depthMax)
             return DecodedObject(object: object, apiVersion: apiVersion, kind: kind, issues: [])
         } catch {
             throw .malformed(error.description, apiVersion: apiVersion, kind: kind)

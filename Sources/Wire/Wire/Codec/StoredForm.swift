@@ -32,6 +32,9 @@ public struct StoredForm: Hashable, Sendable {
         }
     }
 
+    /// Returns the bytes of a custom object that ``ObjectCodec`` has just encoded, marked as conforming to no schema.
+    public static func withoutSchema(_ bytes: [UInt8]) -> [UInt8] { bytes.dropLast(8) + repeatElement(0, count: 8) }
+
     func write(to writer: inout ByteWriter) {
         writer.appendField(Self.versionNumber, version)
         writer.appendField(Self.schemaNumber, fixed64: schema)

@@ -85,6 +85,7 @@ struct JSONReader {
     }
 
     private mutating func object(into message: inout MessageBuilder) throws(JSONError) {
+        guard syntax.depth < InputLimits.depthMax else { throw .tooDeep(offset: syntax.cursor.position) }
         guard try syntax.enterObject() else { return }
         let outer = around
         around = message.type
@@ -407,7 +408,7 @@ extension JSONReader {
     }
 
     /// Go's zero time means absent.
-    private static func time(_ time: Timestamp) -> Value { time == .goZero ? .null : .timestamp(time) }
+    private static func time(_ time: Timestamp) -> Value { time == .goZero ? .null : .timestamp(time.clamped) }
 }
 
 /// Error messages.

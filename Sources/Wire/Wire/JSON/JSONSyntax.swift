@@ -4,23 +4,23 @@ struct JSONSyntax {
     private(set) var depth = 0
     private let depthMax: Int
 
-    init(_ cursor: ByteCursor, depthMax: Int = InputLimits.depthMax) {
+    init(_ cursor: ByteCursor, depthMax: Int = InputLimits.documentDepthMax) {
         self.cursor = cursor
         self.depthMax = depthMax
     }
 
     /// Checks that the bytes are one JSON value with optional white space.
-    static func check(_ cursor: ByteCursor) throws(JSONError) {
-        var syntax = JSONSyntax(cursor)
+    static func check(_ cursor: ByteCursor, depthMax: Int = InputLimits.documentDepthMax) throws(JSONError) {
+        var syntax = JSONSyntax(cursor, depthMax: depthMax)
         try syntax.skipValue()
         try syntax.end()
     }
 
     /// Whether bytes are valid as raw JSON: JSON or a protobuf envelope.
-    static func isRaw(_ cursor: ByteCursor) -> Bool {
+    static func isRaw(_ cursor: ByteCursor, depthMax: Int = InputLimits.depthMax) -> Bool {
         if cursor.isAtEnd || Envelope.isMagic(cursor) { return true }
         do {
-            try check(cursor)
+            try check(cursor, depthMax: depthMax)
             return true
         } catch {
             return false

@@ -26,9 +26,12 @@ extension Value {
 
     /// Reads JSON that this program wrote. Its depth can exceed that of the tree: JSON has a list or map around each
     /// message, the last message may hold an object in an envelope, and that may hold raw JSON.
-    init(written json: RawSpan) throws(JSONError) {
+    ///
+    /// - Parameter quotesHugeNumbers: Whether a number of raw JSON that no double holds becomes text, and no error.
+    init(written json: RawSpan, quotesHugeNumbers: Bool = false) throws(JSONError) {
         self = try json.withCursor { (cursor) throws(JSONError) in
             var reader = FreeJSONReader(JSONSyntax(cursor, depthMax: InputLimits.writtenDepthMax))
+            reader.quotesHugeNumbers = quotesHugeNumbers
             return try reader.document()
         }
     }
@@ -63,6 +66,7 @@ struct FreeJSONReader {
     private var syntax: JSONSyntax
     private var steps: [Step] = []
     private(set) var repeated: [String] = []
+    fileprivate var quotesHugeNumbers: Bool = false
 
     init(_ syntax: JSONSyntax) { self.syntax = syntax }
 
@@ -120,7 +124,7 @@ struct FreeJSONReader {
         case .object: return .map(try map())
         case .array: return .list(try list())
         case .string: return .string(syntax.text(try syntax.string()))
-        case .number: return try syntax.freeNumber()
+        case .number: return try syntax.freeNumber(quotesHuge: quotesHugeNumbers)
         case .bool: return .bool(try syntax.bool())
         case .null:
             try syntax.literal("null")
@@ -169,11 +173,12 @@ struct FreeJSONReader {
 
 extension JSONSyntax {
     /// Reads a number that has no schema.
-    mutating func freeNumber() throws(JSONError) -> Value {
+    mutating func freeNumber(quotesHuge: Bool = false) throws(JSONError) -> Value {
         let place = try number()
         if let int = cursor.int(place) { return .int(int) }
         let text = cursor.repairedString(place)
         guard let double = Double(text), double.isFinite else {
+            if quotesHuge { return .string(text) }
             throw .mismatch(
                 "json: cannot unmarshal number \(text) into Go value of type float64",
                 offset: place.lowerBound)

@@ -143,7 +143,12 @@ extension ObjectPatch {
                     reason: "unable to decode \(group), Kind=\(kind) into *core.\(type.kind)")
             }
         }
-        return try decode(bytes, as: type, shown)
+        let decoded: PatchedObject = try decode(bytes, as: type, shown)
+        guard type.isCustom, case .map(let map) = patched else { return decoded }
+        // As in Kubernetes, validation sees `1.0` as it was sent, and not as an integer.
+        var object: Message = decoded.object
+        object.content = ValueMap(object.content.entries.map { ($0.key, map[$0.key] ?? $0.value) })
+        return PatchedObject(object: object, issues: decoded.issues, text: shown)
     }
 
     private static func text(_ value: Value?, or other: String) -> String {

@@ -8,6 +8,7 @@ struct ProtobufDecoder {
     private let omitted: MessageType?
     /// All bytes, if messages in ``CanonicalForm`` may keep them.
     private let kept: [UInt8]?
+    private var depthMax: Int = InputLimits.storedDepthMax
 
     private init(omitting omitted: MessageType? = nil, keeping kept: [UInt8]? = nil) {
         (self.omitted, self.kept) = (omitted, kept)
@@ -21,7 +22,8 @@ struct ProtobufDecoder {
 
     /// Reads the message in a part of `bytes`. Offsets in errors count from the beginning of `bytes`.
     static func decode(
-        _ bytes: RawSpan, _ part: Range<Int>, as type: MessageType, omitting omitted: MessageType? = nil
+        _ bytes: RawSpan, _ part: Range<Int>, as type: MessageType, omitting omitted: MessageType? = nil,
+        depthMax: Int = InputLimits.storedDepthMax
     ) throws(ProtobufError) -> Message {
         guard part.count <= InputLimits.storedBytesMax else {
             throw ProtobufError(.tooBig, at: InputLimits.storedBytesMax)
@@ -29,6 +31,7 @@ struct ProtobufDecoder {
         return try bytes.withCursor { (cursor) throws(ProtobufError) in
             var message = MessageBuilder(type)
             var decoder = ProtobufDecoder(omitting: omitted)
+            decoder.depthMax = depthMax
             try decoder.decode(cursor.subrange(part), into: &message, depth: 0)
             return message.message
         }
@@ -53,7 +56,7 @@ struct ProtobufDecoder {
     private mutating func decode(_ bytes: ByteCursor, into message: inout MessageBuilder, depth: Int)
         throws(ProtobufError)
     {
-        guard depth < InputLimits.depthMax else { throw ProtobufError(.tooDeep, at: bytes.position) }
+        guard depth < depthMax else { throw ProtobufError(.tooDeep, at: bytes.position) }
         var cursor = bytes
         while !cursor.isAtEnd {
             let tag = try cursor.tag()
@@ -215,7 +218,7 @@ extension ProtobufDecoder {
             return .message(message.message)
         case .content: return try content(cursor.subrange(try cursor.delimited(tag)))
         case .quantity, .time, .microTime, .duration, .intOrString, .raw, .items:
-            return try Self.special(field.kind, cursor.subrange(try cursor.delimited(tag)))
+            return try Self.special(field.kind, cursor.subrange(try cursor.delimited(tag)), depthMax: depthMax)
         }
     }
 
@@ -248,7 +251,8 @@ extension ProtobufDecoder {
         return string
     }
 
-    static func special(_ kind: FieldKind, _ bytes: ByteCursor) throws(ProtobufError)
+    static func special(_ kind: FieldKind, _ bytes: ByteCursor, depthMax: Int = InputLimits.depthMax)
+        throws(ProtobufError)
         -> Value
     {
         if kind == .items { return .list(try items(bytes)) }
@@ -260,15 +264,15 @@ extension ProtobufDecoder {
         case .time, .microTime:
             if bytes.isAtEnd { return .null }
             let nanoseconds = kind == .time ? 0 : fields.second / 1000 * 1000
-            guard Timestamp.secondsRange.contains(fields.first), 0..<1_000_000_000 ~= nanoseconds
-            else { throw ProtobufError(.invalidTime, at: bytes.position) }
-            return .timestamp(Timestamp(seconds: fields.first, nanoseconds: Int32(nanoseconds)))
+            guard 0..<1_000_000_000 ~= nanoseconds else { throw ProtobufError(.invalidTime, at: bytes.position) }
+            return .timestamp(Timestamp(seconds: fields.first, nanoseconds: Int32(nanoseconds)).clamped)
         case .duration: return .string(GoDuration(nanoseconds: fields.first).text)
         case .intOrString: return try intOrString(fields, bytes)
         case .raw:
             guard let range = fields.bytes else { return .bytes([]) }
-            guard JSONSyntax.isRaw(bytes.subrange(range)) else {
-                throw ProtobufError(.invalidJSON, at: range.lowerBound)
+            guard JSONSyntax.isRaw(bytes.subrange(range), depthMax: depthMax) else {
+                let isDeep: Bool = bytes.subrange(range).nests(deeperThan: depthMax)
+                throw ProtobufError(isDeep ? .tooDeep : .invalidJSON, at: range.lowerBound)
             }
             return .bytes(bytes.array(range))
         default: preconditionFailure("\(kind) has a form of its own")

@@ -55,6 +55,10 @@ enum ProtobufEncoder {
         case (.content, .map):
             let start = writer.beginField(number)
             JSONWriter.write(value, into: &writer)
+            let isDeep: Bool = writer.withBytes { bytes in
+                bytes.withCursor { $0.subrange(start..<$0.end).nests(deeperThan: InputLimits.depthMax) }
+            }
+            if isDeep { writer.hasIrregularValue = true }
             writer.endField(start)
         default: encodeSpecial(value, field, number, into: &writer)
         }
@@ -79,13 +83,13 @@ enum ProtobufEncoder {
         let start = writer.beginField(number)
         switch (field.kind, value) {
         case (.quantity, .string(let text)): writer.appendField(1, text)
-        case (.raw, .bytes(let bytes)): if !bytes.isEmpty { writer.appendField(1, bytes) }
+        case (.raw, .bytes(let bytes)):
+            if !bytes.isEmpty { writer.appendField(1, bytes) }
+            if bytes.withCursor({ $0.nests(deeperThan: InputLimits.depthMax) }) { writer.hasIrregularValue = true }
         case (.time, .timestamp(let time)), (.microTime, .timestamp(let time)):
-            writer.appendField(1, varint: UInt64(bitPattern: time.seconds))
+            writer.appendField(1, varint: UInt64(bitPattern: time.clamped.seconds))
             let nanoseconds = field.kind == .time ? 0 : time.nanoseconds
-            if !Timestamp.secondsRange.contains(time.seconds) || nanoseconds % 1000 != 0 {
-                writer.hasIrregularValue = true
-            }
+            if nanoseconds % 1000 != 0 { writer.hasIrregularValue = true }
             writer.appendField(2, varint: UInt64(nanoseconds))
         case (.time, .null), (.microTime, .null): writer.hasIrregularValue = true
         case (.duration, .string(let text)):

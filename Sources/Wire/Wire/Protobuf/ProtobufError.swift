@@ -49,7 +49,7 @@ public struct ProtobufError: Error, Equatable, CustomStringConvertible {
         case .wrongWireType(let type): "wire type \(type) does not fit the field"
         case .invalidUTF8: "a string is not UTF-8"
         case .invalidQuantity: "a quantity is not valid"
-        case .invalidTime: "a time is outside of the years 0 to 9999"
+        case .invalidTime: "a time has invalid nanoseconds"
         case .invalidIntOrString: "neither an int nor a string"
         case .invalidJSON: "raw JSON is not valid"
         case .tooDeep: "nested deeper than \(InputLimits.depthMax)"

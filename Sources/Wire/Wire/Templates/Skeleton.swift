@@ -51,7 +51,7 @@ public struct Skeleton: ~Copyable {
 
     /// Adds a time as a variable, and returns its index.
     public mutating func add(_ time: Timestamp, as kind: VariableKind) throws(Unusual) -> Int {
-        guard time.seconds >= 0 else { throw Unusual() }
+        guard time.seconds >= 0, time == time.clamped else { throw Unusual() }
         return try add(variable: time.withMessage { variables.index(of: $0, kind) }, kind)
     }
 

@@ -29,7 +29,7 @@ struct YAMLDocument {
     let repeated: [String]
 }
 
-/// Composes documents from events. ``InputLimits/depthMax`` limits a tree's depth, ``InputLimits/yamlNodesMax`` its
+/// Composes documents from events. ``InputLimits/documentDepthMax`` limits a tree's depth, ``InputLimits/yamlNodesMax`` its
 /// nodes with all aliases expanded.
 struct YAMLComposer: ~Copyable {
     private var events: YAMLEvents
@@ -60,7 +60,7 @@ struct YAMLComposer: ~Copyable {
     }
 
     private mutating func node(_ event: YAMLEvent, depth: Int) throws(YAMLError) -> YAMLNode {
-        guard depth < InputLimits.depthMax else {
+        guard depth < InputLimits.documentDepthMax else {
             throw YAMLError("exceeded max depth", line: event.line)
         }
         let node: YAMLNode
@@ -88,7 +88,7 @@ struct YAMLComposer: ~Copyable {
         guard var node = anchors[name] else {
             throw YAMLError("unknown anchor '\(name)' referenced", line: 0, sourceLine: event.line)
         }
-        guard depth + node.height < InputLimits.depthMax else {
+        guard depth + node.height < InputLimits.documentDepthMax else {
             throw YAMLError("exceeded max depth", line: event.line)
         }
         nodes += node.count
@@ -120,7 +120,7 @@ struct YAMLComposer: ~Copyable {
 
     private mutating func mapping(_ depth: Int, _ line: Int) throws(YAMLError) -> YAMLNode {
         var entries: [(key: String, value: YAMLNode)] = []
-        var keys: Set<String> = []
+        var keys: TextSet = []
         while true {
             let event = try events.next()
             if case .mappingEnd = event.content { break }

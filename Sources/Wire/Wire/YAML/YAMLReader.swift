@@ -101,12 +101,12 @@ public struct YAMLAsJSON: Sendable {
             if elements.isEmpty { writer.append(separator) }
             writer.append(UInt8(ascii: "]"))
         case .mapping(let entries):
-            var last: [String: YAMLNode] = [:]
+            var last: [TextKey: YAMLNode] = [:]
             for entry in entries { last[entry.key] = entry.value }
             var separator = UInt8(ascii: "{")
-            for entry in last.sorted(by: { $0.key.precedes($1.key) }) {
+            for entry in last.sorted(by: { $0.key.text < $1.key.text }) {
                 writer.append(separator)
-                writer.appendJSON(entry.key)
+                writer.appendJSON(entry.key.text)
                 writer.append(UInt8(ascii: ":"))
                 try write(entry.value, into: &writer)
                 separator = UInt8(ascii: ",")

@@ -1,7 +1,7 @@
 extension ByteWriter {
     /// Converts JSON that this program wrote to YAML, with sorted keys and a final line end.
     public mutating func append(yaml json: RawSpan) throws(JSONError) {
-        YAMLWriter.write(try Value(written: json), jsonBytes: json.byteCount, into: &self)
+        YAMLWriter.write(try Value(written: json, quotesHugeNumbers: true), jsonBytes: json.byteCount, into: &self)
     }
 }
 

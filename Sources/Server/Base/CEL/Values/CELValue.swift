@@ -107,7 +107,7 @@ extension CELValue {
         guard let node, node.kind == .string, let format = node.textFormat else { return .string(text) }
         switch format {
         case "duration":
-            guard let duration = try? GoDuration(parsing: text) else {
+            guard let duration = GoDuration(schemaFormat: text) else {
                 throw EvaluationError("Invalid duration \(text.quotedForCEL)")
             }
             return .duration(duration.nanoseconds)

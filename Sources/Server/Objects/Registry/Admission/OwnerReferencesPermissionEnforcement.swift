@@ -32,7 +32,7 @@ struct OwnerReferencesPermissionEnforcement: OptionalPlugin, PerWritePlugin {
                 throw request.refusal("cannot set an ownerRef on a resource you can't delete: \(why)")
             }
         }
-        let blocked = Set(old.filter { $0.blockOwnerDeletion == true }.map(\.uid))
+        let blocked = TextSet(old.filter { $0.blockOwnerDeletion == true }.map(\.uid))
         try await permitBlocking(new.filter { $0.blockOwnerDeletion == true && !blocked.contains($0.uid) }, request)
     }
 
@@ -69,11 +69,17 @@ struct OwnerReferencesPermissionEnforcement: OptionalPlugin, PerWritePlugin {
     private func resource(
         of owner: MetaV1.OwnerReference, in catalog: ResourceCatalog
     ) -> (name: String, isNamespaced: Bool)? {
-        if let own = catalog.definition(apiVersion: owner.apiVersion, kind: owner.kind)?.resource {
+        // Kubernetes' RESTMapper also knows each kind in lower case.
+        let own: Resource? =
+            catalog.definition(apiVersion: owner.apiVersion, kind: owner.kind)?.resource
+            ?? catalog.types.first { $0.apiVersion == owner.apiVersion && $0.kind.lowercased() == owner.kind }?.resource
+        if let own {
             return (own.name, own.isNamespaced)
         }
         let contents = catalog.remote.all.first { $0.entry.api.apiVersion == owner.apiVersion }?.entry.contents
-        let remote = contents?.discovery.resources.first { $0.responseKind?.kind == owner.kind }
+        let remote = contents?.discovery.resources.first {
+            $0.responseKind?.kind == owner.kind || $0.responseKind?.kind.lowercased() == owner.kind
+        }
         return remote.map { ($0.resource, $0.scope == "Namespaced") }
     }
 

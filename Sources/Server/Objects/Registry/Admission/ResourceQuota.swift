@@ -7,10 +7,12 @@ import Wire
 /// Refuses objects that lack what the namespace's quotas demand. The limits are checked when the object is stored, and
 /// here for a dry run.
 struct ResourceQuotaPlugin: PerWritePlugin {
-    func handles(_ type: MessageType) -> Bool { QuotaUsage.counts(type) && !type.isReview }
+    func handles(_ type: MessageType) -> Bool {
+        QuotaUsage.counts(type) && !type.isReview || type === CoreV1.Event.messageType
+    }
 
     func mayAct(onWritesLike request: AdmissionRequest) -> Bool {
-        !request.registry.quotas(for: request.operation).isEmpty
+        !request.registry.quotas.current(in: request.namespace).isEmpty
             || !request.registry.admission.settings.limitedResources.isEmpty
     }
 
@@ -18,6 +20,7 @@ struct ResourceQuotaPlugin: PerWritePlugin {
 
     func validate(_ request: AdmissionRequest) throws(APIError) {
         let quotas = request.registry.quotas.current(in: request.namespace)
+        if request.object.type === CoreV1.Event.messageType { return try limitEvents(request, by: quotas) }
         let limited = request.registry.admission.settings.limitedResources
         guard !quotas.isEmpty || !limited.isEmpty,
             QuotaRequirements.concern(request.object, old: request.old, subresource: request.subresource)
@@ -43,5 +46,27 @@ struct ResourceQuotaPlugin: PerWritePlugin {
             for change in changes { found.append(try registry.storage.get(change.key)?.value) }
         } catch { throw APIError(store: error) }
         if let why = Registry.refusal(of: changes, by: found) { throw request.refusal(why) }
+    }
+}
+
+extension ResourceQuotaPlugin {
+    /// Kubernetes has no quota for Events. They are counted in the store and not in a quota's status, since they are many, and
+    /// expire without a request. Concurrent creates can therefore exceed the limit.
+    private func limitEvents(_ request: AdmissionRequest, by quotas: [CoreV1.ResourceQuota]) throws(APIError) {
+        let name: String = "count/events"
+        for quota in quotas where request.old == nil {
+            guard let limit = quota.spec.hard[name], quota.includes(request.object) else { continue }
+            let storage: ObjectStorage = request.registry.storage
+            let events = request.registry.hub.range(of: request.object.type, namespace: request.namespace)
+            let used: Int
+            do throws(StoreError) { used = try storage.count(events, at: storage.revision) } catch {
+                throw APIError(store: error)
+            }
+            guard used < limit.units else {
+                throw request.refusal(
+                    "exceeded quota: \(quota.metadata.name), requested: \(name)=1, used: \(name)=\(used), limited: \(name)=\(limit.text)"
+                )
+            }
+        }
     }
 }

@@ -56,9 +56,21 @@ struct CustomEntry: Sendable {
         var fingerprints: [UInt64] = []
         for version in versions {
             let schema = try ObjectCodec.parts(at: [4], of: bytes, in: version).first
-            fingerprints.append(schema.map { bytes.fingerprint(of: $0) } ?? 0)
+            // Earlier releases have stored objects without their default status under the plain hash.
+            let offset: UInt64 = try hasDefaultStatus(version, in: bytes) ? 1 : 0
+            fingerprints.append(schema.map { bytes.fingerprint(of: $0) &+ offset } ?? 0)
         }
         return fingerprints
+    }
+
+    /// Whether a version has `schema.openAPIV3Schema.properties.status.default`.
+    private static func hasDefaultStatus(_ version: Range<Int>, in bytes: [UInt8]) throws(ProtobufError) -> Bool {
+        for property in try ObjectCodec.parts(at: [4, 1, 29], of: bytes, in: version) {
+            let name = try ObjectCodec.parts(at: [1], of: bytes, in: property).first
+            guard let name, bytes[name].elementsEqual("status".utf8) else { continue }
+            return try !ObjectCodec.parts(at: [2, 8], of: bytes, in: property).isEmpty
+        }
+        return false
     }
 
     private static func make(

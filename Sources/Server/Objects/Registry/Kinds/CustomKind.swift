@@ -29,8 +29,14 @@ final class CustomKind: Sendable {
     /// Whether an object's stored bytes can be returned for a version.
     func isStored(_ bytes: RawSpan, as type: MessageType) -> Bool {
         guard let form = try? StoredForm(of: bytes) else { return false }
-        return form.schema == type.schemaFingerprint && (webhook == nil || form.version == type.version)
+        guard form.schema == type.schemaFingerprint else { return false }
+        return form.version == type.version
+            || webhook == nil && form.schema == (types[form.version] ?? storage).schemaFingerprint
     }
+
+    var hasDefaultStatus: Bool { storage.structure?.root.property("status")?.defaultValue != nil }
+
+    func type(of apiVersion: String) -> MessageType? { types.values.first { $0.apiVersion == apiVersion } }
 
     /// Whether stored bytes are in the version in which objects are stored now.
     func isOfStorageVersion(_ bytes: [UInt8]) -> Bool {
@@ -45,10 +51,7 @@ final class CustomKind: Sendable {
             let form = try bytes.withRawSpan { (span) throws(ProtobufError) in try StoredForm(of: span) }
             let type = types[form.version] ?? storage
             var object = try ObjectCodec.message(bytes, as: type)
-            if form.schema != type.schemaFingerprint {
-                fit(&object)
-                Budget.suspended { fitOwners(of: &object) }
-            }
+            if form.schema != type.schemaFingerprint { fit(&object) }
             return object
         } catch { throw .damaged(storage, error) }
     }
@@ -59,14 +62,6 @@ final class CustomKind: Sendable {
         var converted = object.relabeled(as: type)
         prune(&converted)
         return converted
-    }
-
-    /// Fits the managed fields of an object to the schemas.
-    private func fitOwners(of object: inout Message) {
-        // Managed fields that cannot be read are unchanged.
-        guard var owners = try? ManagedFields(of: object, isStored: true) else { return }
-        let hasChanged = owners.fit { apiVersion in types.values.first { $0.apiVersion == apiVersion } }
-        if hasChanged { owners.write(into: &object) }
     }
 
     /// Removes unknown fields from an object and adds defaults.

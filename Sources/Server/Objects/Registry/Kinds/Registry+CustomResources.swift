@@ -1,5 +1,6 @@
 import APIErrors
 import Authorization
+import Kubernetes
 import StoreCore
 import Wire
 
@@ -50,7 +51,27 @@ extension Registry {
         return try await convert(tree, to: operation.type, of: kind)
     }
 
-    /// Converts an object to the storage version.
+    /// Stores a complete object in the storage version. As in Kubernetes, the defaults that it lacks by now, such as that of
+    /// a new object's status, are added whenever it is read.
+    func store(
+        _ object: Message, of kind: CustomKind, over current: CurrentObject?, _ operation: Operation
+    ) async throws(APIError) -> EncodedObject {
+        var given = object
+        if operation.write.mayHaveNulls { try given.removeUnknownFields() }
+        let stored = try await convert(given, to: kind.storage, of: kind)
+        if let current, stored.isSame(as: try kind.asStored(current)), try !isOutdated(stored.metadata.name, operation)
+        {
+            return current.stored
+        }
+        var complete = stored
+        let isConverted: Bool = given.type !== kind.storage || current?.stored.original != nil
+        if isConverted || stored.content["status"] == nil && kind.hasDefaultStatus {
+            kind.applyDefaults(to: &complete)
+        }
+        return try kind.current(try await commit(stored, over: current, lacksDefaults: complete != stored, operation))
+    }
+
+    /// Converts an object to the storage version, with its defaults.
     func storageForm(of tree: Message, _ operation: Operation) async throws(APIError) -> Message {
         guard let kind = operation.definition?.custom, tree.type !== kind.storage else { return tree }
         var stored = try await convert(tree, to: kind.storage, of: kind)
@@ -69,6 +90,12 @@ extension Registry {
 }
 
 extension CustomKind {
+    /// Returns an object without what a read adds or removes.
+    fileprivate func asStored(_ current: CurrentObject) throws(APIError) -> Message {
+        guard let bytes = current.stored.original else { return current.tree.relabeled(as: storage) }
+        return try EncodedObject(type: storage, bytes: bytes, revision: current.stored.revision).tree()
+    }
+
     /// Converts stored bytes to a version without a webhook, for synchronous callers.
     func shown(_ bytes: [UInt8]?, as type: MessageType) throws(APIError) -> [UInt8]? {
         guard let bytes else { return nil }
@@ -82,6 +109,9 @@ extension CustomKind {
         guard !isCurrent else { return object }
         let tree = try read(object.bytes)
         let shown = webhook == nil ? converted(tree, to: object.type) : tree
-        return EncodedObject(shown, revision: object.revision)
+        var result = EncodedObject(shown, revision: object.revision)
+        result.original = object.bytes
+        result.isRemoved = object.isRemoved
+        return result
     }
 }

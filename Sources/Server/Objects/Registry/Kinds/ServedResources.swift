@@ -65,7 +65,7 @@ package final class ServedResources: Sendable {
         // A definition that cannot be decoded is ignored. The hub reports it to operators.
         var entry = bytes.flatMap { try? CustomEntry($0, before: before) }
         // Earlier versions of the program accepted definitions whose name does not match their resource.
-        if entry?.resourceName != "\(parts[0])" { entry = nil }
+        if entry?.resourceName != String(parts[0]) { entry = nil }
         catalog.withLock { $0.set(entry, collection: collection) }
         guard let kind = before?.kind, kind !== entry?.kind else { return nil }
         return kind

@@ -1,6 +1,7 @@
 import Wire
 
-/// A decoded object does not distinguish an empty list or map from an absent one, so these read the body.
+/// A decoded object does not distinguish an empty list or map from an absent one, and has times in whole seconds, so
+/// these read the body.
 extension Operation {
     /// Whether the body of a pod has `spec.overhead` without amounts.
     var sendsEmptyOverhead: Bool {
@@ -21,18 +22,30 @@ extension Operation {
         }
     }
 
+    /// Whether the body has a `timeAdded` with a fraction of a second.
+    var sendsFractions: Bool { document(containing: "timeAdded")?.hasFractionalTaint ?? false }
+
     /// Returns nil for protobuf, and for a body without the text.
-    private func document(containing text: String) -> Value? {
+    func document(containing text: String) -> Value? {
         guard case .encoded(let bytes, let mediaType) = body, MediaType(header: mediaType) != .protobuf,
             bytes.contains(text: text)
         else { return nil }
-        return try? Value(yaml: bytes)
+        return (try? Value(json: bytes)) ?? (try? Value(yaml: bytes))
     }
 }
 
 extension Value {
     fileprivate func member(_ name: String) -> Value {
         if case .map(let map) = self { map[name] ?? .null } else { .null }
+    }
+
+    fileprivate var hasFractionalTaint: Bool {
+        if case .string(let time) = member("timeAdded") { return (try? Timestamp(parsing: time))?.nanoseconds ?? 0 > 0 }
+        return switch self {
+        case .list(let list): list.contains(where: \.hasFractionalTaint)
+        case .map(let map): map.entries.contains(where: \.value.hasFractionalTaint)
+        default: false
+        }
     }
 
     fileprivate var hasEmptyManagedFields: Bool { member("managedFields") == .list([]) }

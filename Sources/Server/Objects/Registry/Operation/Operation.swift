@@ -29,6 +29,8 @@ public struct Operation: Sendable {
     package var slot: (any RequestSlot)?
     /// Nil if the request is not logged.
     package var audit: (any OperationAudit)?
+    /// Nil if metrics do not count the request.
+    package var webhookTime: WaitingTime?
     /// The atomic batch that the operation belongs to; nil if it is executed alone.
     package var batch: AtomicBatch?
     /// Receives problems that are accepted.
@@ -121,6 +123,8 @@ public struct WriteParameters: Sendable {
     var hasEmptyOverhead: Bool = false
     /// Whether an applied custom object may have nulls, which are removed only after validation.
     var mayHaveNulls: Bool = false
+    /// Whether the custom object to replace was stored with another schema, which it may not fit.
+    var isOverOtherSchema: Bool = false
     /// Whether an update that removes its object returns the object's last resourceVersion, as Kubernetes does, so that a
     /// watch from there gets the removal. Otherwise it returns that of the removal, which a client can wait for.
     package var hidesRemoval: Bool = false

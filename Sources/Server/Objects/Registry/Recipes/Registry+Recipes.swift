@@ -106,7 +106,11 @@ extension Registry {
         if steps.excluded.contains(where: { $0.mayInclude(request) }) { return nil }
         try record()
         if !steps.plugins.isEmpty { try await Admission.validate(request, by: steps.plugins) }
-        return companions(of: request.object, replacing: request.old, nil, operation)
+        do throws(StoreError) {
+            return try companions(of: request.object, replacing: request.old, nil, operation)
+        } catch {
+            throw APIError(store: error)
+        }
     }
 
     #if DEBUG

@@ -186,7 +186,7 @@ extension AtomicBatch {
             }
             let revision = Revision(Self.firstRevision + Int64(state.transaction.success.count))
             state.transaction.success.append(value.map { .put(key: key, value: $0) } ?? .delete(.key(key)))
-            for claim in companions.released { state.transaction.success.append(.delete(.key(claim))) }
+            companions.addFollowing(to: &state.transaction)
             if state.written[layout.kindPrefix(of: key), default: []].insert(key).inserted {
                 state.transaction.compares.append(Compare(key, .equal, .modRevision(expected)))
             }

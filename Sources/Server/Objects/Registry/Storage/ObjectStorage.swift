@@ -183,10 +183,20 @@ extension ObjectStorage {
         var claimsSeen = Revision.none
         /// Claims that the object gives back.
         var released: [[UInt8]] = []
+        /// The IPAddresses of these claims, with nil for those to delete.
+        var addresses: [(key: [UInt8], value: [UInt8]?)] = []
         /// Changes of quotas, which are made to their newest versions: ``Registry/merged(_:_:)``.
         var usage: [Merge] = []
 
         var isEmpty: Bool { claims.isEmpty && released.isEmpty && usage.isEmpty }
+
+        /// Adds the writes that follow that of the object.
+        func addFollowing(to transaction: inout Transaction) {
+            for claim in released { transaction.success.append(.delete(.key(claim))) }
+            for (key, value) in addresses {
+                transaction.success.append(value.map { .put(key: key, value: $0) } ?? .delete(.key(key)))
+            }
+        }
     }
 
     /// The outcome of a write that depends on more than the object's revision.

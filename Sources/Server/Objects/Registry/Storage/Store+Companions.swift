@@ -19,7 +19,7 @@ extension Store {
             write.compares.append(Compare(claim, .less, .modRevision(companions.claimsSeen.next)))
             write.success.append(.put(key: claim, value: []))
         }
-        for claim in companions.released { write.success.append(.delete(.key(claim))) }
+        companions.addFollowing(to: &write)
         let result = try await propose(write)
         if result.succeeded { return .written(result.revision) }
         let found = result.results.map { result in
@@ -38,11 +38,11 @@ extension Store {
     func delete(
         _ key: [UInt8], expecting expected: Revision, with companions: ObjectStorage.Companions
     ) async throws(StoreError) -> Revision {
-        let result = try await propose(
-            Transaction(
-                if: [Compare(key, .equal, .modRevision(expected))],
-                then: ([key] + companions.released).map { .delete(.key($0)) },
-                merging: companions.usage, else: [.range(RangeQuery(.key(key)))]))
+        var deletion = Transaction(
+            if: [Compare(key, .equal, .modRevision(expected))], then: [.delete(.key(key))],
+            merging: companions.usage, else: [.range(RangeQuery(.key(key)))])
+        companions.addFollowing(to: &deletion)
+        let result = try await propose(deletion)
         guard !result.succeeded, case .range(let found) = result.results.first else { return result.revision }
         throw .conflict(current: found.entries.first?.modRevision ?? .none)
     }

@@ -328,6 +328,8 @@ extension WatchHub {
     /// The number of stored objects that cannot be read.
     var unreadableCount: Int { unreadable.withLock { $0.present.count } }
 
+    var unreadableKeys: [[UInt8]] { unreadable.withLock { Array($0.present.keys) } }
+
     /// Calls `report` for each object that cannot be decoded, including those already found.
     func onUnreadable(_ report: @escaping @Sendable (String) -> Void) {
         reporter.withLock { $0 = Reporter(report: report) }
@@ -349,7 +351,7 @@ extension WatchHub {
             let (isCanonical, problem) = Budget.suspended {
                 object.bytes.withRawSpan { Readability.check($0, as: object.type) }
             }
-            guard problem == nil else { return try await write() }
+            guard problem == nil else { throw .unsupported }
             object.isCanonical = isCanonical
         }
         let place = key.fingerprint

@@ -9,7 +9,7 @@ internal import Wire
 /// updated. Kubernetes calls this ratcheting.
 struct SchemaCheck {
     private let patterns: SchemaPatterns
-    private var skipsUnchanged: Bool
+    private let skipsUnchanged: Bool
     var report: SchemaReport
 
     init(_ schema: StructuralSchema, base: String? = nil, skipsUnchanged: Bool = false) {
@@ -29,7 +29,21 @@ struct SchemaCheck {
         } else {
             checkAll(value, node, old)
         }
-        if let old, report.errors.count > count, old == value { report.removeErrors(after: count) }
+        if let old, report.errors.count > count, Self.isSame(value, old, node) { report.removeErrors(after: count) }
+    }
+
+    /// Ignores the order of keyed lists.
+    private static func isSame(_ value: Value, _ old: Value?, _ node: SchemaNode?) -> Bool {
+        switch (value, old, node) {
+        case (.map(let map), .map(let former)?, let node?):
+            return map.count == former.count
+                && map.entries.allSatisfy { isSame($0.value, former[$0.key], node.field($0.key)) }
+        case (.list(let list), .list(let former)?, let node?) where list.count == former.count:
+            if list == former { return true }
+            guard let items = FormerItems(old, node) else { return false }
+            return list.allSatisfy { isSame($0, items.item(like: $0), node.items) }
+        default: return value == old
+        }
     }
 
     /// Runs all checks in Kubernetes' order: type, alternatives, text, number, items, enumeration, fields.
@@ -41,7 +55,7 @@ struct SchemaCheck {
         var isInside = false
         var keywords = node.keywords
         while let keyword = keywords.first, keyword.isAlternative {
-            checkAlternatives(keyword, value, node, old)
+            checkAlternatives(keyword, value, node)
             keywords.removeFirst()
         }
         report.passed += 3  // the same number as in Kubernetes, for any value
@@ -221,26 +235,25 @@ struct SchemaCheck {
 
     // MARK: Alternatives
 
-    private mutating func checkAlternatives(
-        _ keyword: SchemaKeyword, _ value: Value, _ node: SchemaNode, _ old: Value?
-    ) {
+    /// There is no ratchet within an alternative, or an unchanged field would satisfy all of them.
+    private mutating func checkAlternatives(_ keyword: SchemaKeyword, _ value: Value, _ node: SchemaNode) {
         let path = report.path.goQuoted
         _ = Budget.spend(steps: path.utf8.count / 8)
         switch keyword {
         case .anyOf(let indices):
-            let results = results(of: indices, value, node, old, stopsAtFirst: true)
+            let results = results(of: indices, value, node, stopsAtFirst: true)
             if let fitting = results.first(where: { $0.errors.isEmpty }) { return report.merge(fitting) }
             report.unplaced("\(path) must validate at least one schema (anyOf)")
             if let best = Self.best(of: results) { report.merge(best) }
         case .oneOf(let indices):
-            let results = results(of: indices, value, node, old, stopsAtFirst: false)
+            let results = results(of: indices, value, node, stopsAtFirst: false)
             let fitting = results.filter(\.errors.isEmpty)
             if fitting.count == 1 { return report.merge(fitting[0]) }
             let found = fitting.isEmpty ? "Found none valid" : "Found \(fitting.count) valid alternatives"
             report.unplaced("\(path) must validate one and only one schema (oneOf). \(found)")
             if fitting.isEmpty, let best = Self.best(of: results) { report.merge(best) }
         case .allOf(let indices):
-            let results = results(of: indices, value, node, old, stopsAtFirst: false)
+            let results = results(of: indices, value, node, stopsAtFirst: false)
             for result in results { report.merge(result) }
             let fittingCount = results.count { $0.errors.isEmpty }
             if fittingCount < results.count {
@@ -249,7 +262,7 @@ struct SchemaCheck {
                         + (fittingCount == 0 ? ". None validated" : ""))
             }
         case .not(let index):
-            if results(of: [index], value, node, old, stopsAtFirst: true).allSatisfy(\.errors.isEmpty) {
+            if results(of: [index], value, node, stopsAtFirst: true).allSatisfy(\.errors.isEmpty) {
                 report.unplaced("\(path) must not validate the schema (not)")
             }
         default: break
@@ -257,15 +270,13 @@ struct SchemaCheck {
     }
 
     private func results(
-        of indices: [SchemaNode.Index], _ value: Value, _ node: SchemaNode, _ old: Value?, stopsAtFirst: Bool
+        of indices: [SchemaNode.Index], _ value: Value, _ node: SchemaNode, stopsAtFirst: Bool
     ) -> [SchemaReport] {
         var results: [SchemaReport] = []
         for index in indices where Budget.spend(steps: 4) {
             var other = self
             other.report = report.emptied
-            // Unchanged values count in the choice of the best alternative.
-            other.skipsUnchanged = false
-            other.check(value, node[index], old: old)
+            other.check(value, node[index])
             results.append(other.report)
             if stopsAtFirst, other.report.errors.isEmpty { break }
         }
@@ -287,7 +298,7 @@ final class SchemaDerivatives: Sendable {
 
 /// The regular expressions of a schema, each compiled on first use.
 final class SchemaPatterns: Sendable {
-    private let known = Mutex<[String: RegularExpression]>([:])
+    private let known = Mutex<[TextKey: RegularExpression]>([:])
 
     func matches(_ text: String, _ pattern: String) -> Bool {
         if let expression = known.withLock({ $0[pattern] }) { return expression.matches(text) }

@@ -99,13 +99,7 @@ enum TextFormat {
         return parts.count >= 2 && isDate(String(parts[0])) && time(String(parts[1]))
     }
 
-    private static let spokenDuration = matching(
-        #"(?i)\d+\s*(ns|nano|us|µs|micro|ms|milli|s$|s[^a-z]|sec|m$|m[^a-z]|min|h$|h[^a-z]|hr|hour|d$|d[^a-z]|day"#
-            + #"|w$|w[^a-z]|wk|week)"#)
-
-    private static func isDuration(_ text: String) -> Bool {
-        (try? GoDuration(parsing: text)) != nil || spokenDuration(text)
-    }
+    private static func isDuration(_ text: String) -> Bool { GoDuration(schemaFormat: text) != nil }
 
     // MARK: Numbers with check digits
 

@@ -50,7 +50,7 @@ enum DeviceRules {
         },
         KindRules(ResourceV1.ResourceSlice.self) { slice in
             slice.traits = .deletionReturnsObject
-            slice.generation = .changes()
+            slice.generation = .sentChanges
             slice.defaults = [
                 defaults(ResourceV1.ResourceSliceSpec.self) { spec in
                     // An empty list matters only next to the other one, where it is an error.

@@ -20,7 +20,10 @@ enum StorageClassRules {
                     .rule { (storage: StorageV1.StorageClass, errors) in
                         parameters(storage.parameters, &errors)
                     },
-                    .oneOf("reclaimPolicy", "Delete", "Retain"),
+                    .rule { (storage: StorageV1.StorageClass, errors) in
+                        guard let policy = storage.reclaimPolicy, !policy.isEmpty else { return }
+                        errors.oneOf(["Delete", "Retain"], "reclaimPolicy", policy)
+                    },
                     .oneOf("volumeBindingMode", "Immediate", "WaitForFirstConsumer", isRequired: true),
                     .rule(topologies))
             ]

@@ -9,6 +9,8 @@ struct PolicyInvocation<Expressions: PolicyExpressions>: Sendable {
     /// The resource's kind in the version that the policy expects.
     let type: MessageType
     let parameter: Message?
+    /// Why the policy cannot be evaluated, for a binding that only reports it.
+    var problem: String?
 
     /// Distinguishes the invocations for one request.
     var id: String {
@@ -38,10 +40,14 @@ extension AdmissionRequest {
             guard let type = try policy.resources?.kind(of: self, equivalents) else { continue }
             func fail(_ problem: PolicyProblem, _ binding: PolicyBinding?) {
                 if policy.ignoresFailures { return }
-                failures.append(
-                    PolicyFailure(
-                        policy: policy.name, binding: binding?.name,
-                        message: "failed to configure \(binding == nil ? "policy" : "binding"): \(problem.message)"))
+                let message: String = "failed to configure \(binding == nil ? "policy" : "binding"): \(problem.message)"
+                let concerned: [PolicyBinding] = binding.map { [$0] } ?? bindings
+                guard concerned.allSatisfy(\.neverRejects) else {
+                    return failures.append(PolicyFailure(policy: policy.name, binding: binding?.name, message: message))
+                }
+                all += concerned.map {
+                    PolicyInvocation(policy: policy, binding: $0, type: type, parameter: nil, problem: message)
+                }
             }
             var definition: ResourceDefinition?
             do throws(PolicyProblem) {

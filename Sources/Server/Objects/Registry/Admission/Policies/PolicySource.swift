@@ -60,6 +60,9 @@ struct PolicyBinding: Sendable {
     /// `Deny`, `Warn` and `Audit`, for a validating policy.
     let actions: [String]
 
+    /// Whether it belongs to a validating policy, and only audits or warns.
+    var neverRejects: Bool { !actions.isEmpty && !actions.contains("Deny") }
+
     fileprivate init(_ binding: some PolicyBindingObject) {
         let spec = binding.spec
         name = binding.metadata.name

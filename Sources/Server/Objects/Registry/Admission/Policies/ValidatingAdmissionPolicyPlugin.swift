@@ -17,14 +17,12 @@ struct ValidatingAdmissionPolicyPlugin: DynamicPlugin {
         var refusals = failures.map { failure in
             (refusal(failure.policy, failure.binding, failure.message), reason: StatusReason.invalid)
         }
-        var values = PolicyValues.Source(request)
+        var evaluator = BindingEvaluator(request)
         var annotations = PolicyAnnotations()
         defer { annotations.write(to: request.operation.audit) }
         for invocation in invocations {
             let (policy, binding) = (invocation.policy, invocation.binding)
-            let found = policy.expressions.findings(
-                try await values.values(for: invocation), ignoresFailures: policy.ignoresFailures,
-                isAudited: request.operation.audit != nil)
+            let found = try await evaluator.findings(of: invocation)
             annotations.add(found.annotations, of: policy.name)
             for denial in found.denials {
                 for action in binding.actions {

@@ -44,14 +44,14 @@ struct ValidatingPolicy: PolicyExpressions {
         var denials: [Denial] = []
         /// Failures that the failurePolicy ignores.
         var ignored: [Denial] = []
-        /// Failures of audit annotations, which refuse the request whatever the binding's actions are.
+        /// Failures of audit annotations, which refuse the request without an audit annotation or a warning.
         var refusals: [Denial] = []
         /// For the audit log.
         var annotations: [(key: String, value: String)] = []
 
         fileprivate init() {}
 
-        fileprivate init(_ failure: Denial, isIgnored: Bool) { add(failure, isIgnored: isIgnored) }
+        init(_ failure: Denial, isIgnored: Bool) { add(failure, isIgnored: isIgnored) }
 
         fileprivate mutating func add(_ failure: Denial, isIgnored: Bool) {
             if isIgnored { ignored.append(failure) } else { denials.append(failure) }
@@ -161,14 +161,5 @@ extension PolicyCompiler {
     init(_ spec: some PolicySpec) {
         self.init(hasVariables: true, parameter: spec.paramKind == nil ? nil : .dyn)
         for variable in spec.variables { _ = declare(variable.name, variable.expression) }
-    }
-}
-
-extension String {
-    /// The text without leading and trailing white space.
-    fileprivate var trimmed: String {
-        let start = drop(while: \.isWhitespace)
-        guard let last = start.lastIndex(where: { !$0.isWhitespace }) else { return "" }
-        return String(start[...last])
     }
 }
