@@ -10,7 +10,7 @@ struct LongRequestTests {
     private let maps = "/api/v1/namespaces/a/configmaps"
 
     /// Threads that count the tasks that begin or continue on them.
-    private final class CountingThreads: TaskExecutor, Pausable {
+    private final class CountingThreads: ThreadPool {
         func pause() {}
         func resume() {}
 
@@ -18,9 +18,9 @@ struct LongRequestTests {
 
         var count: Int { jobs.load(ordering: .relaxed) }
 
-        func enqueue(_ job: consuming ExecutorJob) {
+        func submit(_ job: @escaping @Sendable () -> Void) {
             jobs.add(1, ordering: .relaxed)
-            globalConcurrentExecutor.enqueue(job)
+            Task.detached { job() }
         }
     }
 

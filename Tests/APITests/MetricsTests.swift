@@ -91,11 +91,6 @@ struct MetricsTests {
                 x_count{a="b\\"c"} 5
 
                 """)
-        text = ""
-        MetricFamily("x", .histogram, "X.", [.init([], .histogram(histogram.merged(first: 2)))])
-            .write(to: &text)
-        #expect(text.contains("x_bucket{le=\"1\"} 4\n"))
-        #expect(!text.contains("0.025"))
     }
 
     @Test("the most requests at a time are remembered for a second or two")

@@ -26,7 +26,7 @@ final class World: Sendable {
         time: ManualTime = ManualTime(), collectionDeletionMax: Duration = .seconds(34),
         options: StoreOptions = StoreOptions(), admission: AdmissionSettings = AdmissionSettings(),
         forwarder: (any RequestForwarder)? = nil, audit: AuditLog? = nil,
-        longRequests: (any TaskExecutor & Pausable)? = nil,
+        longRequests: (any ThreadPool)? = nil,
         limits: RequestLimits = RequestLimits(), tokenLifetime: TokenLifetime = TokenLifetime(),
         optionalAPIs: OptionalAPIs = OptionalAPIs(), flags: [String: String] = [:], keysURL: String? = nil,
         recipeUse: RecipeUse = .repeated
@@ -59,7 +59,7 @@ final class World: Sendable {
         over store: Store, _ services: String, _ counter: Counter, _ time: ManualTime,
         _ collectionDeletionMax: Duration, _ admission: AdmissionSettings = AdmissionSettings(),
         _ forwarder: (any RequestForwarder)? = nil, _ audit: AuditLog? = nil,
-        _ longRequests: (any TaskExecutor & Pausable)? = nil,
+        _ longRequests: (any ThreadPool)? = nil,
         _ limits: RequestLimits = RequestLimits(), _ tokenLifetime: TokenLifetime = TokenLifetime(),
         _ optionalAPIs: OptionalAPIs = OptionalAPIs(), _ flags: [String: String] = [:], _ keysURL: String? = nil,
         _ recipeUse: RecipeUse = .repeated, hasBuiltInObjects: Bool = true
@@ -90,7 +90,8 @@ final class World: Sendable {
             metrics: Metrics(
                 process: { Metrics.ProcessUsage(cpuSeconds: 0, residentBytes: 0) },
                 families: { registry.families + limits.families }),
-            limits: limits, longRequests: longRequests,
+            limits: limits,
+            longRequests: longRequests.map { pool in LongRequests(cores: 1) { _ in pool } } ?? LongRequests(),
             forwarding: ForwardingSettings(forwarder: forwarder), audit: audit, flags: flags,
             hasBuiltInObjects: { hasBuiltInObjects })
     }

@@ -108,22 +108,22 @@ MartletStoreFull:
 MartletStoreNearQuota:
   fires:
   - etcd_mvcc_db_total_size_in_use_in_bytes: 90
-    etcd_server_quota_backend_bytes: 100
+    martlet_store_quota_bytes: 100
     martlet_store_full: 0
   quiet:
   - etcd_mvcc_db_total_size_in_use_in_bytes: 70
-    etcd_server_quota_backend_bytes: 100
+    martlet_store_quota_bytes: 100
     martlet_store_full: 0
   - etcd_mvcc_db_total_size_in_use_in_bytes: 90
-    etcd_server_quota_backend_bytes: 100
+    martlet_store_quota_bytes: 100
 MartletResourceLarge:
   fires:
   - apiserver_resource_size_estimate_bytes{group="a",resource="b"}: 60
     apiserver_resource_size_estimate_bytes{resource="pods"}: 5
-    etcd_server_quota_backend_bytes: 100
+    martlet_store_quota_bytes: 100
   quiet:
   - apiserver_resource_size_estimate_bytes{resource="pods"}: 40
-    etcd_server_quota_backend_bytes: 100
+    martlet_store_quota_bytes: 100
 MartletDiskLow:
   fires:
   - martlet_store_disk_free_bytes: 1000000000
@@ -146,6 +146,11 @@ MartletLogDamaged:
   - martlet_store_damage_found_total: 1
   quiet:
   - martlet_store_damage_found_total: 0
+MartletObjectUnreadable:
+  fires:
+  - martlet_unreadable_object_info{object="core/pods/default/a"}: 1
+  quiet:
+  - martlet_unreadable_object_info{object="core/pods/default/a"}: _x178 1 1 1
 MartletWebhookFailing:
   fires:
   - martlet_webhook_consecutive_failures: 3

@@ -12,6 +12,8 @@ from test_doctor import add_dead_webhook
 FILE = ROOT / "examples/monitoring/alerts.yaml"
 RULES = {rule["alert"]: rule for group in yaml.safe_load(FILE.read_text())["groups"] for rule in group["rules"]}
 CASES = yaml.safe_load((ROOT / "Tests/EndToEnd/alert-cases.yaml").read_text())
+#: Those of Martlet's metrics that kube-prometheus drops from the job apiserver.
+DROPPED = re.compile("etcd_(debugging|disk|server)")
 
 
 def promtool(*words):
@@ -57,10 +59,12 @@ def test_a_server_has_each_metric_and_label_that_alerts_and_doctor_read(tmp_path
         for name, labels in re.findall(r"^(\w+)(\{.*\})? ", plane.curl("/metrics")[1], re.MULTILINE)
     }
     served["up"] = set()  # Prometheus adds it.
+    served["martlet_unreadable_object_info"] = {"object"}  # test_etcd_unreadable.py has a server with this one.
     for alert, rule in RULES.items():
         names = set(re.findall(r"\b(up|[a-z]+_\w+)\b(?!\()", rule["expr"])) - {"group_left"}
         assert names, alert
         assert not names - served.keys(), alert
+        assert not list(filter(DROPPED.match, names)), alert
         labels = re.findall(r"\$labels\.(\w+)", str(rule["annotations"])) + re.findall(r"\{(\w+)", rule["expr"])
         assert set(labels) <= {"job", "instance"}.union(*(served[name] for name in names)), alert
     sources = "".join(path.read_text() for path in (ROOT / "Sources/Server/Doctor").rglob("*.swift"))

@@ -18,6 +18,7 @@ omitStages: [RequestReceived]
 rules:
 - {level: None, nonResourceURLs: ["*"]}
 - {level: Metadata, resources: [{group: "", resources: [secrets, pods]}]}
+- {level: RequestResponse, verbs: [get], resources: [{group: "", resources: [services]}]}
 - {level: Request, users: [kubernetes-admin, admin], verbs: [create, patch, delete]}
 """
 POD = """
@@ -64,6 +65,15 @@ def test_the_audit_log_says_who_did_what(audited):
     (refused,) = [event for event in events(log, resource="secrets", verb="list") if "impersonatedUser" in event]
     assert refused["impersonatedUser"]["username"] == "eve" and refused["responseStatus"]["code"] == 403
     assert refused["annotations"]["authorization.k8s.io/decision"] == "forbid"
+
+
+@pytest.mark.parametrize("kind", ["PartialObjectMetadata", "Table"])
+def test_the_audit_log_has_only_what_was_sent(audited, kind):
+    kubectl, log = audited
+    flags = ("-A", kind, "-H", f"Accept: application/json;as={kind};g=meta.k8s.io;v=v1")
+    eventually(lambda: kubectl.plane.curl("/api/v1/namespaces/default/services/kubernetes", *flags)[0] == 200)
+    sent = events(log, userAgent=kind)[-1]["responseObject"]
+    assert sent["kind"] == kind and "spec" not in sent
 
 
 def test_the_audit_log_has_watches_and_insecure_pods(audited):

@@ -25,6 +25,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", len(content))
         self.send_header("Connection", "close")
+        if code == 307:
+            self.send_header("Location", self.path)
         if retry_after is not None:
             self.send_header("Retry-After", retry_after)
         self.end_headers()
@@ -83,7 +85,7 @@ def run(tmp_path):
     ("martlet-wire export nodes,pods --kubeconfig config", "apiVersion: v1", 4),
 ])
 def test_reads_are_repeated(run, command, text, count):
-    done, times = run(command, "GET", [(429, 2), (503, 0), (None, None), (429, None)])
+    done, times = run(command, "GET", [(429, 2), (503, 0), (None, None), (429, None), (307, None)])
     assert done.returncode == 0 and (done.stdout + done.stderr).count(text) == count, done.stdout + done.stderr
     assert times[1] - times[0] >= 2
 

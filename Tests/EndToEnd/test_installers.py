@@ -390,7 +390,7 @@ def test_metrics_need_authorization_and_a_rejected_token_is_renewed(cluster):
     cluster.until(lambda: cluster.get(f"{accounts}/default"))
     token = cluster.must("POST", f"{accounts}/default/token", {"spec": {}})["status"]["token"]
 
-    def scrape(component, token):
+    def scrape(component, token, page="/metrics"):
         out = subprocess.run(
             [
                 "curl",
@@ -398,7 +398,7 @@ def test_metrics_need_authorization_and_a_rejected_token_is_renewed(cluster):
                 "-w",
                 "%{http_code}",
                 *(["-H", f"Authorization: Bearer {token}"] if token else []),
-                f"https://127.0.0.1:{cluster.ports[component]}/metrics",
+                f"https://127.0.0.1:{cluster.ports[component]}{page}",
             ],
             capture_output=True,
             text=True,
@@ -410,6 +410,10 @@ def test_metrics_need_authorization_and_a_rejected_token_is_renewed(cluster):
     cluster.kubectl(
         "create", "clusterrolebinding", "a", "--clusterrole=system:monitoring", "--serviceaccount=default:default"
     )
+    assert scrape(SCHEDULER, None, "/metrics/resources")[0] == 403
+    cluster.kubectl("create", "clusterrole", "b", "--verb=get", "--non-resource-url=/metrics/resources")
+    cluster.kubectl("create", "clusterrolebinding", "b", "--clusterrole=b", "--serviceaccount=default:default")
+    eventually(lambda: scrape(SCHEDULER, token, "/metrics/resources")[0] == 200)
     common = {"kubernetes_build_info", "process_cpu_seconds_total", "process_resident_memory_bytes"}
     of_clients = common | {
         "leader_election_master_status",

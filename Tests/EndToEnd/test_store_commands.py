@@ -1,6 +1,5 @@
 """The operator's commands of the store, on real processes: backups, restores, lost members."""
 import base64
-import http.client
 import json
 import pathlib
 import re
@@ -11,7 +10,7 @@ import time
 
 import pytest
 
-from members import COLLECTION, Client, Members, ask, connect, free_ports, listed
+from members import COLLECTION, Client, Members, ask, connect, free_ports
 from plane import BIN, ControlPlane
 from waiting import PATIENCE_SECONDS
 

@@ -116,7 +116,7 @@ groups:
       description: Run martlet doctor to see the largest resources, stop their client, and delete objects.
   - alert: MartletStoreNearQuota
     expr: |
-      etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
+      etcd_mvcc_db_total_size_in_use_in_bytes / martlet_store_quota_bytes > 0.8
       and martlet_store_full == 0
     for: 10m
     labels: {severity: warning}
@@ -126,7 +126,7 @@ groups:
   - alert: MartletResourceLarge
     expr: |
       apiserver_resource_size_estimate_bytes
-      / ignoring (group, resource) group_left etcd_server_quota_backend_bytes > 0.5
+      / ignoring (group, resource) group_left martlet_store_quota_bytes > 0.5
     for: 10m
     labels: {severity: warning}
     annotations:
@@ -155,6 +155,13 @@ groups:
     annotations:
       summary: "The store's log on {{ $labels.instance }} is damaged."
       description: Check the disk. The server's log names the file and the repair.
+  - alert: MartletObjectUnreadable
+    expr: martlet_unreadable_object_info == 1
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.instance }} cannot read {{ $labels.object }}, so lists with it fail."
+      description: Get it with kubectl. The error names the missing encryption key, or how to delete the object.
   - alert: MartletWebhookFailing
     expr: martlet_webhook_consecutive_failures >= 3
     for: 5m

@@ -19,10 +19,6 @@ import Transport
 import Wire
 
 extension APIServer {
-    /// Long requests that are executed at a time. The system divides the processor's cores among them and the threads
-    /// of connections.
-    private static let longRequestsMax = max(16, 2 * WorkerThreads.coreCount)
-
     /// Creates the API server with a registry and the settings.
     convenience init(
         _ settings: Settings, _ ownKeys: TokenKeys, _ registry: Registry, _ backend: any StorageBackend,
@@ -70,7 +66,8 @@ extension APIServer {
                     return families + limits.families + (audit?.families ?? [])
                 }),
             limits: limits,
-            longRequests: WorkerThreads(count: Self.longRequestsMax),
+            longRequests: LongRequests(cores: WorkerThreads.coreCount) { WorkerThreads(count: $0) },
+            connectionsMax: OpenFiles.serverLimits().connectionsMax,
             operatorPaths: StoreOperations(
                 store: store, members: members, plan: settings.cluster, joinServer: backend.joinServer,
                 backups: snapshots,
@@ -169,6 +166,10 @@ extension Store {
                 Metrics.Gauge(
                     "etcd_server_quota_backend_bytes",
                     "Bytes of objects above which the store rejects writes that add data.",
+                    Int64(quotaBytes)))
+            gauges.append(
+                Metrics.Gauge(
+                    "martlet_store_quota_bytes", "The store's quota, under a name that kube-prometheus does not drop.",
                     Int64(quotaBytes)))
         }
         guard let status = memberStatus else { return gauges }

@@ -14,6 +14,8 @@ package struct ComponentEndpoints: RequestHandler {
     /// Paths that need no authorization. One that ends with `*` is a prefix.
     package var openPaths: [String]
     package var families: @Sendable () -> [MetricFamily]
+    /// Lists the pods for the scheduler's page of their resources; nil for another component.
+    package var podReader: (any APIClient)?
 
     package init(
         authenticator: any APIClient, authorizer: any APIClient, openPaths: [String],
@@ -27,10 +29,14 @@ package struct ComponentEndpoints: RequestHandler {
 
     package func respond(to request: HTTPRequest) async -> HTTPResponse {
         let path = String(request.target.prefix { $0 != "?" })
-        guard ["/healthz", "/livez", "/readyz", "/metrics"].contains(path) else {
+        let podReader: (any APIClient)? = path == PodResourceMetrics.path ? podReader : nil
+        guard ["/healthz", "/livez", "/readyz", "/metrics"].contains(path) || podReader != nil else {
             return Self.text(404, "404 page not found\n")
         }
-        do throws(APIError) { try await authorize(request, path) } catch {
+        do throws(APIError) {
+            try await authorize(request, path)
+            if let podReader { return try await Self.podResources(podReader) }
+        } catch {
             return Self.text([401, 403].contains(error.code) ? error.code : 500, "\(error.message)\n")
         }
         guard path == "/metrics" else { return Self.text(200, "ok") }
@@ -43,8 +49,19 @@ package struct ComponentEndpoints: RequestHandler {
         return Self.text(200, text, type: "text/plain; version=0.0.4; charset=utf-8")
     }
 
+    private static func podResources(_ client: any APIClient) async throws(APIError) -> HTTPResponse {
+        var metrics = PodResourceMetrics()
+        var pages = Pager(ResourceAddress(CoreV1.Pod.messageType), of: client)
+        while let page = try await pages.next() {
+            for item in page { metrics.add(CoreV1.Pod(unchecked: try item.tree())) }
+        }
+        return text(200, metrics.text, type: "text/plain; version=0.0.4; charset=utf-8")
+    }
+
     private func authorize(_ request: HTTPRequest, _ path: String) async throws(APIError) {
-        if openPaths.contains(where: { $0.hasSuffix("*") ? path.hasPrefix($0.dropLast()) : $0 == path }) { return }
+        if openPaths.contains(where: { $0.hasSuffix("*") ? path.hasPrefix(String($0.dropLast())) : $0 == path }) {
+            return
+        }
         let user: AuthenticationV1.UserInfo = try await user(of: request)
         let review = AuthorizationV1.SubjectAccessReview {
             $0.spec.user = user.username

@@ -114,8 +114,8 @@ struct Components: Sendable {
     private func makeControllers() -> ControllerSet {
         var controllerSettings = settings.controllers
         controllerSettings.rootCertificates = String(decoding: identity?.authorityPEM ?? [], as: UTF8.self)
-        (controllerSettings.workQueues, controllerSettings.volumeConflicts) = (
-            measurements.workQueues, measurements.volumeConflicts
+        (controllerSettings.workQueues, controllerSettings.metrics) = (
+            measurements.workQueues, measurements.controllers
         )
         controllerSettings.timeZone = TimeZones.find
         controllerSettings.applyDefaults = { ObjectRules.applyDefaults(to: &$0) }

@@ -8,7 +8,7 @@ import Synchronization
 final class Measurements: Sendable {
     let disk: MeasuredDisk
     let workQueues = WorkQueueMetrics()
-    let volumeConflicts = VolumeConflictMetrics()
+    let controllers: ControllerMetrics = ControllerMetrics()
     let scheduler = SchedulerMetrics()
     let features: MetricFamily
     let certificates: CertificateMonitor
@@ -22,7 +22,7 @@ final class Measurements: Sendable {
     }
 
     var families: [MetricFamily] {
-        disk.families + workQueues.families + volumeConflicts.families + scheduler.families + [features]
+        disk.families + workQueues.families + controllers.families + scheduler.families + [features]
             + certificates.families + (crashGuard.withLock { $0 }?.families ?? [])
     }
 }

@@ -104,10 +104,11 @@ final class Component: Sendable {
 
     private func serve(_ families: @escaping @Sendable () -> [MetricFamily]) async throws -> HTTPServer? {
         guard port != 0 else { return nil }
-        let endpoints = ComponentEndpoints(
+        var endpoints = ComponentEndpoints(
             authenticator: try client(of: flags.authenticationKubeconfig, "--authentication-kubeconfig"),
             authorizer: try client(of: flags.authorizationKubeconfig, "--authorization-kubeconfig"),
             openPaths: flags.authorizationAlwaysAllowPaths.split(separator: ",").map(String.init), families: families)
+        if name == "kube-scheduler" { endpoints.podReader = client }
         let server = try HTTPServer(
             ServerConfiguration(host: flags.bindAddress, port: port, tls: try identity(), threadCount: 1),
             handler: endpoints)

@@ -6,7 +6,7 @@ import Crashes
 import Encodings
 import Kubernetes
 public import Registry
-public import Threads
+import Threads
 import Wire
 
 /// The API server without sockets.
@@ -19,6 +19,8 @@ public final class APIServer: Sendable {
     let longRequests: LongRequests
     let responseMemory: UserPool = UserPool(ResponseDelivery.limits)
     let uploadMemory: UserPool = UserPool(SlowUpload.limits)
+    let watchMemory: WatchMemory = WatchMemory()
+    let connections: UserPool
     let operatorPaths: (any OperatorPaths)?
     let forwarding: ForwardingSettings
     /// Nil if requests are not logged.
@@ -31,13 +33,14 @@ public final class APIServer: Sendable {
     let advisor: (any SchedulingAdvisor)?
 
     /// - Parameters:
-    ///   - longRequests: Executes requests that may take long; nil to execute all where they are received.
+    ///   - connectionsMax: The limit of the transport, which users share.
     ///   - advisor: Answers the requests for PodPlacements and SchedulingSimulations.
     ///   - flags: The flags of the process with their values, for /flagz. They must have no secrets.
     ///   - hasBuiltInObjects: Whether the objects of every cluster exist. /readyz fails until they do.
     public init(
         authenticator: Authenticator, nonResourceEndpoints: NonResourceEndpoints, registry: Registry,
-        metrics: Metrics, limits: RequestLimits = RequestLimits(), longRequests: (any TaskExecutor & Pausable)? = nil,
+        metrics: Metrics, limits: RequestLimits = RequestLimits(), longRequests: LongRequests = LongRequests(),
+        connectionsMax: Int = 20_000,
         operatorPaths: (any OperatorPaths)? = nil, forwarding: ForwardingSettings = ForwardingSettings(),
         audit: AuditLog? = nil, advisor: (any SchedulingAdvisor)? = nil, flags: [String: String] = [:],
         hasBuiltInObjects: @escaping @Sendable () -> Bool = { true }
@@ -53,7 +56,8 @@ public final class APIServer: Sendable {
         self.registry = registry
         self.metrics = metrics
         self.limits = limits
-        self.longRequests = LongRequests(threads: longRequests)
+        self.longRequests = longRequests
+        connections = UserPool(ConnectionShare.limits(connectionsMax: connectionsMax))
         followFlowControl()
     }
 
@@ -79,6 +83,7 @@ extension APIServer {
     /// Takes an HTTP request through all its steps.
     func respond(in context: inout RequestContext) async -> APIResponse {
         let arrival = metrics.begin(method: context.request.method)
+        context.waiting = arrival.waiting
         beginAudit(of: &context)
         var response: APIResponse
         do throws(APIError) { response = try await responseOrRefusal(to: &context) } catch {
@@ -92,6 +97,7 @@ extension APIServer {
         if context.options.wantsIndentation { response.indent() }
         if let place = context.place.take() { response.charge(to: responseMemory, place) }
         response.asksToReconnect = response.status == 429 && registry.cutOffProblem != nil
+        response.closesConnection = response.status == 429 && context.request.connection?.isCharged == false
         response.isForUnauthenticated = context.caller.name.isEmpty || context.caller.name == UserInfo.Name.anonymous
         response.hold(metrics.observe(requestClass(of: context), code: response.status, since: arrival))
         // The audit log may wait for its webhook.
@@ -104,7 +110,12 @@ extension APIServer {
     private func responseOrRefusal(to context: inout RequestContext) async throws(APIError) -> APIResponse {
         context.caller = try await caller(of: context)  // 401
         observeCertificate(of: context.request.credentials)
+        if context.target.isResource || !HealthCheck.isAsked(by: context.target) {
+            try charge(context.request.connection, to: context.caller)  // 429
+        }
+        let queued: ContinuousClock.Instant = .now
         context.place = await admit(context.target, by: context.caller, context.query)
+        context.waiting?.add(since: queued)
         context.slot = context.place?.slot
         if let upload = context.request.upload, let slow = context.place.map(slowUpload) {
             context.request.body = { () async throws(APIError) in try await upload(slow) }
@@ -167,8 +178,14 @@ extension APIServer {
         case .health: return health(context.target, context.query)
         case .debuggingPage(let page): return try show(page, context.target, context.request)
         case .flowControlPage(let page): return show(page, context.target, context.query)
+        case .document where context.target.path == PodResourceMetrics.path && context.target.verb == "get":
+            return try await longRequests.run(for: context.caller) { [registry] () throws(APIError) in
+                var page = PodResourceMetrics()
+                try registry.load(CoreV1.Pod.messageType) { page.add(CoreV1.Pod(unchecked: $0)) }
+                return NonResourceEndpoints.text(page.text, type: "text/plain; version=0.0.4; charset=utf-8")
+            }
         case .document:
-            return try await longRequests.run { [self, context] () throws(APIError) in
+            return try await longRequests.run(for: context.caller) { [self, context] () throws(APIError) in
                 try nonResourceEndpoints.respond(  // 404, 406
                     context.target, context.request, context.query, metrics, catalog)
             }
@@ -177,6 +194,9 @@ extension APIServer {
         guard router.serves(group: context.target.group) else { return NonResourceEndpoints.notFound }
         let route = try router.route(context.target)  // 404, 405
         context.counted = RequestClass(route, context.target)
+        if route.definition.deprecationWarning != nil {
+            metrics.record(deprecated: RequestClass(route, context.target))
+        }
         let handler = route.handler
         guard handler != .connection else { return try await connect(route, context) }
         let form = try ResponseFormat(context.request, for: route)  // 406
@@ -197,7 +217,8 @@ extension APIServer {
         guard registry.mayTakeLong(operation) else {
             return try await responseHere(to: operation, by: handler, form, accept: accept, record)
         }
-        return try await longRequests.run(holding: operation.slot) { [self] () throws(APIError) in
+        return try await longRequests.run(for: operation.caller, holding: operation.slot) {
+            [self] () throws(APIError) in
             try await responseHere(to: operation, by: handler, form, accept: accept, record)
         }
     }
@@ -218,10 +239,12 @@ extension APIServer {
         guard outcome.isLong else { return try encoder.encode(outcome) }  // 500
         var response =
             operation.verb == .get
-            ? try await longRequests.run { () throws(APIError) in try encoder.encode(outcome) }
+            ? try await longRequests.run(for: operation.caller) { () throws(APIError) in try encoder.encode(outcome) }
             : try encoder.encode(outcome)
         if case .stream(let write) = response.body {
-            response.body = .stream { [longRequests] body in try await longRequests.run { try await write(body) } }
+            response.body = .stream { [longRequests, user = operation.caller] body in
+                try await longRequests.run(for: user) { try await write(body) }
+            }
         }
         return response
     }
@@ -255,7 +278,8 @@ extension APIServer {
         if operation.verb != .watch { operation.slot = slot }
         let outcome =
             registry.mayWait(operation)
-            ? try await longRequests.run(holding: slot) { [self, operation] () throws(APIError) in
+            ? try await longRequests.run(for: operation.caller, holding: slot) {
+                [self, operation] () throws(APIError) in
                 try await executeNow(operation)
             }
             : try await executeNow(operation)
@@ -298,6 +322,10 @@ extension APIServer {
         var outcome: Outcome
         do throws(APIError) {
             switch handler {
+            case .registry(let action) where operation.verb == .watch && !operation.list.isInProcess:
+                let account: any WatchAccount = try watchMemory.account(for: operation)
+                outcome = try await registry.execute(action, operation)
+                if case .watch(let session) = outcome { session.charge(to: account) }
             case .registry(let action): outcome = try await registry.execute(action, operation)
             case .resourceMetrics: outcome = try await registry.resourceMetrics(operation)
             case .review: outcome = try await evaluateReview(operation)

@@ -1,6 +1,7 @@
 public import API
 public import APIErrors
 public import Authentication
+import ByteText
 public import GRPC
 import Transport
 
@@ -52,8 +53,7 @@ public struct BulkService: Sendable {
     ) -> GRPCMethod {
         GRPCMethod(initialMetadata: initialMetadata, limitsCalls: true) { call throws(GRPCStatus) in
             let user = try await caller(of: call)
-            let account = UserAccount(user: user.name, isExempt: user.groups.contains(UserInfo.Group.masters))
-            guard let share = calls.take(1, for: account) else {
+            guard let share = calls.take(1, for: UserAccount(user)) else {
                 throw GRPCStatus(.resourceExhausted, "this user has too many open calls: close some, and call again")
             }
             defer { extendLifetime(share) }

@@ -47,7 +47,9 @@ struct HTTPAdapter: RequestHandler {
         }
         asked.stream = { ClientStream(request) }
         asked.remoteAddress = request.connection.remoteAddress
+        asked.connection = known.share
         let response = await server.respond(to: asked)
+        if known.share.isCharged { request.connection.claim() }
         // Unauthenticated clients get no memory. The settings decide which user a front proxy names, and they can change.
         if !response.isForUnauthenticated, request.connection.proxyName == nil, known.recordMiss(),
             let prepared = await server.prepare(asked), let head = PreparedHeads.Head(request, prepared)
@@ -164,6 +166,7 @@ extension HTTPResponse {
             isCompressible: answer.isCompressible)
         isLongRunning = answer.isLongRunning
         isLastOverHTTP2 = answer.isForUnauthenticated || answer.asksToReconnect
+        isLast = answer.closesConnection
         observer = answer.delivery
     }
 }

@@ -1,4 +1,5 @@
 import API
+import ByteText
 import Synchronization
 import Transport
 
@@ -82,6 +83,8 @@ final class PreparedHeads: Sendable {
         var heads: [Head] = []
         var missCount: Int = 0
     }
+
+    let share: ConnectionShare = ConnectionShare()
 
     private static let headsMax: Int = 8
     /// Enough for a large token. The transport accepts heads of a megabyte.

@@ -42,7 +42,11 @@ extension GRPCServer {
             {
                 throw .unauthorized
             }
-            return try await server.identity(of: APIRequest(call, frontProxies))
+            let user: UserInfo = try await server.identity(of: APIRequest(call, frontProxies))
+            let share: ConnectionShare = PreparedHeads.of(call.connection).share
+            try server.charge(share, to: user)
+            if share.isCharged { call.connection.claim() }
+            return user
         }
         let health = GRPCService.health(of: [BulkService.name]) { server.isReady }
         let reflection = try GRPCService.reflection(of: [BulkService.descriptor])

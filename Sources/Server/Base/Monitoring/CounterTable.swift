@@ -11,10 +11,10 @@ public final class CounterTable<Properties: Hashable & Sendable>: Sendable {
 
     public init() {}
 
-    public func increment(_ properties: Properties) {
+    public func increment(_ properties: Properties, by amount: Int = 1) {
         counts.withLock { counts in
             guard counts[properties] != nil || counts.count < Self.countersMax else { return }
-            counts[properties, default: 0] += 1
+            counts[properties, default: 0] += Int64(amount)
         }
     }
 

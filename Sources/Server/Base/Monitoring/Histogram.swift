@@ -1,3 +1,5 @@
+import ByteText
+
 /// The upper bounds of a histogram's buckets, ascending.
 public struct Buckets: Sendable {
     /// The bounds as they are printed, in seconds.
@@ -12,11 +14,6 @@ public struct Buckets: Sendable {
             return Int64((number * 1e9).rounded())
         }
     }
-
-    fileprivate init(_ buckets: Buckets, droppingFirst count: Int) {
-        seconds = Array(buckets.seconds.dropFirst(count))
-        nanoseconds = Array(buckets.nanoseconds.dropFirst(count))
-    }
 }
 
 /// Durations counted in buckets, in Prometheus' format.
@@ -25,7 +22,7 @@ public struct Histogram: Sendable {
     /// Number of durations in each bucket, without those of lower buckets. The last element counts those above
     /// all bounds.
     private(set) var counts: [UInt64]
-    private var sumNanoseconds: Int64 = 0
+    private var sumNanoseconds: Int128 = 0
     /// The sum of what was counted elsewhere.
     private var sumElsewhere = 0.0
 
@@ -55,16 +52,7 @@ public struct Histogram: Sendable {
         var index = 0
         while index < buckets.nanoseconds.count, nanoseconds > buckets.nanoseconds[index] { index += 1 }
         counts[index] += UInt64(times)
-        sumNanoseconds &+= nanoseconds &* times
-    }
-
-    /// Returns the histogram without the first `count` buckets. Their durations are added to the next one.
-    public func merged(first count: Int) -> Histogram {
-        var merged = Histogram(Buckets(buckets, droppingFirst: count))
-        merged.counts = Array(counts.dropFirst(count))
-        merged.counts[0] += counts.prefix(count).reduce(0, +)
-        (merged.sumNanoseconds, merged.sumElsewhere) = (sumNanoseconds, sumElsewhere)
-        return merged
+        sumNanoseconds &+= Int128(nanoseconds) &* Int128(times)
     }
 
     /// Adds the durations of a histogram with the same buckets.

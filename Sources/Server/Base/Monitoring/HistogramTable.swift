@@ -14,7 +14,7 @@ public final class HistogramTable<Properties: Hashable & Sendable>: Sendable {
 
     public func observe(_ duration: Duration, _ properties: Properties) {
         histograms.withLock { histograms in
-            guard histograms[properties] != nil || histograms.count < Self.histogramsMax else { return }
+            guard histograms.count < Self.histogramsMax || histograms[properties] != nil else { return }
             histograms[properties, default: Histogram(buckets)].observe(duration)
         }
     }

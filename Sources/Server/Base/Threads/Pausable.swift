@@ -31,3 +31,8 @@ extension Pausable {
         if let failure { throw failure }
     }
 }
+
+/// Runs jobs on several threads. Each pause allows one more thread, in place of one that is blocked.
+public protocol ThreadPool: Pausable {
+    func submit(_ job: @escaping @Sendable () -> Void)
+}

@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import Kubernetes
+import Monitoring
 import Synchronization
 import Wire
 
@@ -52,6 +53,10 @@ public struct CronJobController: Controller {
         var failure: APIError?
         do throws(APIError) {
             try await writer.perform(decision.writes)
+            for case .create(let job, _) in decision.writes {
+                guard let time = observed.cronJob.scheduledTime(of: BatchV1.Job(unchecked: job)) else { continue }
+                context.settings.metrics.cronJobDelays.observe(context.time.now - time)
+            }
         } catch {
             // A Job with this name exists. If the CronJob owns it, the status lists it.
             if !error.isAlreadyExists { failure = error }

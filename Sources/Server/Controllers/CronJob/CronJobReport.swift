@@ -67,7 +67,7 @@ extension BatchV1.Job {
 
 extension BatchV1.CronJob {
     /// The scheduled time of a Job; nil if the schedule did not create it.
-    fileprivate func scheduledTime(of job: BatchV1.Job) -> Timestamp? {
+    func scheduledTime(of job: BatchV1.Job) -> Timestamp? {
         guard let text = job.metadata.annotations[BatchV1.Job.scheduledTimeAnnotation] else {
             return nil
         }

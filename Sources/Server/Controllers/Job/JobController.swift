@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import Kubernetes
+import Monitoring
 import Synchronization
 import Wire
 
@@ -47,6 +48,7 @@ public struct JobController: Controller {
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
+        let start: Duration = context.time.uptime
         guard var observed = try observe(key) else {
             backoffs[key] = nil
             return nil
@@ -59,6 +61,8 @@ public struct JobController: Controller {
         case .separate?, nil: break
         }
         var decision = observed.plan()
+        var sync = ControllerMetrics.JobSync(isIndexed: observed.job.isIndexed, action: .init(decision.writes))
+        defer { context.settings.metrics.jobSyncs.observe(context.time.uptime - start, sync) }
         var failure: APIError?
         do throws(APIError) {
             try await writer.perform(decision.writes)
@@ -72,11 +76,15 @@ public struct JobController: Controller {
             if let pause = report.requeueAfter { decision.requeue(after: pause) }
             if report.status.isEmpty, report.removals.isEmpty { break }
             try await writer.perform(report.status)
+            if case .updatePart(let new, _)? = report.status.first, let old = current?.job {
+                context.settings.metrics.record(BatchV1.Job(unchecked: new), after: old)
+            }
             backoffs[key] = (observed.job.metadata.uid, report.backoff)
             try await writer.perform([.together(report.removals)])
             current = try observe(key, ending)
         }
         if let failure { throw failure }
+        sync.hasFailed = false
         return decision.requeueAfter
     }
 

@@ -83,8 +83,7 @@ public struct ControllerSettings: Sendable {
     public var optionalAPIs = OptionalAPIs()
     /// Metrics of the controllers' work queues.
     public var workQueues = WorkQueueMetrics()
-    /// Metrics of pods that can't share a volume on a node.
-    public var volumeConflicts = VolumeConflictMetrics()
+    public var metrics: ControllerMetrics = ControllerMetrics()
 
     public init() {}
 }

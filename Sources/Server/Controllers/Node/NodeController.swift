@@ -1,6 +1,7 @@
 import APIClient
 import APIErrors
 import Kubernetes
+import Monitoring
 import Synchronization
 import Wire
 
@@ -87,6 +88,12 @@ public final class NodeController: Controller {
         if !isReady { observed.permission = zones.withLock { $0.permission(for: key.name, now: now) } }
         let decision = observed.reconcile()
         try await writer.perform(decision.writes)
+        // Every zone has a counter, also without evictions.
+        var evictions: Int = 0
+        if case .update? = decision.writes.first, observed.needsEvictionTaint, observed.getsEvictionTaint {
+            evictions = 1
+        }
+        context.settings.metrics.nodeEvictions.increment(ZoneDisruption.Member(node).zone, by: evictions)
         let pods = observed.marksPods ? observed.pods.map(\.metadata.uid) : []
         known.withLock { $0[key.name]?.markedPods.formUnion(pods) }
         return decision.requeueAfter

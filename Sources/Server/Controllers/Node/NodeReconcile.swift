@@ -133,7 +133,7 @@ struct ObservedNode: Sendable {
     /// Whether the node is not ready, and its pods are not evicted.
     var needsEvictionTaint: Bool { readinessTaint != nil && !hasEvictionTaint }
 
-    private var getsEvictionTaint: Bool {
+    var getsEvictionTaint: Bool {
         switch permission {
         case .revoked: false
         case .withheld: hasEvictionTaint

@@ -50,7 +50,7 @@ public final class VolumeLabelController: Controller {
 
     public func run() async {
         for informer in [claims, volumes, drivers] { await informer.waitUntilSynced() }
-        context.settings.volumeConflicts.show { [weak self] in self?.labels.withLock(\.conflicts) ?? [] }
+        context.settings.metrics.volumeConflicts.show { [weak self] in self?.labels.withLock(\.conflicts) ?? [] }
         await loop.run { [self] key throws(APIError) in
             let pod = pods.view(CoreV1.Pod.self, key).flatMap {
                 ["Succeeded", "Failed"].contains($0.status.phase) ? nil : $0

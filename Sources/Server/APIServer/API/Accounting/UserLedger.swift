@@ -1,4 +1,5 @@
 import Authentication
+import ByteText
 
 /// Whom a shared resource is charged to.
 package struct UserAccount: Sendable {
@@ -9,6 +10,11 @@ package struct UserAccount: Sendable {
     package init(user: String, isExempt: Bool) {
         self.user = user
         self.isExempt = isExempt
+    }
+
+    /// Exempts administrators.
+    package init(_ user: UserInfo) {
+        self.init(user: user.name, isExempt: user.groups.contains(UserInfo.Group.masters))
     }
 
     /// The same for all service accounts of a namespace, because whoever may create them could multiply a limit.
@@ -31,8 +37,11 @@ package struct UserLedger: Sendable {
         let scarceFrom: Int
         /// What a user may take whatever other tenants hold.
         let guaranteed: Int
+        /// What lies above this total is reserved for exempt users.
+        let totalMax: Int
 
-        package init(userMax: Int, tenantMax: Int, scarceFrom: Int, guaranteed: Int) {
+        package init(userMax: Int, tenantMax: Int, scarceFrom: Int, guaranteed: Int, totalMax: Int = .max) {
+            self.totalMax = totalMax
             self.userMax = userMax
             self.tenantMax = tenantMax
             self.scarceFrom = scarceFrom
@@ -42,19 +51,20 @@ package struct UserLedger: Sendable {
 
     private let limits: Limits
     private(set) var total: Int = 0
-    private var users: [String: Int] = [:]
-    private var tenants: [String: Int] = [:]
+    private var users: [TextKey: Int] = [:]
+    private var tenants: [TextKey: Int] = [:]
 
     init(_ limits: Limits) { self.limits = limits }
 
+    var isFull: Bool { total >= limits.totalMax }
     var isScarce: Bool { total >= limits.scarceFrom }
 
     /// Whether the account holds less than `factor` times its limits.
     func hasSpace(for account: UserAccount, factor: Int = 1) -> Bool {
         if account.isExempt { return true }
         let userMax = total < limits.scarceFrom * factor ? limits.userMax : limits.guaranteed
-        return users[account.user, default: 0] < userMax * factor
-            && tenants[account.tenant, default: 0] < limits.tenantMax * factor
+        return !isFull && users[account.user] ?? 0 < userMax * factor
+            && tenants[account.tenant] ?? 0 < limits.tenantMax * factor
     }
 
     /// - Parameter amount: Negative for a release.

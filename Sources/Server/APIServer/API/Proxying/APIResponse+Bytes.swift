@@ -74,5 +74,5 @@ extension APIError {
 }
 
 extension String {
-    fileprivate var trimmingLineEnds: String { String(reversed().drop { $0.isNewline }.reversed()) }
+    fileprivate var trimmingLineEnds: String { String(dropLast(while: \.isNewline)) }
 }

@@ -1,5 +1,6 @@
 public import APIErrors
 public import Authentication
+import ByteText
 import Registry
 
 /// A request without sockets, HTTP version or streams.
@@ -15,6 +16,8 @@ public struct APIRequest: Sendable {
     public var credentials: Credentials
     /// The client's address and port, `127.0.0.1:50000` or `[::1]:50000`; empty if they are not known.
     public var remoteAddress = ""
+    /// Nil if the request has no socket.
+    package var connection: ConnectionShare?
     /// Nil if the request is not logged.
     var audit: AuditRecord?
     /// What follows the head, for requests that are passed on to another server; nil if nothing does.
@@ -89,6 +92,8 @@ public struct APIResponse: Sendable {
     public var isForUnauthenticated = false
     /// Whether the client should connect again, so that a load balancer can choose another member.
     public var asksToReconnect: Bool = false
+    /// Whether the connection ends with the response, over any version of HTTP.
+    public var closesConnection: Bool = false
     /// Whether another server wrote the body, which is passed on unchanged.
     public var isForwarded = false
     /// To release when the client has received the body. Nil for a small one.

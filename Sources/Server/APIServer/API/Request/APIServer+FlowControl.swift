@@ -62,7 +62,7 @@ extension APIServer {
     private func seat(_ target: RequestTarget, by caller: UserInfo, _ query: QueryParameters) async -> RequestPlace {
         // Connections to pods last as long as their clients like.
         guard let flow = limits.flow, !target.isLongRunning || target.verb == "watch" else {
-            let account = UserAccount(user: caller.name, isExempt: caller.groups.contains(UserInfo.Group.masters))
+            let account = UserAccount(caller)
             let slot = limits.slot(for: target, of: caller)
             return RequestPlace(account: account, slot: slot, retryAfterSeconds: slot == nil ? 1 : nil)
         }

@@ -18,7 +18,7 @@ extension APIServer {
         try await requireAdministrator(context)
         let entries = try SnapshotEntry.all(in: try await context.request.body())
         try await registry.confirmNewest()
-        return try await longRequests.run(holding: context.slot) { [self] () throws(APIError) in
+        return try await longRequests.run(for: context.caller, holding: context.slot) { [self] () throws(APIError) in
             guard path == Self.inspectionPath else { return try Self.json(await undelete(entries, context)) }
             var inspections: [EntryState] = []
             for entry in entries { inspections.append(try await registry.inspect(entry)) }

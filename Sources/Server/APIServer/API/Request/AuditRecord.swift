@@ -17,6 +17,7 @@ final class AuditRecord: OperationAudit {
         var event: AuditEvent?
         var decision = AuditPolicy.Decision()
         var convertedPatch: [UInt8]?
+        var form: ResponseFormat = .json
         /// Nil once it is written.
         var lastStage: AuditPolicy.Stage? = .responseComplete
     }
@@ -184,6 +185,14 @@ final class AuditRecord: OperationAudit {
         state.withLock { $0.event?.requestObject = json }
     }
 
+    /// Has the event show a table or metadata, as the response does.
+    func show(_ form: ResponseFormat) {
+        state.withLock { state in
+            state.form = form
+            state.form.encoding = .json
+        }
+    }
+
     func record(convertedPatch json: [UInt8]) { state.withLock { $0.convertedPatch = json } }
 
     /// Records the patch of an operation that has been executed.
@@ -225,14 +234,21 @@ final class AuditRecord: OperationAudit {
     func record(_ outcome: inout Outcome, of operation: Operation) async {
         if case .tree(let tree, _) = outcome, tree.type === MetaV1.Status.messageType { record(status: tree) }
         guard hasResponseObject else { return }
+        let form: ResponseFormat = state.withLock { $0.form }
         switch outcome {
+        case .object(let object, _) where form.shape != .object:
+            var writer = ByteWriter()
+            do throws(APIError) {
+                try ResponseEncoder(form: form, operation: operation, now: now).append(object, to: &writer)
+                record(response: writer.array(), isList: false)
+            } catch { markTruncated() }
         case .object(var object, let status):
             record(response: &object)
             outcome = .object(object, status: status)
         case .tree(let tree, _): record(response: ObjectCodec.encode(tree, .json), isList: !tree.type.hasObjectMeta)
         case .list(let list):
             do {
-                let response = try ResponseEncoder(form: .json, operation: operation, now: now).list(list)
+                let response = try ResponseEncoder(form: form, operation: operation, now: now).list(list)
                 record(response: try await response.bytes(upTo: Self.responseBytesMax), isList: true)
             } catch { markTruncated() }
         case .watch: break

@@ -1,14 +1,31 @@
 import APIErrors
+import Authentication
 import Authorization
 import Registry
-import Threads
+public import Threads
 import Wire
 
 /// Executes what a client can make long on threads of its own. The threads of connections serve many clients each, who
 /// would all wait.
-struct LongRequests: Sendable {
-    /// Nil executes everything where it is called.
-    let threads: (any TaskExecutor & Pausable)?
+public struct LongRequests: Sendable {
+    private let shares: (common: ThreadShares, ofAdministrators: ThreadShares)?
+
+    /// Executes everything where it is called.
+    public init() { shares = nil }
+
+    /// One user can keep all cores busy. There are more threads, so that the system lets the work of others run beside.
+    ///
+    /// - Parameter makePool: Gets the number of threads.
+    public init(cores: Int, makePool: (Int) -> any ThreadPool) {
+        let userMax: Int = max(4, cores)
+        func limits(totalMax: Int) -> UserLedger.Limits {
+            UserLedger.Limits(
+                userMax: userMax, tenantMax: userMax * 3 / 2, scarceFrom: 2 * userMax, guaranteed: 1, totalMax: totalMax
+            )
+        }
+        let pool: any ThreadPool = makePool(6 * userMax)
+        shares = (ThreadShares(pool, limits(totalMax: 4 * userMax)), ThreadShares(pool, limits(totalMax: 2 * userMax)))
+    }
 
     /// The size of an object or body from which on its processing may take long. A change of threads costs as much as
     /// reading 1 KB.
@@ -18,9 +35,14 @@ struct LongRequests: Sendable {
     ///
     /// - Parameter slot: Paused, like the thread, while `work` waits for another service.
     func run<Success: Sendable, Failure: Error>(
-        holding slot: (any RequestSlot)? = nil, _ work: @escaping @Sendable () async throws(Failure) -> Success
+        for user: UserInfo, holding slot: (any RequestSlot)? = nil,
+        _ work: @escaping @Sendable () async throws(Failure) -> Success
     ) async throws(Failure) -> Success {
-        let held: @Sendable () async -> Result<Success, Failure> = { [threads] in
+        let threads: ThreadShares.Executor? = shares.map {
+            ThreadShares.Executor(UserAccount(user).isExempt ? $0.ofAdministrators : $0.common, user: user.name)
+        }
+        defer { extendLifetime(threads) }
+        let held: @Sendable () async -> Result<Success, Failure> = {
             await HeldResources.holding(seats: slot, threads: threads) {
                 do throws(Failure) { return .success(try await work()) } catch { return .failure(error) }
             }

@@ -167,6 +167,7 @@ extension APIServer {
             var operation = routed.operation
             (operation.audit, operation.batch, operation.slot) = (record, batch, slot)
             warnings = operation.warnings
+            operation.webhookTime = arrival.waiting
             operation.write.requestID = request.requestID
             operation.write.requiresKind = false
             operation.write.hidesRemoval = false
@@ -180,7 +181,8 @@ extension APIServer {
             let handler = routed.handler
             result = .success(
                 registry.mayTakeLong(operation)
-                    ? try await longRequests.run(holding: slot) { [self, operation, record] () throws(APIError) in
+                    ? try await longRequests.run(for: request.caller, holding: slot) {
+                        [self, operation, record] () throws(APIError) in
                         try await execute(operation, by: handler, record)
                     }
                     : try await execute(operation, by: handler, record))
@@ -206,6 +208,7 @@ extension APIServer {
         let router = Router(try await registry.catalog(for: target, registry.resources.current))
         let route = try router.route(target)  // 404, 405
         counted = RequestClass(route, target)
+        if route.definition.deprecationWarning != nil { metrics.record(deprecated: counted) }
         let operation = try await Operation(  // 400, 413, 415, 422
             route, target, by: request.caller, request: request.http, query: request.parameters)
         counted.add(operation.write)

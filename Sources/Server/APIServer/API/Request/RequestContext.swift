@@ -1,5 +1,6 @@
 import Authentication
 import Authorization
+import ByteText
 import Registry
 
 /// What is known of an HTTP request while it is answered.
@@ -24,6 +25,8 @@ struct RequestContext: Sendable {
     var slot: (any RequestSlot)?
     /// Nil before the request is admitted or refused, and for requests of this process.
     var place: RequestPlace?
+    /// The time that the request has spent in queues and webhooks; nil for a request of this process.
+    var waiting: WaitingTime?
     /// How metrics count the request; nil until its resource is known.
     var counted: RequestClass?
 
@@ -54,6 +57,8 @@ struct RequestContext: Sendable {
         let record: AuditRecord? = request.audit?.ifLogged
         operation.audit = record
         operation.slot = slot
+        operation.webhookTime = waiting
+        if form.shape != .object { record?.show(form) }
         operation.write.wantsJSON = form == .json || record?.hasResponseObject == true
     }
 }

@@ -1,5 +1,6 @@
 import Discovery
 public import Monitoring
+import Registry
 import Synchronization
 import Wire
 
@@ -8,6 +9,7 @@ public final class Metrics: Sendable {
     private let statistics = Mutex(RequestStatistics())
     /// Requests that were refused because too many were in flight.
     private let terminations = Mutex<[Termination: Int64]>([:])
+    private let deprecated: Mutex<Set<RequestClass>> = Mutex([])
     private let certificateLifetimes = HistogramRecorder(Metrics.certificateBuckets)
     private let start = ContinuousClock.now
     private let process: @Sendable () -> ProcessUsage
@@ -66,25 +68,31 @@ public final class Metrics: Sendable {
         private let metrics: Metrics
         private let request: RequestClass
         private let code: Int
-        private let start: Duration
-        private let isChange: Bool
+        private let arrival: RequestStart
+        /// Of the body of a get or a list.
+        private let bytes: Atomic<Int> = Atomic(0)
 
-        fileprivate init(
-            _ metrics: Metrics, _ request: RequestClass, code: Int, start: Duration, isChange: Bool
-        ) {
+        fileprivate init(_ metrics: Metrics, _ request: RequestClass, code: Int, _ arrival: RequestStart) {
             (self.metrics, self.request, self.code) = (metrics, request, code)
-            (self.start, self.isChange) = (start, isChange)
+            self.arrival = arrival
+        }
+
+        fileprivate func count(bytes count: Int) {
+            if request.verb == .get || request.verb == .list { bytes.add(count, ordering: .relaxed) }
         }
 
         deinit {
             let now = metrics.now
             metrics.statistics.withLock { statistics in
-                if request.verb == .watch {
+                if request.isLongRunning {
                     statistics.endWatch(request)
                 } else {
-                    statistics.end(isChange: isChange, now: now)
+                    statistics.end(isChange: arrival.isChange, now: now)
                 }
-                statistics.count(request, code: code, after: now - start)
+                let size: Int = bytes.load(ordering: .relaxed)
+                statistics.count(
+                    request, code: code, after: now - arrival.time, waiting: arrival.waiting.total,
+                    bytes: size > 0 ? size : nil)
             }
         }
     }
@@ -93,6 +101,7 @@ public final class Metrics: Sendable {
     struct RequestStart: Sendable {
         fileprivate let time: Duration
         fileprivate let isChange: Bool
+        let waiting: WaitingTime = WaitingTime()
     }
 
     /// The start of the process, in seconds since 1970.
@@ -107,14 +116,21 @@ public final class Metrics: Sendable {
 
     /// - Returns: An object to hold until the last byte of the response is written.
     func observe(_ request: RequestClass, code: Int, since arrival: RequestStart) -> Observation {
-        if request.verb == .watch {
+        if request.isLongRunning {
             statistics.withLock { statistics in
                 statistics.end(isChange: arrival.isChange, now: arrival.time)
                 statistics.beginWatch(request)
             }
         }
-        return Observation(
-            self, request, code: code, start: arrival.time, isChange: arrival.isChange)
+        return Observation(self, request, code: code, arrival)
+    }
+
+    /// Records a request for a deprecated version.
+    func record(deprecated request: RequestClass) {
+        var resource: RequestClass = request
+        resource.verb = .get
+        resource.scope = .none
+        deprecated.withLock { _ = $0.insert(resource) }
     }
 
     private struct Termination: Hashable {
@@ -144,7 +160,7 @@ public final class Metrics: Sendable {
     }
 
     /// The HELP and TYPE lines of every metric, including the metrics that have no samples yet.
-    var descriptions: String { all(VersionInfo()).map(\.header).joined() }
+    var descriptions: String { (all(VersionInfo()) + PodResourceMetrics().families).map(\.header).joined() }
 
     private func all(_ version: VersionInfo) -> [MetricFamily] {
         [MetricFamily.build(version)] + requestFamilies + process().families + gauges().map(\.family) + families()
@@ -161,6 +177,7 @@ public final class Metrics: Sendable {
             )
         }
         var (totals, durations, indicators): ([Sample], [Sample], [Sample]) = ([], [], [])
+        var sizes: [Sample] = []
         for (request, series) in statistics.series.sorted(by: { $0.key.order < $1.key.order }) {
             let labels = request.labels
             for (code, count) in series.codes {
@@ -168,10 +185,8 @@ public final class Metrics: Sendable {
             }
             durations.append(Sample(labels, .histogram(series.durations)))
             guard !request.isDryRun else { continue }
-            indicators.append(
-                Sample(
-                    request.labelsWithoutDryRun,
-                    .histogram(series.durations.merged(first: Self.fineBuckets))))
+            indicators.append(Sample(request.labelsWithoutDryRun, .histogram(series.ownDurations)))
+            if series.sizes.count > 0 { sizes.append(Sample(request.labelsWithoutDryRun, .histogram(series.sizes))) }
         }
         let watches = statistics.openWatches.filter { $0.value > 0 }.map { request, count in
             Sample(request.labelsWithoutDryRun, .integer(count))
@@ -196,7 +211,11 @@ public final class Metrics: Sendable {
                 "Time from a request to the last byte of its response.", durations),
             MetricFamily(
                 "apiserver_request_sli_duration_seconds", .histogram,
-                "Request latency, excluding dry runs. Includes the time spent in webhooks and queues.", indicators),
+                "Request latency, excluding dry runs and the time spent in webhooks and queues.", indicators),
+            MetricFamily(
+                "apiserver_response_sizes", .histogram, "Bytes of the responses to gets and lists, before compression.",
+                sizes),
+            deprecationFamily,
             MetricFamily(
                 "apiserver_current_inflight_requests", .gauge,
                 "Peak number of concurrent requests in the last second, excluding watches.",
@@ -205,7 +224,7 @@ public final class Metrics: Sendable {
                 "apiserver_request_terminations_total", .counter,
                 "Requests that timed out, or were rejected because too many were in flight.", terminated),
             MetricFamily(
-                "apiserver_longrunning_requests", .gauge, "Watches that are open.", watches),
+                "apiserver_longrunning_requests", .gauge, "Open watches and connections to pods.", watches),
             MetricFamily(
                 "apiserver_client_certificate_expiration_seconds", .histogram,
                 "Remaining lifetime of the certificate that authenticated a request.",
@@ -213,22 +232,41 @@ public final class Metrics: Sendable {
         ]
     }
 
-    /// The number of additional buckets for short durations, which Kubernetes' metric does not have.
-    private static let fineBuckets = 2
+    private var deprecationFamily: MetricFamily {
+        let samples: [Sample] = deprecated.withLock { $0 }.sorted { $0.order < $1.order }.map { request in
+            // No release is announced that removes one of the served versions.
+            var labels = request.labels.filter { ["group", "resource", "subresource", "version"].contains($0.name) }
+            labels.insert((name: "removed_release", value: ""), at: 1)
+            return Sample(labels, .integer(1))
+        }
+        return MetricFamily(
+            "apiserver_requested_deprecated_apis", .gauge, "Deprecated APIs that clients have requested.", samples)
+    }
+
     /// From half an hour to a year.
     private static let certificateBuckets = Buckets(
         seconds: "0 1800 3600 7200 21600 43200 86400 172800 345600 604800 2592000 7776000 15552000 31104000")
+}
+
+private struct MeasuredWriter: BodyWriter {
+    let body: any BodyWriter
+    let observation: Metrics.Observation
+
+    func write(_ bytes: [UInt8]) async throws {
+        observation.count(bytes: bytes.count)
+        try await body.write(bytes)
+    }
 }
 
 extension APIResponse {
     /// Holds an object until the body is written or discarded.
     mutating func hold(_ observation: Metrics.Observation) {
         switch body {
-        case .bytes: return
+        case .bytes(let bytes): observation.count(bytes: bytes.count)
         case .stream(let write):
             body = .stream { writer in
                 defer { extendLifetime(observation) }
-                try await write(writer)
+                try await write(MeasuredWriter(body: writer, observation: observation))
             }
         case .watch(let feed): feed.hold(observation)
         }

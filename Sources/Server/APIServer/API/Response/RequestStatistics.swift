@@ -16,6 +16,8 @@ struct RequestClass: Hashable, Sendable {
     var scope = Scope.none
     var isDryRun = false
 
+    var isLongRunning: Bool { verb == .watch || verb == .connect }
+
     /// Paths with their own metrics.
     private static let documents = ["/healthz", "/livez", "/readyz", "/metrics"]
 
@@ -96,10 +98,16 @@ struct RequestStatistics: Sendable {
     struct Series: Sendable {
         fileprivate(set) var codes: [(code: Int, count: Int64)] = []
         fileprivate(set) var durations = Histogram(RequestStatistics.buckets)
+        /// Without the time in queues and webhooks.
+        fileprivate(set) var ownDurations: Histogram = Histogram(RequestStatistics.ownBuckets)
+        fileprivate(set) var sizes: Histogram = Histogram(RequestStatistics.sizeBuckets)
     }
 
     private static let buckets = Buckets(
         seconds: "0.005 0.025 0.05 0.1 0.2 0.4 0.6 0.8 1 1.25 1.5 2 3 4 5 6 8 10 15 20 30 45 60")
+    private static let ownBuckets: Buckets = Buckets(
+        seconds: "0.05 0.1 0.2 0.4 0.6 0.8 1 1.25 1.5 2 3 4 5 6 8 10 15 20 30 45 60")
+    private static let sizeBuckets: Buckets = Buckets(seconds: "1000 10000 100000 1e+06 1e+07 1e+08 1e+09")
 
     private(set) var series: [RequestClass: Series] = [:]
     private(set) var openWatches: [RequestClass: Int64] = [:]
@@ -117,8 +125,8 @@ struct RequestStatistics: Sendable {
     mutating func endWatch(_ request: RequestClass) { openWatches[request, default: 0] -= 1 }
 
     /// Counts a response when it is complete.
-    mutating func count(_ request: RequestClass, code: Int, after duration: Duration) {
-        series[request, default: Series()].count(code, duration)
+    mutating func count(_ request: RequestClass, code: Int, after duration: Duration, waiting: Duration, bytes: Int?) {
+        series[request, default: Series()].count(code, duration, waiting, bytes)
     }
 
     /// The highest number of concurrent requests in the last seconds, without watches.
@@ -128,8 +136,10 @@ struct RequestStatistics: Sendable {
 }
 
 extension RequestStatistics.Series {
-    fileprivate mutating func count(_ code: Int, _ duration: Duration) {
+    fileprivate mutating func count(_ code: Int, _ duration: Duration, _ waiting: Duration, _ bytes: Int?) {
         durations.observe(duration)
+        ownDurations.observe(max(.zero, duration - waiting))
+        if let bytes { sizes.observe(nanoseconds: Int64(min(bytes, 8 << 30)) * 1_000_000_000) }
         if let index = codes.firstIndex(where: { $0.code == code }) {
             codes[index].count += 1
         } else {

@@ -61,6 +61,8 @@ public final class WatchFeed: Sendable {
             let isPrivate = isCopied || writer.form.shape == .table
             if isPrivate || !state.isLive { state.delivery?.count(partBytes: 0) }
             if state.items.isEmpty, state.deferred == nil {
+                // An empty slice still holds all items.
+                state.items = []
                 endReservationIfLive(&state)
                 guard let items = session.drain() else { return .end }
                 guard !items.isEmpty else {

@@ -1,3 +1,4 @@
+import ByteText
 import NIOCore
 
 /// HTTP/1.1 on one connection: one request at a time, with responses in order.
@@ -230,6 +231,7 @@ extension HTTP1Connection: Exchange.Owner {
         if mustContinue { isKeepAlive = false }
         // A client that is not told would send its next request on a connection that is about to close.
         if bodyBytesLeft > scope.limits.bodyDiscardBytesMax { isKeepAlive = false }
+        if head.isLastOverHTTP1 { isKeepAlive = false }
         let hasBody = head.mayHaveBody && !isHead
         let framing: BodyFraming
         if !head.mayHaveBody {

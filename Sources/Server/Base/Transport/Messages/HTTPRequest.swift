@@ -1,3 +1,4 @@
+import ByteText
 import Synchronization
 
 /// One request as received, before decoding.
@@ -48,6 +49,12 @@ public final class ConnectionInfo: Sendable {
     public let proxyName: String?
     private let kept = Mutex<(key: String?, value: any Sendable)?>(nil)
     private let attached = Mutex<(any AnyObject & Sendable)?>(nil)
+    private let claimed: Atomic<Bool> = Atomic(false)
+
+    var isClaimed: Bool { claimed.load(ordering: .relaxed) }
+
+    /// Says that the handler counts the connection. A server that is nearly full closes others to accept new ones.
+    public func claim() { claimed.store(true, ordering: .relaxed) }
 
     public init(
         remoteAddress: String, version: Version, isTLS: Bool,

@@ -27,6 +27,8 @@ public struct HTTPResponse: Sendable {
     public var isLongRunning = false
     /// Whether an HTTP/2 connection takes no further requests. Connections over HTTP/1.1 are not concerned.
     public var isLastOverHTTP2 = false
+    /// The same for both versions.
+    public var isLast: Bool = false
     /// Released when the client has received the response or has gone.
     public var observer: (any ResponseObserver)?
 

@@ -24,6 +24,10 @@ package final class AcceptLimiter: ChannelInboundHandler, Sendable {
         self.notices = notices
     }
 
+    var isNearlyFull: Bool {
+        min(openCount.load(ordering: .relaxed), connectionsMax) > connectionsMax - connectionsMax / 20
+    }
+
     package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let connection = unwrapInboundIn(data)
         let count = openCount.add(1, ordering: .relaxed).newValue

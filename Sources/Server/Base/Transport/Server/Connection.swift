@@ -1,3 +1,4 @@
+import ByteText
 import NIOCore
 
 /// One client's connection: socket, TLS, and the negotiated version of HTTP.
@@ -47,6 +48,9 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
     init(loop: ServerLoop) {
         self.loop = loop
     }
+
+    /// Whether it is open, and its handler has not claimed it.
+    var isExpendable: Bool { context != nil && lastInfo?.isClaimed != true }
 
     // MARK: The channel's side
 

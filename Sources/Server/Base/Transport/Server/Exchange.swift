@@ -180,7 +180,8 @@ final class Exchange: @unchecked Sendable {
         guard !isGone, !isTimedOut else { return }
         observer = response.observer
         var head = ResponseHead(status: response.status, headers: response.headers)
-        head.isLastOverHTTP2 = response.isLastOverHTTP2
+        head.isLastOverHTTP2 = response.isLastOverHTTP2 || response.isLast
+        head.isLastOverHTTP1 = response.isLast
         if head.changesProtocol, request.upgrade == nil {
             owner?.abort(self)
             return
@@ -337,6 +338,7 @@ struct ResponseHead: Sendable {
     var headers: HTTPHeaders
     /// ``HTTPResponse/isLastOverHTTP2``
     var isLastOverHTTP2 = false
+    var isLastOverHTTP1: Bool = false
 
     /// Whether the connection continues with another protocol.
     var changesProtocol: Bool { status == 101 }

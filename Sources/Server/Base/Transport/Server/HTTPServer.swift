@@ -1,3 +1,4 @@
+import ByteText
 import Glibc
 import NIOConcurrencyHelpers
 import NIOCore
@@ -62,19 +63,23 @@ public final class HTTPServer: Sendable {
 
     private func listen() async throws -> any Channel {
         let (loops, notices) = (self.loops, self.notices)
-        let connectionsMax = configuration.limits.connectionsMax
+        let limiter = AcceptLimiter(connectionsMax: configuration.limits.connectionsMax, notices: notices)
         return try await ServerBootstrap(group: group)
             .serverChannelOption(.backlog, value: Self.backlog)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
-                    try channel.pipeline.syncOperations.addHandler(
-                        AcceptLimiter(connectionsMax: connectionsMax, notices: notices))
+                    try channel.pipeline.syncOperations.addHandler(limiter)
                 }
             }
             .childChannelInitializer { channel in
                 guard let loop = loops.first(where: { $0.executor.eventLoop === channel.eventLoop })
                 else { preconditionFailure("a channel of a foreign loop") }
+                if limiter.isNearlyFull, !loop.makeRoom() {
+                    for other in loops where other !== loop {
+                        other.executor.eventLoop.execute { _ = other.makeRoom() }
+                    }
+                }
                 return channel.eventLoop.makeCompletedFuture {
                     do { try Self.setUp(channel, loop) } catch let error as IOError {
                         notices.post(.connectionDropped(reason: ListenError(error).reason))

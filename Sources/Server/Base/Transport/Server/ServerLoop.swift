@@ -10,6 +10,10 @@ final class ServerLoop: @unchecked Sendable {
     /// Longest time for which handshakes are begun before sockets are polled again.
     private static let handshakesTimeMax = TimeAmount.milliseconds(2)
 
+    private struct Arrival {
+        weak var connection: Connection?
+    }
+
     let executor: EventLoopExecutor
     let receiveMemory = ReceiveMemory()
     /// Nil serves without TLS.
@@ -19,6 +23,8 @@ final class ServerLoop: @unchecked Sendable {
     /// The time at which certificates are verified. Tests can set it.
     var secondsSince1970: () -> Int64 = { Int64(time(nil)) }
     private var connections: [ObjectIdentifier: Connection] = [:]
+    /// The connections that may not be claimed yet, the oldest first.
+    private var unclaimed: Deque<Arrival> = []
     private var nextSweep: (time: NIODeadline, task: Scheduled<Void>)?
     private var queuedHandshakes = Deque<Connection>()
     private var isShuttingDown = false
@@ -40,7 +46,21 @@ final class ServerLoop: @unchecked Sendable {
     func admit(_ connection: Connection) -> Bool {
         guard !isShuttingDown else { return false }
         connections[ObjectIdentifier(connection)] = connection
+        unclaimed.append(Arrival(connection: connection))
+        if unclaimed.count > 2 * connections.count {
+            unclaimed.removeAll { $0.connection?.isExpendable != true }
+        }
         return true
+    }
+
+    /// Closes the oldest connection that has not been claimed. Returns false if there is none.
+    func makeRoom() -> Bool {
+        while let oldest = unclaimed.popFirst() {
+            guard let connection = oldest.connection, connection.isExpendable else { continue }
+            connection.close()
+            return true
+        }
+        return false
     }
 
     func remove(_ connection: Connection) {

@@ -7,7 +7,7 @@ public import Threads
 ///
 /// A task that prefers them runs on any of them. If all are busy, further work waits in a queue, whose length the caller
 /// limits. Each pause allows one more thread until it ends, in place of one that is blocked.
-public final class WorkerThreads: TaskExecutor, Pausable {
+public final class WorkerThreads: TaskExecutor, ThreadPool {
     /// The cores that this process may use, within the limits of its control group.
     public static var coreCount: Int { System.coreCount }
 
@@ -19,6 +19,7 @@ public final class WorkerThreads: TaskExecutor, Pausable {
     /// The threads end after their current work.
     deinit { pool.end() }
 
+    public func submit(_ job: @escaping @Sendable () -> Void) { pool.submit(job) }
     public func pause() { pool.resize(by: 1) }
     public func resume() { pool.resize(by: -1) }
 

@@ -81,10 +81,15 @@ enum Admission {
 
     private static func run(_ plugins: [any MutatingPlugin], on request: inout AdmissionRequest) async throws(APIError)
     {
+        var clock = PluginClock(request, isMutating: true)
         for plugin in plugins {
             // No webhook may see an incomplete object.
             try Budget.chargeRequest()
-            try await plugin.mutate(&request)
+            do throws(APIError) { try await plugin.mutate(&request) } catch {
+                clock.record(plugin, isRejected: true)
+                throw error
+            }
+            clock.record(plugin, isRejected: false)
         }
     }
 
@@ -99,8 +104,13 @@ enum Admission {
     static func validate(_ request: AdmissionRequest, by plugins: [any AdmissionPlugin]) async throws(APIError) {
         let start = ContinuousClock.now
         do throws(APIError) {
+            var clock = PluginClock(request, isMutating: false)
             for plugin in plugins {
-                try await plugin.validate(request)
+                do throws(APIError) { try await plugin.validate(request) } catch {
+                    clock.record(plugin, isRejected: true)
+                    throw error
+                }
+                clock.record(plugin, isRejected: false)
                 try Budget.chargeRequest()
             }
         } catch {
@@ -110,6 +120,29 @@ enum Admission {
         // Otherwise the phase goes on for each write, and is counted then.
         guard request.registry.rehearsal?.hasPerWritePlugins != true else { return }
         request.recordPhase(isMutating: false, isRejected: false, since: start)
+    }
+}
+
+/// Times the plugins of one phase, which run one after the other.
+private struct PluginClock {
+    /// Nil in a rehearsal.
+    private let metrics: AdmissionMetrics?
+    private let isMutating: Bool
+    private let operation: String
+    private var last: ContinuousClock.Instant = .now
+
+    init(_ request: borrowing AdmissionRequest, isMutating: Bool) {
+        metrics = request.registry.rehearsal == nil ? request.registry.admission.metrics : nil
+        operation = request.operationName
+        self.isMutating = isMutating
+    }
+
+    mutating func record(_ plugin: some AdmissionPlugin, isRejected: Bool) {
+        let now: ContinuousClock.Instant = .now
+        let phase = AdmissionMetrics.Phase(isMutating: isMutating, operation: operation, isRejected: isRejected)
+        metrics?.plugins.observe(
+            last.duration(to: now), .init(plugin: ObjectIdentifier(type(of: plugin)), phase: phase))
+        last = now
     }
 }
 

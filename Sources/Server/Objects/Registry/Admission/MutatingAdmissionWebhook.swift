@@ -19,7 +19,9 @@ struct MutatingAdmissionWebhook: MutatingPlugin, DynamicPlugin {
     func mutate(_ request: inout AdmissionRequest) async throws(APIError) {
         let webhooks = request.isExempt ? [] : request.plan.matched.mutatingWebhooks
         guard !webhooks.isEmpty else { return }
-        let deadline = ContinuousClock.now + AdmissionRequest.webhooksDurationMax
+        let start: ContinuousClock.Instant = .now
+        defer { request.operation.webhookTime?.add(since: start) }
+        let deadline = start + AdmissionRequest.webhooksDurationMax
         let slot = request.operation.slot
         slot?.pause()
         defer { slot?.resume() }
@@ -43,7 +45,9 @@ struct MutatingAdmissionWebhook: MutatingPlugin, DynamicPlugin {
     func validate(_ request: AdmissionRequest) async throws(APIError) {
         let webhooks = request.isExempt ? [] : request.plan.matched.mutatingWebhooks
         guard !webhooks.isEmpty else { return }
-        let deadline = ContinuousClock.now + AdmissionRequest.webhooksDurationMax
+        let start: ContinuousClock.Instant = .now
+        defer { request.operation.webhookTime?.add(since: start) }
+        let deadline = start + AdmissionRequest.webhooksDurationMax
         let slot = request.operation.slot
         slot?.pause()
         defer { slot?.resume() }

@@ -12,7 +12,9 @@ struct ValidatingAdmissionWebhook: DynamicPlugin {
     func validate(_ request: AdmissionRequest) async throws(APIError) {
         let webhooks = request.isExempt ? [] : request.plan.matched.validatingWebhooks
         guard !webhooks.isEmpty else { return }
-        let deadline = ContinuousClock.now + AdmissionRequest.webhooksDurationMax
+        let start: ContinuousClock.Instant = .now
+        defer { request.operation.webhookTime?.add(since: start) }
+        let deadline = start + AdmissionRequest.webhooksDurationMax
         let slot = request.operation.slot
         slot?.pause()
         defer { slot?.resume() }

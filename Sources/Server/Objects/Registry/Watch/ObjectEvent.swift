@@ -38,6 +38,21 @@ public final class ObjectEvent: Sendable {
         var previous = Selection.Reading()
         /// The event in other versions of a custom kind. There are few.
         var versions: [ObjectEvent] = []
+        var charges: [TextKey: Charge] = [:]
+    }
+
+    private struct Charge {
+        weak var share: (any AnyObject & Sendable)?
+    }
+
+    /// As ``WatchAccount/take(_:isBehind:)``, but once for all watches of a user.
+    func charge(to account: any WatchAccount, isBehind: Bool) -> (any AnyObject & Sendable)? {
+        shared.withLock { shared in
+            if let share = shared.charges[account.user]?.share { return share }
+            let share = account.take(byteCount, isBehind: isBehind)
+            shared.charges[account.user] = Charge(share: share)
+            return share
+        }
     }
 
     /// The object's name, which is read from its bytes.

@@ -41,6 +41,8 @@ public final class WatchSession: Sendable {
     private static let waitingEventsMax = 10_000
     /// The maximum size of the objects in pending changes, with the same effect.
     private static let waitingBytesMax = 32 * 1024 * 1024
+    /// Pending changes are charged to the user from this size on.
+    private static let chargedBytesMin: Int = 32 * 1024
     /// The number of changes to read from the log at a time.
     private static let historyEvents = 500
     /// The number of pages to search before other tasks on the reader's thread can run.
@@ -70,6 +72,9 @@ public final class WatchSession: Sendable {
         var live: [ObjectEvent] = []
         /// The size of the objects in `live`.
         var liveBytes = 0
+        var account: (any WatchAccount)?
+        /// For `live`, and for the changes that the reader has taken last.
+        var charges: (live: [any AnyObject & Sendable], taken: [any AnyObject & Sendable]) = ([], [])
         /// Whether a webhook is converting items.
         var isConverting = false
         var converted: [WatchSession.Item] = []
@@ -126,6 +131,9 @@ public final class WatchSession: Sendable {
 
     deinit { state.withLock { $0.takeWaking() }?() }
 
+    /// Holds the account until the session is released, and charges pending changes to it.
+    package func charge(to account: any WatchAccount) { state.withLock { $0.account = account } }
+
     // MARK: Input from the hub
 
     /// Adds events. They must be newer than all previous ones, and contain all events of their revisions.
@@ -143,6 +151,7 @@ public final class WatchSession: Sendable {
                 }
                 state.live.append(event)
                 state.liveBytes += event.byteCount
+                guard state.liveBytes < Self.chargedBytesMin || state.charge(event) else { break }
             }
             return true
         }
@@ -331,6 +340,7 @@ public final class WatchSession: Sendable {
             let events = state.live.filter { [position = state.position] in $0.revision > position }
             state.live.removeAll(keepingCapacity: true)
             state.liveBytes = 0
+            state.charges = (live: [], taken: state.charges.live)
             state.position = max(state.position, events.last?.revision ?? .none, state.bookmark ?? .none)
             defer { (state.bookmark, state.errors) = (nil, []) }
             return (events, state.bookmark.map { _ in state.position }, state.errors, state.isOver)
@@ -365,6 +375,21 @@ public final class WatchSession: Sendable {
 }
 
 extension WatchSession.State {
+    /// Returns false if the user holds too much. The watch then drops its pending changes and ends, and the client resumes.
+    fileprivate mutating func charge(_ event: ObjectEvent) -> Bool {
+        guard let account else { return true }
+        if let share = event.charge(to: account, isBehind: !charges.live.isEmpty || !charges.taken.isEmpty) {
+            charges.live.append(share)
+            return true
+        }
+        live = []
+        charges.live = []
+        // It would pass the dropped changes.
+        bookmark = nil
+        isOver = true
+        return false
+    }
+
     fileprivate var hasSomething: Bool {
         if isConverting || !converted.isEmpty { return !isConverting }
         return switch phase {

@@ -1,3 +1,4 @@
+import ByteText
 import CEL
 public import Monitoring
 
@@ -8,6 +9,14 @@ final class AdmissionMetrics: Sendable {
         let isMutating: Bool
         let operation: String
         let isRejected: Bool
+    }
+
+    /// A run of one plugin. Its hash reads no text, because each write has many.
+    struct PluginRun: Hashable {
+        let plugin: ObjectIdentifier
+        let phase: Phase
+
+        func hash(into hasher: inout Hasher) { hasher.combine(plugin) }
     }
 
     /// A call to a webhook.
@@ -57,6 +66,7 @@ final class AdmissionMetrics: Sendable {
     }
 
     let phases = HistogramTable<Phase>(Buckets(seconds: "0.005 0.025 0.1 0.5 1 2.5"))
+    let plugins: HistogramTable<PluginRun> = HistogramTable(Buckets(seconds: "0.005 0.025 0.1 0.5 1 2.5"))
     let webhookCalls = HistogramTable<WebhookCall>(Buckets(seconds: "0.005 0.025 0.1 0.5 1 2.5 10 25"))
     let validatingPolicies = HistogramTable<PolicyCheck>(AdmissionMetrics.policyBuckets)
     let mutatingPolicies = HistogramTable<PolicyCheck>(AdmissionMetrics.policyBuckets)
@@ -69,6 +79,9 @@ final class AdmissionMetrics: Sendable {
     var families: [MetricFamily] {
         webhookFamilies + podSecurity.families + [
             failingWebhooks.family(now: .now),
+            MetricFamily(
+                "apiserver_admission_controller_admission_duration_seconds", .histogram,
+                "Time of each admission plugin, in the writes that it has run for.", plugins.durations { $0.labels }),
             MetricFamily(
                 "apiserver_admission_step_admission_duration_seconds", .histogram,
                 "Time of the mutating (admit) and the validating phase of writes.", phases.durations { $0.labels }),
@@ -124,7 +137,9 @@ extension Registry {
         let passed: MetricFamily = MetricFamily(
             "martlet_one_pass_creates_total", .counter, "Deprecated, and always 0.",
             [.init([], .integer(0))])
-        return admission.metrics.families + resources.current.remote.families + storageFamilies + [followed, passed]
+        return admission.metrics.families + resources.current.remote.families + storageFamilies + [
+            followed, passed, unreadableFamily,
+        ]
     }
 }
 
@@ -134,6 +149,15 @@ extension AdmissionMetrics.Phase {
             (name: "type", value: isMutating ? "admit" : "validate"), (name: "operation", value: operation),
             (name: "rejected", value: "\(isRejected)"),
         ]
+    }
+}
+
+extension AdmissionMetrics.PluginRun {
+    /// Nil for a check that is no plugin in Kubernetes.
+    fileprivate var labels: [(name: String, value: String)]? {
+        Admission.plugins.first { ObjectIdentifier(type(of: $0)) == plugin }.map {
+            [(name: "name", value: $0.name)] + phase.labels
+        }
     }
 }
 
