@@ -152,7 +152,8 @@ struct CustomApplyTests {
         let unknown = try await world.ask(.apply(path("v2"), rack("{width: 1}", "v2"), by: "two"))
         #expect(unknown["message"] == "failed to convert new object: .spec.width: field not declared in schema")
         let shared = try await world.must(.apply(path("v2"), rack("{color: red}", "v2"), by: "two"))
-        #expect(shared.each("apiVersion", in: "metadata.managedFields") == ["example.com/v1", "example.com/v2"])
+        // An apply that changes no value has no time, so its entry comes first.
+        #expect(shared.each("apiVersion", in: "metadata.managedFields") == ["example.com/v2", "example.com/v1"])
         // Who applies goes on in another version, with one entry.
         let moved = try await world.must(.apply(path("v2"), rack("{tags: [x]}", "v2"), by: "one"))
         #expect(moved["spec.color"] == "red")

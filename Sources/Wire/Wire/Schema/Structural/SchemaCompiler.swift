@@ -231,7 +231,8 @@ extension Value {
             self = .null
             return
         }
-        do { self = try Value(json: bytes) } catch {
+        // `1.0` is stored as `1`, so a default must be that too, or it would count as a change.
+        do { self = try Value(json: Value(json: bytes).json) } catch {
             throw SchemaError(description: "OpenAPIV3Schema has a value that is not JSON: \(error)")
         }
     }
