@@ -90,6 +90,7 @@ private struct NodeVolumesScript {
             case "node": observed.node = Self.node(line)
             case "volume": observed.wanted.append(Self.wanted(line))
             case "attachment": add(line)
+            case "unresolved": observed.unresolved.append((Self.key(line.name), line["volume"]))
             default: Issue.record("no such line: \(line.verb)")
             }
         }
@@ -139,7 +140,7 @@ private struct NodeVolumesScript {
                 $0.status.attachError = StorageV1.VolumeError { $0.message = error }
             }
         }
-        observed.attachments.append((attachment, volume))
+        observed.attachments.append((attachment, line.says("without-volume") ? nil : volume))
         if let seconds = line.int("unused") { observed.unusedSince[name] = observed.now - .seconds(seconds) }
     }
 
@@ -147,7 +148,7 @@ private struct NodeVolumesScript {
         let plan = observed.plan()
         let warnings = plan.warnings.values.joined().map { "warn \($0.reason) \($0.regarding.name): \($0.message)" }
         let again = plan.decision.requeueAfter.map { ["again \($0)"] } ?? []
-        return plan.decision.writes.map(describe) + warnings + again
+        return plan.decision.writes.flattened.map(describe) + warnings + again
     }
 
     private func describe(_ write: Write) -> String {

@@ -30,14 +30,14 @@ struct CreationAllowanceTests {
         return .create(map.tree)
     }
 
-    @Test("creations past a limit, and the writes after them, are postponed", arguments: [(0, 2000), (1 << 20, 16)])
+    @Test("creations past a limit, and the writes that need them, are postponed", arguments: [(0, 2000), (1 << 20, 16)])
     func postpones(bytes: Int, created: Int) async throws {
         let allowance = CreationAllowance()
         try await writer.perform([creation(-1)])
         let first = try #require(api.all(CoreV1.ConfigMap.self).first)
         let creations = (0..<3000).map { number in Write.deferred { creation(number, bytes: bytes) } }
         try await CreationAllowance.$current.withValue(allowance) {
-            try await writer.perform([.together(creations), .delete(first.tree, DeleteOptions())])
+            try await writer.perform([.delete(first.tree, DeleteOptions())].after(creations))
         }
         #expect(allowance.hasRefused)
         #expect(api.all(CoreV1.ConfigMap.self).count == created + 1)

@@ -118,7 +118,7 @@ private struct CronJobWorld {
 
     private mutating func reconcile() {
         let decision = observed.plan()
-        decision.writes.forEach { perform($0) }
+        decision.writes.flattened.forEach { perform($0) }
         observed.report().forEach { perform($0) }
         due = decision.requeueAfter.map { now + $0 }
     }

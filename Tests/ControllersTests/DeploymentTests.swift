@@ -210,7 +210,7 @@ private struct DeploymentScript {
         case .delete(let object, _, _): return ["delete \(object.objectMeta.name)"]
         case .announce(let note): return [describe(note)]
         case .deferred(let make): return describe(make())
-        case .together(let writes): return writes.flatMap(describe)
+        case .together(let writes), .ordered(let writes): return writes.flatMap(describe)
         }
     }
 

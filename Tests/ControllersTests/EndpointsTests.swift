@@ -354,7 +354,7 @@ private struct EndpointsScript {
         }
     }
 
-    func describe(_ writes: [Write]) -> [String] { writes.map(describe) }
+    func describe(_ writes: [Write]) -> [String] { writes.flattened.map(describe) }
 
     private func describe(_ write: Write) -> String {
         switch write {

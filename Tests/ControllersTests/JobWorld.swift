@@ -109,7 +109,7 @@ struct JobWorld {
             lines.append("status " + describeStatus())
         case .announce(let note): lines.append("event \(note.reason): \(note.message)")
         case .deferred(let make): perform(make())
-        case .together(let writes): writes.forEach { perform($0) }
+        case .together(let writes), .ordered(let writes): writes.forEach { perform($0) }
         case .update, .mergeStatus: Issue.record("a Job's controller does not do this")
         }
     }

@@ -131,7 +131,7 @@ private struct NodeScript {
 
     func answer() -> [String] {
         let decision = observed.reconcile()
-        var lines = decision.writes.flatMap(describe)
+        var lines = decision.writes.flattened.flatMap(describe)
         if let again = decision.requeueAfter { lines.append("again \(again)") }
         return lines
     }
@@ -227,7 +227,7 @@ private struct EvictionScript {
         let now = start + uptime + lead
         times.observe(evicting, pods, uptime: uptime)
         let decision = TaintEviction.decide(evicting, pods, times, now: now, uptime: uptime)
-        var lines = decision.writes.compactMap { write -> String? in
+        var lines = decision.writes.flattened.compactMap { write -> String? in
             switch write {
             case .delete(let object, _, _): return "delete \(object.objectMeta.name)"
             case .announce(let note): return "event \(note.reason): \(note.message)"

@@ -204,7 +204,7 @@ private struct ReplicaSetScript {
         case .delete(let object, _, _): return ["delete pod \(object.objectMeta.name)"]
         case .announce(let note): return ["event \(note.reason)"]
         case .deferred(let make): return describe(make())
-        case .together(let writes): return writes.flatMap(describe)
+        case .together(let writes), .ordered(let writes): return writes.flatMap(describe)
         }
     }
 }

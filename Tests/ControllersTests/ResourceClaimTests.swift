@@ -181,7 +181,7 @@ private struct DeviceTaintScript {
 
     func answer() -> [String] {
         let decision = observed.plan()
-        let lines = decision.writes.map { write in
+        let lines = decision.writes.flattened.map { write in
             switch write {
             case .delete(let object, _, _): return "delete \(object.objectMeta.name)"
             case .announce(let note): return "event \(note.reason): \(note.message)"

@@ -81,7 +81,7 @@ private struct RolloutWorld {
             if set.spec != sets[name]?.object.spec { set.metadata.generation += 1 }
             sets[name, default: Set(object: set)].object = set
         case .deferred(let make): perform(make())
-        case .together(let writes): for write in writes { perform(write) }
+        case .together(let writes), .ordered(let writes): for write in writes { perform(write) }
         default: break
         }
     }

@@ -145,17 +145,6 @@ private struct StatefulWorld {
     }
 }
 
-extension [Write] {
-    /// The writes one by one.
-    var flattened: [Write] {
-        flatMap { write in
-            if case .together(let writes) = write { return writes.flattened }
-            if case .deferred(let make) = write { return [make()] }
-            return [write]
-        }
-    }
-}
-
 private struct StatefulSetScript {
     private var observed: ObservedStatefulSet
     private static let start = Timestamp(seconds: 1_000_000)

@@ -33,7 +33,7 @@ struct VolumeTests {
             $0.spec.claimRef = CoreV1.ObjectReference { $0.uid = "u" }
         }
         #expect(VolumeExpander.writes(claim(asks: 1, has: 1), volume).isEmpty)
-        let writes = VolumeExpander.writes(claim(asks: 3, has: 1), volume)
+        let writes = VolumeExpander.writes(claim(asks: 3, has: 1), volume).flattened
         guard case .update(let grown, _)? = writes.first, case .updatePart(let told, _)? = writes.last else {
             Issue.record("not two updates: \(writes)")
             return
@@ -216,7 +216,7 @@ private struct VolumeScript {
     /// Returns whether anything but an event was written.
     private mutating func perform(_ writes: [Write]) -> Bool {
         var isWritten = false
-        for write in writes {
+        for write in writes.flattened {
             let line: String
             switch write {
             case .create(let object, _), .update(let object, _), .updatePart(let object, _):

@@ -85,24 +85,33 @@ final class RealAPI: Sendable {
         }
     }
 
-    /// Runs all controllers, each under its own account, while `body` does.
-    func withControllers(_ body: () async throws -> Void) async throws {
-        var settings = ControllerSettings()
+    /// All controllers, each under its own account.
+    func controllers(
+        _ settings: ControllerSettings, logger: Logger,
+        wrap: @escaping @Sendable (any APIClient, _ user: String) -> any APIClient
+    ) -> ControllerSet {
+        var settings = settings
         settings.rootCertificates = "PEM"
         settings.signToken = { _ in "a.b.c" }
+        settings.optionalAPIs = optionalAPIs
+        return ControllerSet(
+            clients: { [server] identity in
+                let user = UserInfo(name: identity.user, groups: identity.groups)
+                return wrap(InProcessClient(server: server, as: user), identity.user)
+            },
+            time: time, logger: logger, settings: settings)
+    }
+
+    /// Runs all controllers while `body` does.
+    func withControllers(_ body: () async throws -> Void) async throws {
+        var settings = ControllerSettings()
         settings.certificateAuthority = try .makeSelfSigned(
             commonName: "ca", nowSeconds: time.now.seconds, validSeconds: 365 * 24 * 3600)
-        settings.optionalAPIs = optionalAPIs
         settings.cloud = IPv4Range("192.0.2.0/24").map(LocalCloud.init)
         settings.hasCloudRoutes = true
-        let controllers = ControllerSet(
-            clients: { [server, audit] identity in
-                let user = UserInfo(name: identity.user, groups: identity.groups)
-                return AuditedClient(
-                    client: InProcessClient(server: server, as: user), user: identity.user,
-                    audit: audit)
-            },
-            time: time, logger: Logger(label: "test"), settings: settings)
+        let controllers = controllers(settings, logger: Logger(label: "test")) { [audit] client, user in
+            AuditedClient(client: client, user: user, audit: audit)
+        }
         let running = Task { await controllers.run() }
         // Failed writes are tried again after a while.
         let clock = Task { [time] in

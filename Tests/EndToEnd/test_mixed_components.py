@@ -144,3 +144,25 @@ def test_a_swap_restarts_moves_and_rewrites_nothing(cluster):
         before = after
     assert not changes, "\n".join(changes)
     assert len(seen) == 8
+
+
+def test_martlets_controllers_free_the_quotas_of_kube_apiserver(cluster):
+    """kube-apiserver only adds to a quota. A count of all quotas would take five minutes."""
+    cluster.use(SERVER, "kubernetes")
+    cluster.use(CONTROLLERS, "martlet")
+    base = "/api/v1/namespaces/default"
+    cluster.until(lambda: cluster.get(f"{base}/serviceaccounts/default"))
+    quota = {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "5", "secrets": "1"}}}
+    cluster.must("POST", f"{base}/resourcequotas", quota)
+    pod = {"metadata": {"name": "p"}, "spec": {"containers": [{"name": "c", "image": "c"}]}}
+    cluster.until(lambda: cluster.must("POST", f"{base}/pods", pod))
+    cluster.must("POST", f"{base}/secrets", {"metadata": {"name": "s"}})
+
+    def used():
+        return cluster.get(f"{base}/resourcequotas/q")["status"]["used"]
+
+    cluster.until(lambda: used() == {"pods": "1", "secrets": "1"})
+    cluster.must("PATCH", f"{base}/pods/p/status", {"status": {"phase": "Succeeded"}})
+    cluster.until(lambda: used() == {"pods": "0", "secrets": "1"})
+    cluster.must("DELETE", f"{base}/secrets/s")
+    cluster.until(lambda: used() == {"pods": "0", "secrets": "0"})

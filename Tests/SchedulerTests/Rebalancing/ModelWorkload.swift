@@ -109,7 +109,7 @@ final class ModelWorkload {
 
     private func perform(_ write: Write, _ now: Timestamp) {
         switch write {
-        case .together(let writes): for write in writes { perform(write, now) }
+        case .together(let writes), .ordered(let writes): for write in writes { perform(write, now) }
         case .create(let object, _): create(object, now)
         case .update(let object, _), .updatePart(let object, _): update(object)
         case .delete(let object, _, _):

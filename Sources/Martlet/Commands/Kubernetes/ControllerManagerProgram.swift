@@ -48,6 +48,7 @@ struct ControllerManagerProgram: AsyncParsableCommand {
     func settings(_ features: Features) throws(SettingError) -> ControllerSettings {
         var settings = try controllers.settings(hasSimulatedNodes: false, runsCloud: false)
         settings.timeZone = TimeZones.find
+        settings.releasesQuotas = true
         settings.optionalAPIs = OptionalAPIs(features: features)
         if let text = serviceClusterIpRange {
             guard ServiceRange(text) != nil else {

@@ -17,7 +17,7 @@ public struct PolicyStatusController: Controller {
         writer = Writer(context)
         policies = context.informers.informer(AdmissionPolicy.messageType)
         kinds = context.kinds
-        loop.watches(policies) { change in change.new == nil ? [] : [change.key] }
+        loop.reconciles(policies)
     }
 
     public func run() async {

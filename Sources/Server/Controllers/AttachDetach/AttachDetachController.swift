@@ -56,35 +56,12 @@ public struct AttachDetachController: Controller {
         attachments = informers.informer(
             StorageV1.VolumeAttachment.messageType, Self.attachmentNode, Self.attachmentVolume)
         drivers = informers.informer(StorageV1.CSIDriver.messageType)
-        follow()
-    }
-
-    private func follow() {
-        loop.watches(pods, only: .podsWithStorage) { change in
-            let pods = [change.old, change.new].compactMap { $0.flatMap { CoreV1.Pod($0) } }
-            return pods.filter { !$0.spec.nodeName.isEmpty }.map { ObjectKey(name: $0.spec.nodeName) }
-        }
-        loop.watches(nodes) { change in
+        loop.reconciles(nodes) { change in
             let states = [change.old, change.new].map { $0.flatMap { CoreV1.Node($0) }.map(AttachmentState.init) }
-            return states[0] == states[1] ? [] : [change.key]
+            return states[0] != states[1]
         }
-        loop.watches(claims) { change in nodes(using: change.key) }
-        loop.watches(volumes) { change in nodes(using: change.object) }
-        loop.watches(attachments) { change in
-            guard let attachment = StorageV1.VolumeAttachment(change.object) else { return [] }
-            let volume = attachment.spec.source.persistentVolumeName.flatMap { volumes.object(ObjectKey(name: $0)) }
-            return [ObjectKey(name: attachment.spec.nodeName)] + (volume.map(nodes) ?? [])
-        }
-        loop.watches(drivers) { _ in nodes.keys }
-    }
-
-    private func nodes(using claim: ObjectKey) -> [ObjectKey] {
-        pods.views(CoreV1.Pod.self, Self.podVolume, claim.description).map { ObjectKey(name: $0.spec.nodeName) }
-    }
-
-    private func nodes(using volume: Message) -> [ObjectKey] {
-        guard let claim = CoreV1.PersistentVolume(volume)?.spec.claimRef else { return [] }
-        return nodes(using: ObjectKey(namespace: claim.namespace, name: claim.name))
+        // An attachment can outlive its node.
+        loop.watches(attachments) { Self.attachmentNode.values($0.object).map { ObjectKey(name: $0) } }
     }
 
     public func run() async {
@@ -92,7 +69,7 @@ public struct AttachDetachController: Controller {
             let node = nodes.view(CoreV1.Node.self, key)
             guard node?.waitsForAttachments ?? true else { return nil }
             var observed = ObservedNodeVolumes(name: key.name, node: node, now: context.time.now)
-            observed.wanted = wanted(on: key.name)
+            findWanted(&observed)
             observed.attachments = attachments.views(
                 StorageV1.VolumeAttachment.self, Self.attachmentNode, key.name
             ).compactMap { attachment in
@@ -105,19 +82,25 @@ public struct AttachDetachController: Controller {
             observed.unusedSince = memory.unusedSince(observed)
             let plan = observed.plan()
             let news = memory.news(plan.warnings, on: key.name)
-            try await writer.perform(news.map(Write.announce) + plan.decision.writes)
-            return plan.decision.requeueAfter
+            try await writer.perform(news.map(Write.announce))
+            return try await writer.perform(plan.decision)
         }
     }
 
-    /// The volumes that drivers have to attach for the pods of a node.
-    private func wanted(on node: String) -> [ObservedNodeVolumes.Wanted] {
+    /// Adds the volumes that drivers have to attach for the pods of the node.
+    private func findWanted(_ observed: inout ObservedNodeVolumes) {
+        let node = observed.name
         var wanted: [String: ObservedNodeVolumes.Wanted] = [:]
         for pod in pods.views(CoreV1.Pod.self, Self.podNode, node) {
             var reference = CoreV1.ObjectReference(to: pod.tree)
             reference.resourceVersion = ""
             for key in Set(pod.claimKeys) {
-                guard let volume = volume(of: key) else { continue }
+                let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key)
+                guard let volume = claim.flatMap(volume) else {
+                    observed.unresolved.append((key, claim?.spec.volumeName))
+                    continue
+                }
+                guard isAttached(volume) else { continue }
                 let name = volume.metadata.name
                 wanted[name, default: use(of: volume, name, by: key.description, besides: node)].pods.append(reference)
             }
@@ -130,14 +113,14 @@ public struct AttachDetachController: Controller {
                 wanted[name] = use
             }
         }
-        return wanted.sorted { $0.key < $1.key }.map(\.value)
+        observed.wanted = wanted.sorted { $0.key < $1.key }.map(\.value)
     }
 
-    /// The volume of a claim, if its driver has to attach it.
-    private func volume(of claim: ObjectKey) -> CoreV1.PersistentVolume? {
-        guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, claim), claim.status.phase == "Bound",
+    /// The volume that a claim is bound to.
+    private func volume(of claim: CoreV1.PersistentVolumeClaim) -> CoreV1.PersistentVolume? {
+        guard claim.status.phase == "Bound",
             let volume = volumes.view(CoreV1.PersistentVolume.self, ObjectKey(name: claim.spec.volumeName)),
-            volume.spec.claimRef?.uid == claim.metadata.uid, isAttached(volume)
+            volume.spec.claimRef?.uid == claim.metadata.uid
         else { return nil }
         return volume
     }
@@ -174,7 +157,8 @@ public struct AttachDetachController: Controller {
 
         func unusedSince(_ observed: ObservedNodeVolumes) -> [String: Timestamp] {
             let used = Set(observed.wanted.map { $0.attachmentName(observed.name) })
-            let unused = observed.attachments.map(\.attachment.metadata.name).filter { !used.contains($0) }
+            let unused = observed.attachments.filter { !observed.mayBeUsed($0.attachment, $0.volume) }
+                .map(\.attachment.metadata.name).filter { !used.contains($0) }
             return state.withLock { state in
                 let known = state.unusedSince[observed.name] ?? [:]
                 let since = Dictionary(unused.map { ($0, known[$0] ?? observed.now) }) { first, _ in first }

@@ -25,6 +25,8 @@ struct ObservedNodeVolumes: Sendable {
     /// Nil if it no longer exists.
     var node: CoreV1.Node?
     var wanted: [Wanted] = []
+    /// Claims of its pods that are missing or not bound at the moment, with the volume that an existing one names.
+    var unresolved: [(claim: ObjectKey, volume: String?)] = []
     /// The attachments to this node, with their volumes if they exist.
     var attachments: [(attachment: StorageV1.VolumeAttachment, volume: CoreV1.PersistentVolume?)] = []
     /// When the last pod of an attachment ended, by the attachment's name.
@@ -46,6 +48,7 @@ struct ObservedNodeVolumes: Sendable {
         var attached: [String] = []
         var deletions: [Write] = []
         let needed = Dictionary(wanted.map { ($0.attachmentName(name), $0) }) { first, _ in first }
+        let namesOnNode = self.namesOnNode
         for (attachment, volume) in attachments {
             let isListed = attachment.status.attached && !attachment.metadata.isBeingDeleted
             if let use = needed[attachment.metadata.name] {
@@ -56,14 +59,18 @@ struct ObservedNodeVolumes: Sendable {
                 }
                 continue
             }
-            if let wait = timeUntilRelease(attachment, volume) {
-                if isListed, let listed = volume?.nameOnNode { attached.append(listed) }
-                plan.decision.requeue(after: wait)
+            let nameOnNode: String? = namesOnNode[attachment.metadata.name]
+            let wait: Duration? = timeUntilRelease(attachment, nameOnNode)
+            if wait != nil || mayBeUsed(attachment, volume) {
+                if isListed, let nameOnNode { attached.append(nameOnNode) }
+                if let wait { plan.decision.requeue(after: wait) }
             } else if !attachment.metadata.isBeingDeleted, attachment.isOfController {
                 deletions.append(.delete(attachment.tree, DeleteOptions()))
             }
         }
-        plan.decision.writes = report(attached) + deletions
+        // The kubelet must not mount a volume that is being detached.
+        let status: [Write] = report(attached)
+        plan.decision.writes = deletions.after(status.isEmpty ? [] : [.ordered(status)])
         let existing = Set(attachments.map(\.attachment.metadata.name))
         for use in wanted where node != nil && !existing.contains(use.attachmentName(name)) {
             if use.otherNodes.isEmpty || use.volume.isSharedByNodes {
@@ -75,12 +82,39 @@ struct ObservedNodeVolumes: Sendable {
         return plan
     }
 
+    /// The disks that the node lists, by the names of their attachments. A PersistentVolume can be missing or replaced
+    /// while its disk is mounted.
+    private var namesOnNode: [String: String] {
+        guard let status = node?.status, !attachments.isEmpty else { return [:] }
+        var names: [String: String] = [:]
+        for listed in status.volumesInUse + status.volumesAttached.map(\.name) {
+            let parts = listed.trimmingPrefix("kubernetes.io/csi/").split(separator: "^", maxSplits: 1)
+            guard parts.count == 2 else { continue }
+            names[Self.attachmentName(driver: String(parts[0]), handle: String(parts[1]), node: name)] = listed
+        }
+        return names
+    }
+
+    /// The name that Kubernetes gives an attachment.
+    fileprivate static func attachmentName(driver: String, handle: String, node: String) -> String {
+        "csi-" + SHA256.hexDigest(Array("\(handle)\(driver)\(node)".utf8))
+    }
+
+    /// Whether an ``unresolved`` claim may stand for the attachment's volume.
+    func mayBeUsed(_ attachment: StorageV1.VolumeAttachment, _ volume: CoreV1.PersistentVolume?) -> Bool {
+        guard let volumeName = attachment.spec.source.persistentVolumeName else { return false }
+        let owner: ObjectKey? = volume?.spec.claimRef.map { ObjectKey(namespace: $0.namespace, name: $0.name) }
+        return unresolved.contains { claim, named in
+            named.map { $0 == volumeName } ?? (owner == nil || owner == claim)
+        }
+    }
+
     /// Returns how long to wait for the node to release an unused volume; nil if it can be detached.
     private func timeUntilRelease(
-        _ attachment: StorageV1.VolumeAttachment, _ volume: CoreV1.PersistentVolume?
+        _ attachment: StorageV1.VolumeAttachment, _ nameOnNode: String?
     ) -> Duration? {
         let isInUse =
-            node.map { node in volume?.nameOnNode.map(node.status.volumesInUse.contains) ?? false }
+            node.map { node in nameOnNode.map(node.status.volumesInUse.contains) ?? false }
             ?? attachment.status.attached
         let isOutOfService = node?.spec.taints.contains { $0.key == "node.kubernetes.io/out-of-service" } ?? false
         guard isInUse, !isOutOfService else { return nil }
@@ -113,7 +147,8 @@ extension ObservedNodeVolumes.Wanted {
     /// The name that Kubernetes gives the attachment to a node.
     func attachmentName(_ node: String) -> String {
         let source = volume.csiVolume
-        return "csi-" + SHA256.hexDigest(Array("\(source?.handle ?? "")\(source?.driver ?? "")\(node)".utf8))
+        return ObservedNodeVolumes.attachmentName(
+            driver: source?.driver ?? "", handle: source?.handle ?? "", node: node)
     }
 
     fileprivate func attachment(to node: String) -> StorageV1.VolumeAttachment {

@@ -29,7 +29,6 @@ public struct BootstrapSigner: Controller {
             CoreV1.ConfigMap.messageType, namespace: Self.map.namespace,
             selection: Selection(fields: "metadata.name=\(Self.map.name)"), client: context.client,
             time: context.time, logger: context.logger)
-        loop.watches(secrets) { _ in [Self.map] }
         loop.reconciles(maps)
     }
 
@@ -37,12 +36,11 @@ public struct BootstrapSigner: Controller {
         await withDiscardingTaskGroup { group in
             group.addTask { await secrets.run() }
             group.addTask { await maps.run() }
+            await secrets.waitUntilSynced()
             await loop.run { key throws(APIError) in
                 guard let map = maps.view(CoreV1.ConfigMap.self, key) else { return nil }
                 let tokens = secrets.objects().compactMap { CoreV1.Secret($0) }.compactMap(BootstrapToken.init)
-                let decision = Self.decide(map, tokens, now: context.time.now)
-                try await writer.perform(decision.writes)
-                return decision.requeueAfter
+                return try await writer.perform(Self.decide(map, tokens, now: context.time.now))
             }
             group.cancelAll()
         }

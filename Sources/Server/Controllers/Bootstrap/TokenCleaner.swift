@@ -19,7 +19,7 @@ public struct TokenCleaner: Controller {
         loop = ControllerLoop(context)
         writer = Writer(context)
         secrets = Informer(bootstrapTokensFor: context)
-        loop.watches(secrets) { $0.new == nil ? [] : [$0.key] }
+        loop.reconciles(secrets)
     }
 
     public func run() async {
@@ -27,9 +27,7 @@ public struct TokenCleaner: Controller {
             group.addTask { await secrets.run() }
             await loop.run { key throws(APIError) in
                 guard let secret = secrets.view(CoreV1.Secret.self, key) else { return nil }
-                let decision = Self.decide(secret, now: context.time.now)
-                try await writer.perform(decision.writes)
-                return decision.requeueAfter
+                return try await writer.perform(Self.decide(secret, now: context.time.now))
             }
             group.cancelAll()
         }

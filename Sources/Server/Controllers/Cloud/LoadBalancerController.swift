@@ -21,9 +21,8 @@ public struct LoadBalancerController: Controller {
         writer = Writer(context)
         services = context.informers.informer(CoreV1.Service.messageType)
         nodes = context.informers.informer(CoreV1.Node.messageType)
-        loop.watches(services) { change in
-            change.new.flatMap { CoreV1.Service($0) }?.loadBalancerTask == nil ? [] : [change.key]
-        }
+        loop.reconciles(services) { $0.new.flatMap { CoreV1.Service($0) }?.loadBalancerTask != nil }
+        loop.ignoresReads(of: nodes)
     }
 
     public func run() async {

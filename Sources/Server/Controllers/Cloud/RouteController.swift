@@ -18,7 +18,7 @@ public struct RouteController: Controller {
         self.context = context
         loop = ControllerLoop(context)
         nodes = context.informers.informer(CoreV1.Node.messageType)
-        loop.watches(nodes) { change in
+        loop.ignoresReads(of: nodes).watches(nodes) { change in
             let networks = [change.old, change.new].map { $0.flatMap { CoreV1.Node($0) }?.spec.podCIDRs }
             return networks[0] == networks[1] ? [] : [change.key]
         }

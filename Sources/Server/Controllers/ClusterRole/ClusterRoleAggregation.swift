@@ -10,23 +10,16 @@ public struct ClusterRoleAggregation: Controller {
     private let loop: ControllerLoop
     private let writer: Writer
     private let roles: Informer
-    private static let aggregated = ObjectIndex("aggregated") { role in
-        RbacV1.ClusterRole(role)?.aggregationRule == nil ? [] : [""]
-    }
-
     public init(_ context: ControllerContext) {
         loop = ControllerLoop(context)
         writer = Writer(context)
-        let roles = context.informers.informer(RbacV1.ClusterRole.messageType, Self.aggregated)
-        self.roles = roles
-        loop.watches(roles) { _ in
-            roles.objects(Self.aggregated, "").map { ObjectKey(of: $0) }
-        }
+        roles = context.informers.informer(RbacV1.ClusterRole.messageType)
+        loop.reconciles(roles)
     }
 
     public func run() async {
         await loop.run { key throws(APIError) in
-            guard let role = roles.view(RbacV1.ClusterRole.self, key) else { return nil }
+            guard let role = roles.view(RbacV1.ClusterRole.self, key), role.aggregationRule != nil else { return nil }
             let others = roles.objects().compactMap(RbacV1.ClusterRole.init)
             try await writer.perform(try Self.writes(role, among: others))
             return nil

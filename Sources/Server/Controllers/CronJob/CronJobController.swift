@@ -24,12 +24,6 @@ public struct CronJobController: Controller {
         cronJobs = context.informers.informer(BatchV1.CronJob.messageType)
         jobs = context.informers.informer(BatchV1.Job.messageType, .controller)
         loop.reconciles(cronJobs).retriesAfterQuotaChanges(context)
-        loop.watches(jobs) { change in
-            let owners = [change.old, change.new].compactMap {
-                $0?.controller(of: BatchV1.CronJob.messageType)
-            }
-            return Array(Set(owners))
-        }
     }
 
     public func run() async {
@@ -52,8 +46,8 @@ public struct CronJobController: Controller {
         let decision = observed.plan()
         var failure: APIError?
         do throws(APIError) {
-            try await writer.perform(decision.writes)
-            for case .create(let job, _) in decision.writes {
+            try await writer.perform(decision)
+            for job in decision.writes.createdObjects {
                 guard let time = observed.cronJob.scheduledTime(of: BatchV1.Job(unchecked: job)) else { continue }
                 context.settings.metrics.cronJobDelays.observe(context.time.now - time)
             }

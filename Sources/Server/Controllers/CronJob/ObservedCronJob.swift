@@ -95,12 +95,12 @@ struct ObservedCronJob: Sendable {
                         + "concurrency policy is Forbid"))
             return
         }
-        if cronJob.spec.concurrencyPolicy == "Replace" { decision.writes += active.map(deletion) }
+        let replaced = cronJob.spec.concurrencyPolicy == "Replace" ? active.map(deletion) : []
         let announcement = Announcement(
             regarding: regarding,
             success: Announcement.Wording(reason: "SuccessfulCreate", text: "Created job "),
             failure: Announcement.Wording(reason: "FailedCreate", text: "Error creating job: "))
-        decision.writes.append(.create(job.tree, announcement))
+        decision.writes += [.create(job.tree, announcement)].after(replaced)
     }
 
     private func deletion(_ job: BatchV1.Job) -> Write {

@@ -25,7 +25,7 @@ public final class DaemonSetController: Controller {
         self.pods = pods
         revisions = ControlledObjects(context.informers)
         pods.objects.addDigest(PodDigest.self)
-        loop.reconciles(pods.owners).ownsMany(pods).retriesAfterQuotaChanges(context)
+        loop.reconciles(pods.owners).retriesAfterQuotaChanges(context)
         loop.watches(context.informers.informer(CoreV1.Node.messageType)) { [nodes] change in
             nodes.apply(change) ? pods.owners.keys : []
         }
@@ -58,14 +58,14 @@ public final class DaemonSetController: Controller {
         observed.pauses = pauses(found)
         var failure: APIError?
         do throws(APIError) {
-            try await writer.perform(adoptions + observed.plan())
+            try await writer.perform(observed.plan().after(claiming: adoptions))
         } catch {
             failure = error
         }
         guard var result = try observe(set, selector, hash)?.0 else { return nil }
         result.pauses = observed.pauses
         let report = result.report()
-        try await writer.perform(report.writes)
+        try await writer.perform(report)
         if let failure { throw failure }
         try await writer.perform(pastRevisions(history, revision, result))
         return report.requeueAfter

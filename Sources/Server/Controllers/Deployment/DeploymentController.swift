@@ -17,16 +17,12 @@ public struct DeploymentController: Controller {
         self.context = context
         loop = ControllerLoop(context)
         writer = Writer(context)
-        let sets = ControlledObjects<AppsV1.Deployment, AppsV1.ReplicaSet>(context.informers)
-        self.sets = sets
+        sets = ControlledObjects(context.informers)
         pods = context.informers.informer(CoreV1.Pod.messageType, .controller)
         pods.addDigest(PodDigest.self)
-        loop.reconciles(sets.owners).owns(sets).retriesAfterQuotaChanges(context)
-        loop.watches(pods) { change in
-            guard change.new == nil else { return [] }
-            let set = change.old?.controller(of: AppsV1.ReplicaSet.messageType)
-                .flatMap(sets.objects.object)
-            return set?.controller(of: AppsV1.Deployment.messageType).map { [$0] } ?? []
+        loop.reconciles(sets.owners).retriesAfterQuotaChanges(context)
+        loop.ignoresUpdates(of: CoreV1.Pod.self) { old, new in
+            old.hasEnded == new.hasEnded && ObjectFields.ownerReferences.isSame(in: old.tree, new.tree)
         }
     }
 
@@ -36,13 +32,11 @@ public struct DeploymentController: Controller {
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         guard let observed = try observe(key) else { return nil }
-        let decision = observed.reconcile()
-        var writes = decision.writes[...]
-        if case .create(let set, _)? = writes.first {
-            try await create(set, writes.removeFirst(), observed)
+        var decision = observed.reconcile()
+        if case .create(let set, _)? = decision.writes.first {
+            try await create(set, decision.writes.removeFirst(), observed)
         }
-        try await writer.perform(Array(writes))
-        return decision.requeueAfter
+        return try await writer.perform(decision)
     }
 
     /// Creates the replica set of the deployment's template. A failure is reported in the deployment's status.

@@ -76,8 +76,8 @@ struct Rollout {
     /// Returns the writes of this step. The revision is written with the status, so that it does not count as a change
     /// of the spec.
     private func finish(isRollingOut: Bool) -> Decision {
-        var decision = Decision(writes: plan.writes)
-        decision.writes += doomed.map { .delete($0.tree, DeleteOptions()) }
+        var decision = Decision(writes: plan.creation)
+        var reports: [Write] = []
         let report = DeploymentStatusBuilder(deployment: deployment, now: now, before: status)
         var updated = deployment
         if let revision = plan.new?.revision, revision > 0 {
@@ -85,10 +85,11 @@ struct Rollout {
         }
         updated.status = report.status(plan, isRollingOut: isRollingOut)
         if updated != deployment {
-            decision.writes.append(.updatePart(updated.tree, "status"))
+            reports = [.updatePart(updated.tree, "status")]
         } else if isRollingOut, let pause = report.timeUntilDeadline(updated.status) {
             decision.requeue(after: pause)
         }
+        decision.writes += doomed.map { .delete($0.tree, DeleteOptions()) } + reports.after(plan.updates)
         return decision
     }
 

@@ -69,18 +69,19 @@ struct RolloutPlan: Sendable {
             deployment.scalingNote(set.metadata.name, from: before, to: count))
     }
 
-    /// The creation of the new set, then one write for each changed set.
-    var writes: [Write] {
-        var writes: [Write] = []
-        if let set = sets[Self.newSetUID] {
-            writes.append(.create(set.tree, deployment.creationAnnouncement(set.metadata.name)))
-            writes += (notes[Self.newSetUID] ?? []).map(Write.announce)
+    /// The creation of the new set, if it does not exist.
+    var creation: [Write] {
+        guard let set = sets[Self.newSetUID] else { return [] }
+        return [.create(set.tree, deployment.creationAnnouncement(set.metadata.name))]
+            + (notes[Self.newSetUID] ?? []).map(Write.announce)
+    }
+
+    /// One write for each changed set.
+    var updates: [Write] {
+        order.compactMap { uid in
+            guard uid != Self.newSetUID, let set = sets[uid], set != observed[uid] else { return nil }
+            return .update(set.tree, notes[uid] ?? [])
         }
-        for uid in order where uid != Self.newSetUID {
-            guard let set = sets[uid], set != observed[uid] else { continue }
-            writes.append(.update(set.tree, notes[uid] ?? []))
-        }
-        return writes
     }
 }
 

@@ -8,6 +8,10 @@ public struct DisruptionController: Controller {
     public static let name = "disruption-controller"
     /// Delay before the pods of a budget are counted again after a failure.
     static let retryPause = Duration.seconds(30)
+    private static let scaledTypes: [MessageType] = [
+        AppsV1.Deployment.messageType, AppsV1.ReplicaSet.messageType, AppsV1.StatefulSet.messageType,
+        CoreV1.ReplicationController.messageType,
+    ]
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -22,22 +26,17 @@ public struct DisruptionController: Controller {
         loop = ControllerLoop(context)
         staleLoop = ControllerLoop(context)
         writer = Writer(context)
-        let budgets = context.informers.informer(
-            PolicyV1.PodDisruptionBudget.messageType, .selector)
-        self.budgets = budgets
+        budgets = context.informers.informer(PolicyV1.PodDisruptionBudget.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .label)
         sets = context.informers.informer(AppsV1.ReplicaSet.messageType)
-        loop.reconciles(budgets)
-        loop.watches(pods) { change in
-            guard budgets.hasValues(.selector) else { return [] }
-            let pods = [change.old, change.new].compactMap { $0.flatMap(CoreV1.Pod.init) }
-            if pods.count == 2, pods[0].countsLike(pods[1]) { return [] }
-            return Array(Set(pods.flatMap { budgets.budgets(selecting: $0.tree) }))
+        loop.reconciles(budgets).ignoresUpdates(of: CoreV1.Pod.self) { $0.countsLike($1) }
+        for type in Self.scaledTypes {
+            loop.ignoresUpdates(of: type) { old, new in
+                old.objectMeta.generation == new.objectMeta.generation
+                    && ObjectFields.ownerReferences.isSame(in: old, new)
+            }
         }
-        staleLoop.watches(pods) { change in
-            let isConcerned = change.new.flatMap(CoreV1.Pod.init).map(StaleDisruption.concerns)
-            return isConcerned == true ? [change.key] : []
-        }
+        staleLoop.reconciles(pods) { $0.new.flatMap(CoreV1.Pod.init).map(StaleDisruption.concerns) == true }
     }
 
     public func run() async {
@@ -45,17 +44,12 @@ public struct DisruptionController: Controller {
             group.addTask {
                 await staleLoop.run { key throws(APIError) in
                     guard let pod = pods.view(CoreV1.Pod.self, key) else { return nil }
-                    return try await perform(StaleDisruption.decide(pod, now: context.time.now))
+                    return try await writer.perform(StaleDisruption.decide(pod, now: context.time.now))
                 }
             }
             await loop.run { key throws(APIError) in try await reconcile(key) }
             group.cancelAll()
         }
-    }
-
-    private func perform(_ decision: Decision) async throws(APIError) -> Duration? {
-        try await writer.perform(decision.writes)
-        return decision.requeueAfter
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
@@ -64,16 +58,16 @@ public struct DisruptionController: Controller {
         let labels = SelectorKey(
             key.namespace, selector: budget.spec.selector?.matchLabels ?? [:])
         try Budget.require(steps: selector.steps(toMatch: pods.count(.label, labels.text)))
-        let selected = pods.views(CoreV1.Pod.self, .label, labels.text)
-            .filter { selector.matches($0.metadata.labels) }
+        let selected = pods.objects(.label, labels.text) { selector.matches($0.objectMeta.labels) }
+            .map(CoreV1.Pod.init(unchecked:))
         var observed = ObservedBudget(budget: budget, pods: selected, now: context.time.now)
         do throws(APIError) {
             if budget.countsReplicas { observed.replicas = try await replicas(of: selected) }
         } catch {
-            _ = try await perform(observed.failed(error.message))
+            try await writer.perform(observed.failed(error.message))
             return Self.retryPause
         }
-        return try await perform(observed.reconcile())
+        return try await writer.perform(observed.reconcile())
     }
 
     // MARK: Replicas
@@ -128,6 +122,10 @@ public struct DisruptionController: Controller {
             let name = GroupResource(group: type.group, resource: resource.name)
             throw .failure("\(name) does not implement the scale subresource")
         }
+        // This read wakes the budget when the owner is scaled.
+        if Self.scaledTypes.contains(type) {
+            _ = context.informers.existing(type)?.contains(ObjectKey(namespace: namespace, name: owner.name))
+        }
         let address = ResourceAddress(
             type, namespace: namespace, name: owner.name, subresource: "scale")
         do throws(APIError) {
@@ -137,19 +135,6 @@ public struct DisruptionController: Controller {
             if error.isNotFound { return nil }
             throw error
         }
-    }
-}
-
-extension Informer {
-    /// The budgets that select a pod.
-    fileprivate func budgets(selecting pod: Message) -> [ObjectKey] {
-        let labels = pod.objectMeta.labels
-        return candidates(PolicyV1.PodDisruptionBudget.self, selecting: pod)
-            .filter { budget in
-                let selector = try? LabelSelector(checked: budget.spec.selector)
-                return selector?.matches(labels) ?? false
-            }
-            .map { ObjectKey(of: $0.tree) }
     }
 }
 

@@ -35,7 +35,6 @@ public final class EndpointSliceController: Controller {
             DiscoveryV1.EndpointSlice.messageType, Self.byService)
         watch.services.addIndex(Self.withZoneShares)
         watch.feed(loop)
-        loop.watches(slices) { change in [change.old, change.new].compactMap { $0.flatMap(Self.service) } }
         loop.watches(watch.nodes) { [weak self] change in self?.services(concernedBy: change) ?? [] }
     }
 
@@ -74,14 +73,10 @@ public final class EndpointSliceController: Controller {
 
     // MARK: Nodes
 
-    /// Services with pods on a node that has come, gone or moved to another zone, and those that need ``ZoneShares``.
+    /// Discards the ``ZoneShares`` if a change affects them, and returns the services that need them.
     private func services(concernedBy change: ObjectChange) -> [ObjectKey] {
         let (old, new) = (change.old.flatMap(CoreV1.Node.init), change.new.flatMap(CoreV1.Node.init))
         var keys: [ObjectKey] = []
-        // Pods that arrive after the first list of nodes find their node.
-        if (old == nil) != (new == nil) || old?.zone != new?.zone, watch.nodes.isSynced {
-            keys = watch.services(ofPodsOn: change.key.name)
-        }
         let isReady = [old, new].map { $0?.condition("Ready")?.status == "True" }
         if isReady[0] != isReady[1] || old?.zone != new?.zone
             || old?.status.allocatable["cpu"] != new?.status.allocatable["cpu"]
@@ -90,7 +85,7 @@ public final class EndpointSliceController: Controller {
                 state.nodesVersion += 1
                 state.zoneShares = nil
             }
-            keys += watch.services.objects(Self.withZoneShares, "").map(ObjectKey.init(of:))
+            keys = watch.services.objects(Self.withZoneShares, "").map(ObjectKey.init(of:))
         }
         return keys
     }
@@ -125,7 +120,7 @@ public final class EndpointsController: Controller {
             return []
         }
         watch.feed(loop)
-        loop.reconciles(endpoints)
+        loop.reconciles(endpoints).ignoresReads(of: watch.nodes)
     }
 
     public func run() async {

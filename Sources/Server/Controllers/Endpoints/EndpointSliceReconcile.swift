@@ -39,14 +39,13 @@ extension ObservedService {
         for family in families {
             var plan = set.plan(groups(family), family)
             decision.zoneHints[family] = setHints(&plan.drafts)
-            decision.writes += plan.writes { timed($0, plan.isNew, changeTimes) }
+            // The garbage collector deletes the slices of a service that is being deleted. New ones would outlive it.
+            decision.writes += plan.writes(creates: !service.metadata.isBeingDeleted) { timed($0, plan.isNew, changeTimes) }
             decision.writes += note(of: decision.zoneHints[family], family).map { [.announce($0)] } ?? []
         }
         decision.writes += slices.filter { !families.contains($0.addressType) }.map {
             .delete($0.tree, DeleteOptions())
         }
-        // The garbage collector deletes the slices of a service that is being deleted. New ones would outlive it.
-        if service.metadata.isBeingDeleted { decision.writes.removeAll(where: \.isCreation) }
         return decision
     }
 
@@ -163,11 +162,5 @@ extension DiscoveryV1.Endpoint {
         var endpoint = self
         endpoint.hints = nil
         return endpoint
-    }
-}
-
-extension Write {
-    fileprivate var isCreation: Bool {
-        if case .create = self { true } else { false }
     }
 }

@@ -30,7 +30,10 @@ public struct EndpointsMirror: Controller {
             DiscoveryV1.EndpointSlice.messageType, Self.byEndpoints)
         loop.reconciles(services)
         loop.reconciles(endpoints)
-        loop.watches(slices) { change in [change.old, change.new].compactMap { $0.flatMap(Self.endpoints) } }
+        // A slice can outlive both.
+        loop.ignoresReads(of: slices).watches(slices) { change in
+            [change.old, change.new].compactMap { $0.flatMap(Self.endpoints) }
+        }
     }
 
     /// The Endpoints object that a slice mirrors; nil if another controller maintains the slice.

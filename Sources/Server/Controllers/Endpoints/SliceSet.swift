@@ -151,10 +151,12 @@ struct SlicePlan: Sendable {
     var drafts: [SliceDraft] = []
     var deleted: [DiscoveryV1.EndpointSlice] = []
 
+    /// Deletes slices only after their endpoints are in others.
+    ///
     /// - Parameter timed: Completes a slice that is written.
-    func writes(_ timed: (SliceDraft) -> DiscoveryV1.EndpointSlice = { $0.after }) -> [Write] {
-        drafts.filter { $0.before == nil }.map { .create(timed($0).tree) }
-            + drafts.filter { $0.before != nil && $0.isChanged }.map { .update(timed($0).tree) }
-            + deleted.map { .delete($0.tree, DeleteOptions()) }
+    func writes(creates: Bool = true, _ timed: (SliceDraft) -> DiscoveryV1.EndpointSlice = { $0.after }) -> [Write] {
+        let creations: [Write] = drafts.filter { creates && $0.before == nil }.map { .create(timed($0).tree) }
+        let updates: [Write] = drafts.filter { $0.before != nil && $0.isChanged }.map { .update(timed($0).tree) }
+        return deleted.map { .delete($0.tree, DeleteOptions()) }.after(creations + updates)
     }
 }

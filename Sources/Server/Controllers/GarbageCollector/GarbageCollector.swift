@@ -173,13 +173,15 @@ public struct GarbageCollector: Controller {
     /// Removes the owner references of the object's dependents, then removes its finalizer.
     private func leaveOrphans(_ uid: String) async throws(APIError) {
         guard let (node, dependents) = state.family(uid), node.isLeavingOrphans else { return }
+        var failure: APIError?
         for (dependentUID, dependent) in dependents {
             do throws(APIError) {
                 try await change(dependent, dependentUID) { $0.removeOwners([uid]) }
             } catch {
-                if !error.isNotFound { throw error }
+                if !error.isNotFound { failure = failure ?? error }
             }
         }
+        if let failure { throw failure }
         try await change(node, uid) { object in
             object.objectMeta.finalizers.removeAll { $0 == OwnerGraph.Node.orphan }
         }

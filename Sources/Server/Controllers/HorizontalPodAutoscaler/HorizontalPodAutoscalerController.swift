@@ -27,11 +27,11 @@ public struct HorizontalPodAutoscalerController: Controller {
         writer = Writer(context)
         autoscalers = context.informers.informer(AutoscalingV2.HorizontalPodAutoscaler.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .label)
-        loop.watches(autoscalers) { change in
+        loop.ignoresReads(of: pods).reconciles(autoscalers) { change in
             // Changes of the autoscaler's own status need no evaluation.
             let old = change.old.flatMap(AutoscalingV2.HorizontalPodAutoscaler.init)
             let new = change.new.flatMap(AutoscalingV2.HorizontalPodAutoscaler.init)
-            return old?.spec == new?.spec ? [] : [change.key]
+            return old?.spec != new?.spec
         }
     }
 

@@ -32,11 +32,10 @@ public struct JobController: Controller {
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
-        // The deletion of a namespace's pods enqueues their Jobs.
-        loop.reconciles(pods.owners).ownsMany(pods).retriesAfterQuotaChanges(context)
+        loop.reconciles(pods.owners).retriesAfterQuotaChanges(context)
         untracking = JobPodUntracking(context, pods)
         let features = context.settings.optionalAPIs.features
-        workloads = features.has(.workloadWithJob) && features.has(.genericWorkload) ? JobWorkloads(context, loop) : nil
+        workloads = features.has(.workloadWithJob) && features.has(.genericWorkload) ? JobWorkloads(context) : nil
     }
 
     public func run() async {
@@ -65,7 +64,7 @@ public struct JobController: Controller {
         defer { context.settings.metrics.jobSyncs.observe(context.time.uptime - start, sync) }
         var failure: APIError?
         do throws(APIError) {
-            try await writer.perform(decision.writes)
+            try await writer.perform(decision)
         } catch {
             failure = error
         }
@@ -73,7 +72,10 @@ public struct JobController: Controller {
         var current = decision.writes.isEmpty ? observed : try observe(key, ending)
         for _ in 0..<Self.reportsMax {
             guard let report = current?.report() else { break }
-            if let pause = report.requeueAfter { decision.requeue(after: pause) }
+            if let pause = report.requeueAfter {
+                decision.requeue(after: pause)
+                Reads.current?.expire(after: pause)
+            }
             if report.status.isEmpty, report.removals.isEmpty { break }
             try await writer.perform(report.status)
             if case .updatePart(let new, _)? = report.status.first, let old = current?.job {
@@ -124,14 +126,9 @@ private struct JobWorkloads: Sendable {
         return reference.map { ["\(object.objectMeta.namespace)/\($0.workloadName)"] } ?? []
     }
 
-    init(_ context: ControllerContext, _ loop: ControllerLoop) {
+    init(_ context: ControllerContext) {
         workloads = context.informers.informer(SchedulingV1alpha2.Workload.messageType, Self.byJob)
         groups = context.informers.informer(SchedulingV1alpha2.PodGroup.messageType, Self.byWorkload)
-        for informer in [workloads, groups] {
-            loop.watches(informer) { change in
-                (change.new ?? change.old)?.controller(of: BatchV1.Job.messageType).map { [$0] } ?? []
-            }
-        }
     }
 
     func step(for observed: ObservedJob) -> JobWorkload.Step {

@@ -50,7 +50,7 @@ struct ObservedJob: Sendable {
         var decision = Decision(writes: claim.writes)
         if progress.outcome(now: now) != nil {
             // The pods keep their finalizers, so that the status counts them.
-            decision.writes.append(.together(progress.active.map(deletion)))
+            decision.writes = [.together(progress.active.map(deletion))].after(claim.writes)
             return decision
         }
         if let left = job.timeUntilDeadline(now: now) { decision.requeue(after: left) }
@@ -60,8 +60,8 @@ struct ObservedJob: Sendable {
         if !excess.isEmpty {
             // The finalizers are removed, because these pods did not fail.
             let pods = job.isSuspended ? excess[...] : excess.prefix(PodRanking.burst(surplus: excess.count))
-            decision.writes.append(.together(pods.filter(\.isTracked).map(\.untracking)))
-            decision.writes.append(.together(pods.map(deletion)))
+            let removals = pods.map { Write.ordered(($0.isTracked ? [$0.untracking] : []) + [deletion($0)]) }
+            decision.writes = [.together(removals)].after(claim.writes)
         } else {
             create(wanted - progress.active.count, progress, &decision)
         }

@@ -13,12 +13,12 @@ struct JobPodUntracking: Sendable {
         loop = ControllerLoop(context, queue: "job-orphan-pod", workersMin: 128)
         writer = Writer(context)
         self.pods = pods
-        loop.watches(pods.objects, only: .trackedPods) { change in
-            guard let pod = change.new.flatMap(CoreV1.Pod.init), pod.isTracked else { return [] }
-            let job = pod.tree.controller(of: BatchV1.Job.messageType)
-            return job.map(pods.owners.contains) == true ? [] : [change.key]
+        loop.reconciles(pods.objects, only: .trackedPods) { change in
+            guard let pod = change.new.flatMap(CoreV1.Pod.init), pod.isTracked else { return false }
+            return Self.job(of: pod, in: pods.owners)?.isFinished ?? true
         }
-        loop.watches(pods.owners) { change in
+        // Each status of a Job would wake all its pods.
+        loop.ignoresReads(of: pods.owners).watches(pods.owners) { change in
             guard let job = BatchV1.Job(change.object), change.new == nil || job.isFinished else {
                 return []
             }
@@ -29,16 +29,16 @@ struct JobPodUntracking: Sendable {
     func run() async {
         await loop.run { key throws(APIError) in
             guard let pod = pods.objects.view(CoreV1.Pod.self, key) else { return nil }
-            try await writer.perform(Self.writes(pod, job: job(of: pod)))
+            try await writer.perform(Self.writes(pod, job: Self.job(of: pod, in: pods.owners)))
             return nil
         }
     }
 
     /// The Job that controls a pod, if it exists.
-    private func job(of pod: CoreV1.Pod) -> BatchV1.Job? {
+    private static func job(of pod: CoreV1.Pod, in jobs: Informer) -> BatchV1.Job? {
         let owner = pod.metadata.controllerReference
         let job = pod.tree.controller(of: BatchV1.Job.messageType)
-            .flatMap { pods.owners.view(BatchV1.Job.self, $0) }
+            .flatMap { jobs.view(BatchV1.Job.self, $0) }
         return job?.metadata.uid == owner?.uid ? job : nil
     }
 

@@ -73,6 +73,8 @@ public struct ControllerSettings: Sendable {
     public var keepsLoadBalancers = false
     /// Whether ``HostPathProvisioner`` stands in for the provisioners of all storage classes.
     public var provisionsAllClasses = false
+    /// Whether the API server may be kube-apiserver, which leaves it to the controller to subtract from quotas.
+    public var releasesQuotas: Bool = false
     /// The UIDs of owners that a copy of another cluster lacks. Their dependents are not garbage collected.
     public var absentOwners: Set<String> = []
     /// Returns a time zone by name, such as `Europe/Paris`; nil if the machine does not know it.

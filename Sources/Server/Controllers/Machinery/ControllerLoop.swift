@@ -6,14 +6,21 @@ import Synchronization
 import Wire
 
 /// The control loop of one kind of object. Watches enqueue keys, workers process them, and failures are retried with
-/// backoff.
+/// backoff. A key is also enqueued when something changes that its last reconcile has read from an informer.
 final class ControllerLoop: Sendable {
     private struct Feed {
         let informer: Informer
         var filter: ObjectFilter?
         let keys: @Sendable (ObjectChange) -> [ObjectKey]
         /// How long the keys of a change wait, so that further changes are handled with it.
-        var delay: @Sendable (ObjectChange) -> Duration = { _ in .zero }
+        var delay: Duration = .zero
+    }
+
+    private struct Setup {
+        var feeds: [Feed] = []
+        var own: [MessageType] = []
+        var ignored: [MessageType] = []
+        var alike: [(type: MessageType, isAlike: Reads.Rules.IsAlike)] = []
     }
 
     /// The delay before an unchanged object that has exceeded its budget is tried again.
@@ -27,7 +34,9 @@ final class ControllerLoop: Sendable {
     private let failures: FailureLog
     private let events: EventRecorder
     private let time: any TimeSource
-    private let feeds = Mutex<[Feed]>([])
+    private let setup: Mutex<Setup> = Mutex(Setup())
+    /// Has the keys that are being reconciled, and those that depend on other objects than their own.
+    private let reads: Mutex<[ObjectKey: Reads]> = Mutex([:])
 
     /// - Parameters:
     ///   - queue: Its name in the metrics. The default is the name of the controller.
@@ -50,23 +59,42 @@ final class ControllerLoop: Sendable {
     }
 
     /// Enqueues an object of `informer` when it changes.
+    ///
+    /// - Parameters:
+    ///   - filter: Skips a change unless the object's old or new state passes it.
+    ///   - needsWork: Skips further changes.
     @discardableResult
-    func reconciles(_ informer: Informer) -> ControllerLoop { watches(informer) { [$0.key] } }
-
-    /// Enqueues the owner of an object when the object changes, and an owner that may adopt it.
-    @discardableResult
-    func owns<Owner, Object>(_ objects: ControlledObjects<Owner, Object>) -> ControllerLoop {
-        watches(objects.objects, only: objects.filter, keys: objects.owners(of:))
+    func reconciles(
+        _ informer: Informer, only filter: ObjectFilter? = nil,
+        when needsWork: @escaping @Sendable (ObjectChange) -> Bool = { _ in true }
+    ) -> ControllerLoop {
+        setup.withLock { $0.own.append(informer.type) }
+        return watches(informer, only: filter) { [weak self] change in
+            if needsWork(change) { return [change.key] }
+            // A last reconcile drops the reads of an object whose changes no longer arrive.
+            let hasLeft: Bool = change.new.map { filter?.passes($0) == false } ?? true
+            return hasLeft && self?.reads.withLock { $0[change.key] != nil } == true ? [change.key] : []
+        }
     }
 
-    /// As ``owns(_:)``, for controllers that look at all of an owner's objects each time. Owners of many objects wait a
-    /// little, so that the cost of a change does not grow with their number.
+    /// Lets no read of a kind wake a key. For reads that `watches` covers at less cost, and for periodic reconciles.
     @discardableResult
-    func ownsMany<Owner, Object>(_ objects: ControlledObjects<Owner, Object>) -> ControllerLoop {
-        let feed = Feed(informer: objects.objects, filter: objects.filter, keys: objects.owners(of:)) {
-            Self.delay(objectCount: objects.countControlled(with: $0.object))
-        }
-        feeds.withLock { $0.append(feed) }
+    func ignoresReads(of informer: Informer) -> ControllerLoop {
+        setup.withLock { $0.ignored.append(informer.type) }
+        return self
+    }
+
+    /// Lets an update wake no reader if the reconcile decides the same for both states.
+    @discardableResult
+    func ignoresUpdates<Kind: MessageView>(of kind: Kind.Type, where isAlike: @escaping @Sendable (Kind, Kind) -> Bool)
+        -> ControllerLoop
+    {
+        ignoresUpdates(of: Kind.messageType) { isAlike(Kind(unchecked: $0), Kind(unchecked: $1)) }
+    }
+
+    @discardableResult
+    func ignoresUpdates(of type: MessageType, where isAlike: @escaping Reads.Rules.IsAlike) -> ControllerLoop {
+        setup.withLock { $0.alike.append((type, isAlike)) }
         return self
     }
 
@@ -74,22 +102,21 @@ final class ControllerLoop: Sendable {
     @discardableResult
     func retriesAfterQuotaChanges(_ context: ControllerContext) -> ControllerLoop {
         let quotas = context.informers.informer(CoreV1.ResourceQuota.messageType)
-        var feed = Feed(informer: quotas) { [workers] change in
+        // Admission may see the change a moment later.
+        return watches(quotas, after: .milliseconds(500)) { [workers] change in
             let limits = [change.old, change.new].map { $0.flatMap(CoreV1.ResourceQuota.init)?.status.hard }
             guard change.old != nil, limits[0] != limits[1] else { return [] }
             return workers.failedKeys.filter { $0.namespace == change.key.namespace }
         }
-        // Admission may see the change a moment later.
-        feed.delay = { _ in .milliseconds(500) }
-        feeds.withLock { $0.append(feed) }
-        return self
     }
 
+    /// Readers of many objects wait a little, so that the cost of a change does not grow with their number.
     static func delay(objectCount count: Int) -> Duration {
         count < 256 ? .zero : min(.microseconds(50) * count, .seconds(1))
     }
 
-    /// Enqueues `keys` when an object of `informer` changes.
+    /// Enqueues `keys` when an object of `informer` changes. For keys that have no object of their own, and for what a
+    /// reconcile does not read from an informer.
     ///
     /// `keys` may read other informers before their first list is complete, and miss objects. These objects must
     /// enqueue the same keys when they arrive.
@@ -97,9 +124,10 @@ final class ControllerLoop: Sendable {
     /// - Parameter filter: Skips a change unless the object's old or new state passes it.
     @discardableResult
     func watches(
-        _ informer: Informer, only filter: ObjectFilter? = nil, keys: @escaping @Sendable (ObjectChange) -> [ObjectKey]
+        _ informer: Informer, only filter: ObjectFilter? = nil, after delay: Duration = .zero,
+        keys: @escaping @Sendable (ObjectChange) -> [ObjectKey]
     ) -> ControllerLoop {
-        feeds.withLock { $0.append(Feed(informer: informer, filter: filter, keys: keys)) }
+        setup.withLock { $0.feeds.append(Feed(informer: informer, filter: filter, keys: keys, delay: delay)) }
         return self
     }
 
@@ -113,11 +141,15 @@ final class ControllerLoop: Sendable {
     func run(
         _ work: @escaping @Sendable (ObjectKey) async throws(APIError) -> Duration?
     ) async {
-        let feeds = self.feeds.withLock { $0 }
+        let setup = self.setup.withLock { $0 }
+        let feeds = setup.feeds
+        let rules = Reads.Rules(own: setup.own, ignored: setup.ignored, alike: setup.alike) { [workers] key, count in
+            workers.add(key, after: Self.delay(objectCount: count))
+        }
         // Handlers are added before the first list, so that all loops share its decoded objects.
         let handlers = feeds.map { feed in
             let id = feed.informer.onChange(only: feed.filter) { [workers] change in
-                for key in feed.keys(change) { workers.add(key, after: feed.delay(change)) }
+                for key in feed.keys(change) { workers.add(key, after: feed.delay) }
             }
             return (feed.informer, id)
         }
@@ -128,14 +160,31 @@ final class ControllerLoop: Sendable {
         let object: @Sendable (ObjectKey) -> Message? = { feeds.first?.informer.object($0) }
         await workers.run(count: workerCount, object: object) { [self] key in
             if workers.resetDropped() { addAll(feeds) }
-            guard hasBudget else { return await attempt(key, work) }
+            guard hasBudget else { return await attempt(key, rules, work) }
             let budget = Budget()
-            let outcome = await budget.run { await self.attempt(key, work) }
+            let outcome = await budget.run { await self.attempt(key, rules, work) }
             guard let limit = budget.exceeded, limit != .cancelled else { return outcome }
             if let object = object(key) { report(limit, about: object) }
             return .requeue(after: Self.overBudgetPause)
         }
         for (informer, id) in handlers { informer.remove(id) }
+        for kept in reads.withLock({ exchange(&$0, with: [:]) }).values { kept.forget() }
+    }
+
+    private func attempt(
+        _ key: ObjectKey, _ rules: Reads.Rules, _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
+    ) async -> Workers<ObjectKey>.Outcome {
+        let own: Reads = reads.withLock { all in
+            if let known = all[key] { return known }
+            let new = Reads(of: key, rules)
+            all[key] = new
+            return new
+        }
+        let outcome = await own.recording { await attempt(key, work) }
+        if own.isEmpty { reads.withLock { $0[key] = nil } }
+        // The backoff of one failed write must not delay the others that become due.
+        if case .failed = outcome, let pause = own.expiry, pause > .zero { workers.add(key, after: pause) }
+        return outcome
     }
 
     private func attempt(

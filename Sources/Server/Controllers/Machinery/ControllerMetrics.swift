@@ -89,7 +89,7 @@ extension ControllerMetrics.JobSync.Action {
             switch write {
             case .create, .deferred: self = .podsCreated
             case .delete: self = .podsDeleted
-            case .together(let inner): self = Self(inner)
+            case .together(let inner), .ordered(let inner): self = Self(inner)
             default: break
             }
         }

@@ -13,18 +13,14 @@ struct ObjectLoop<Kind: MessageView>: Sendable {
         loop = ControllerLoop(context)
         writer = Writer(context)
         objects = context.informers.informer(Kind.messageType)
-        loop.watches(objects) { change in
-            change.new.flatMap { Kind($0) }.map(concerns) == true ? [change.key] : []
-        }
+        loop.reconciles(objects) { $0.new.flatMap { Kind($0) }.map(concerns) == true }
     }
 
     /// Runs until the task is cancelled, and carries out what `work` decides for each object.
     func run(_ work: @escaping @Sendable (Kind) async throws(APIError) -> Decision) async {
         await loop.run { key throws(APIError) in
             guard let object = objects.view(Kind.self, key) else { return nil }
-            let decision = try await work(object)
-            try await writer.perform(decision.writes)
-            return decision.requeueAfter
+            return try await writer.perform(try await work(object))
         }
     }
 }

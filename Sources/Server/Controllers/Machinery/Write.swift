@@ -2,11 +2,10 @@ import APIClient
 import Kubernetes
 import Wire
 
-/// A write that a controller has decided on.
+/// A write that a controller has decided on. The writes of a list are independent: each is tried, whatever fails before it.
 enum Write: Sendable {
     case create(Message, Announcement? = nil)
-    /// A creation whose object is built when its turn comes, and not at all after a failure. For plans that derive many
-    /// objects from one.
+    /// A creation whose object is built when its turn comes. For plans that derive many objects from one.
     case deferred(@Sendable () -> Write)
     /// Replaces the object. Fails if it has changed since it was observed.
     case update(Message, [EventNote] = [])
@@ -21,10 +20,45 @@ enum Write: Sendable {
     case mergeStatus(CoreV1.Pod, CoreV1.PodStatus)
     /// Deletes the observed object, but not another one with the same name.
     case delete(Message, DeleteOptions, Announcement? = nil)
+    /// Skipped if the write before it has failed, since it reports that write.
     case announce(EventNote)
-    /// Independent writes, executed concurrently. The first batches are small, so that an error that all share occurs
-    /// only once.
+    /// Independent writes, executed concurrently. Creations start slowly, and stop at an error that all seem to share.
     indirect case together([Write])
+    /// Writes of which each needs the success of those before it.
+    indirect case ordered([Write])
+
+    /// Whether it only creates objects.
+    var isCreation: Bool {
+        switch self {
+        case .create, .deferred: true
+        case .together(let writes), .ordered(let writes): !writes.isEmpty && writes.allSatisfy(\.isCreation)
+        default: false
+        }
+    }
+}
+
+extension [Write] {
+    /// Without those of deferred creations.
+    var createdObjects: [Message] {
+        flatMap { write -> [Message] in
+            switch write {
+            case .create(let object, _): [object]
+            case .together(let writes), .ordered(let writes): writes.createdObjects
+            default: []
+            }
+        }
+    }
+
+    /// Returns `first` and these writes, which are skipped unless all of `first` succeed.
+    func after(_ first: [Write]) -> [Write] {
+        first.isEmpty || isEmpty ? first + self : [.ordered([.together(first), .together(self)])]
+    }
+
+    /// Returns the adoptions and releases of a ``Claim``, and a plan that counts on them. Only its creations are harmless
+    /// if that count is wrong.
+    func after(claiming adoptions: [Write]) -> [Write] {
+        adoptions.isEmpty ? self : filter { !$0.isCreation }.after(adoptions) + filter(\.isCreation)
+    }
 }
 
 /// The events that report the result of a write.

@@ -23,22 +23,23 @@ extension Writer {
         events = context.events
     }
 
-    /// Executes `writes` in order, up to the first that fails. Returns when the informers show the successful ones.
+    /// Executes all `writes`, and throws the first error. Returns when the informers show the successful ones.
     ///
-    /// Stops without an error at a creation that exceeds the ``CreationAllowance``. Writes nothing once the reconcile has
+    /// Skips the creations that exceed the ``CreationAllowance`` without an error. Writes nothing once the reconcile has
     /// exceeded its budget.
     func perform(_ writes: [Write]) async throws(APIError) {
         try Budget.require()
-        var failure: APIError?
-        var traces: [Trace] = []
-        for write in writes {
-            let result = await execute(write)
-            traces += result.traces
-            failure = result.failure
-            if failure != nil || result.isPostponed { break }
-        }
-        for trace in traces { await wait(for: trace) }
-        if let failure { throw failure }
+        let outcome = await execute(writes, areOrdered: false)
+        for trace in outcome.traces { await wait(for: trace) }
+        if let failure = outcome.failure { throw failure }
+    }
+
+    /// Returns when to reconcile again. The loop keeps that time also if a write fails.
+    @discardableResult
+    func perform(_ decision: Decision) async throws(APIError) -> Duration? {
+        if let pause = decision.requeueAfter { Reads.current?.expire(after: pause) }
+        try await perform(decision.writes)
+        return decision.requeueAfter
     }
 
     /// The result of a write that must become visible in an informer.
@@ -51,12 +52,21 @@ extension Writer {
         var traces: [Trace] = []
         var failure: APIError?
         var isPostponed: Bool = false
+
+        var isComplete: Bool { failure == nil && !isPostponed }
+
+        mutating func add(_ other: Outcome) {
+            traces += other.traces
+            failure = failure ?? other.failure
+            isPostponed = isPostponed || other.isPostponed
+        }
     }
 
     private func execute(_ write: Write) async -> Outcome {
         let allowance = CreationAllowance.current
         switch write {
         case .together(let writes): return await execute(together: writes)
+        case .ordered(let writes): return await execute(writes, areOrdered: true)
         case .deferred where allowance?.hasRefused == true: return Outcome(isPostponed: true)
         case .deferred(let make): return await execute(make())
         case .create(let object, _) where allowance?.admits(object) == false: return Outcome(isPostponed: true)
@@ -70,21 +80,63 @@ extension Writer {
         }
     }
 
-    /// Executes writes in batches, up to the first batch with a failure.
+    private func execute(_ writes: [Write], areOrdered: Bool) async -> Outcome {
+        var all = Outcome()
+        var isLastComplete: Bool = true
+        for write in writes {
+            if !isLastComplete, case .announce = write { continue }
+            let one = await execute(write)
+            all.add(one)
+            isLastComplete = one.isComplete
+            if !isLastComplete, areOrdered || isAborted { break }
+        }
+        return all
+    }
+
+    private var isAborted: Bool { Task.isCancelled || !Budget.spend(steps: 0) }
+
+    /// After a failed creation, identical ones are not tried. Different ones go on in a random order until a whole batch
+    /// fails, so that a full quota costs few requests, and those that are always refused do not hide the others.
     private func execute(together writes: [Write]) async -> Outcome {
         var all = Outcome()
+        var writes = writes
         for batch in SlowStart.batches(of: writes.count, batchMax: Writer.concurrencyMax) {
+            let hadFailed: Bool = all.failure != nil
+            var hasProgressed: Bool = false
             await withTaskGroup(of: Outcome.self) { group in
                 for write in writes[batch] { group.addTask { await execute(write) } }
                 for await one in group {
-                    all.traces += one.traces
-                    all.failure = all.failure ?? one.failure
-                    all.isPostponed = all.isPostponed || one.isPostponed
+                    all.add(one)
+                    hasProgressed = hasProgressed || one.isComplete
                 }
             }
-            if all.failure != nil || all.isPostponed { break }
+            if all.isComplete { continue }
+            if isAborted { break }
+            guard writes.allSatisfy(\.isCreation) else { continue }
+            if all.isPostponed || Self.areIdentical(writes) || hadFailed && !hasProgressed { break }
+            writes[batch.upperBound...].shuffle()
         }
         return all
+    }
+
+    private static func areIdentical(_ creations: [Write]) -> Bool {
+        guard case .create(let first, _)? = creations.first else { return false }
+        return creations.allSatisfy { if case .create(let other, _) = $0 { other == first } else { false } }
+    }
+
+    /// An owner that is gone or being deleted must adopt nothing, or the garbage collector would delete what it has
+    /// orphaned. The informer may not show that yet.
+    ///
+    /// - Source: RecheckDeletionTimestamp in pkg/controller/controller_ref_manager.go.
+    private func confirmController(of object: Message) async throws(APIError) {
+        let metadata = object.objectMeta
+        guard let owner = metadata.controllerReference, let type = Schema.kind(owner.apiVersion, owner.kind) else {
+            return
+        }
+        let current = try await client.get(ResourceAddress(type, namespace: metadata.namespace, name: owner.name))
+        guard current.objectMeta.uid == owner.uid, !current.objectMeta.isBeingDeleted else {
+            throw .conflict(GroupResource(type), owner.name)
+        }
     }
 
     private func perform(_ write: Write) async throws(APIError) -> Trace? {
@@ -97,6 +149,7 @@ extension Writer {
             for note in notes { events.record(note) }
             return .written(written)
         case .setOwners(let object):
+            try await confirmController(of: object)
             let address = ResourceAddress(of: object)
             let patch = Patch(ownersOf: object)
             return .written(try await client.patch(address, patch, Writer.options))
@@ -113,7 +166,7 @@ extension Writer {
         case .announce(let note):
             events.record(note)
             return nil
-        case .together, .deferred: preconditionFailure("carried out one by one")
+        case .together, .ordered, .deferred: preconditionFailure("carried out one by one")
         }
     }
 

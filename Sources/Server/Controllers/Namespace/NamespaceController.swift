@@ -35,9 +35,7 @@ public struct NamespaceController: Controller {
             else { return nil }
             var content = try await empty(key.name)
             stopWaitingForDiscovery(of: namespace, &content)
-            let decision = Self.decide(namespace, content, now: context.time.now)
-            try await writer.perform(decision.writes)
-            return decision.requeueAfter
+            return try await writer.perform(Self.decide(namespace, content, now: context.time.now))
         }
     }
 
@@ -107,10 +105,14 @@ public struct NamespaceController: Controller {
         guard !address.type.serves("deletecollection") else {
             return try await context.client.deleteCollection(address, options, ListOptions())
         }
+        var failure: APIError?
         for object in try await objects(address) {
             let one = ResourceAddress(address.type, namespace: address.namespace, name: object.objectMeta.name)
-            do throws(APIError) { _ = try await context.client.delete(one, options) } catch  where error.isNotFound {}
+            do throws(APIError) { _ = try await context.client.delete(one, options) } catch {
+                if !error.isNotFound { failure = failure ?? error }
+            }
         }
+        if let failure { throw failure }
     }
 
     private func isEmpty(_ address: ResourceAddress) async throws(APIError) -> Bool {

@@ -27,9 +27,6 @@ public struct RootCertificatePublisher: Controller {
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
         maps = context.informers.informer(CoreV1.ConfigMap.messageType)
         loop.reconciles(namespaces)
-        loop.watches(maps) { change in
-            change.key.name == Self.mapName ? [ObjectKey(name: change.key.namespace)] : []
-        }
     }
 
     public func run() async {

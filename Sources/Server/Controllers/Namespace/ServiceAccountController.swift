@@ -19,10 +19,6 @@ public struct ServiceAccountController: Controller {
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
         accounts = context.informers.informer(CoreV1.ServiceAccount.messageType)
         loop.reconciles(namespaces)
-        loop.watches(accounts) { change in
-            let isLost = change.new == nil && change.key.name == Self.accountName
-            return isLost ? [ObjectKey(name: change.key.namespace)] : []
-        }
     }
 
     public func run() async {

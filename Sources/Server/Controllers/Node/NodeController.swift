@@ -42,7 +42,7 @@ public final class NodeController: Controller {
         zones = Mutex(
             ZoneDisruption(context.settings.nodeEvictionRates, grace: context.settings.nodeMonitorGrace))
         // All nodes are observed before the first decision.
-        loop.watches(nodes) { [weak self] change in
+        loop.ignoresReads(of: nodes).watches(nodes) { [weak self] change in
             [change.key] + (self?.observe(change.key, change.new.flatMap(CoreV1.Node.init)) ?? [])
         }
     }
@@ -87,7 +87,7 @@ public final class NodeController: Controller {
             now: context.time.now, uptime: now)
         if !isReady { observed.permission = zones.withLock { $0.permission(for: key.name, now: now) } }
         let decision = observed.reconcile()
-        try await writer.perform(decision.writes)
+        try await writer.perform(decision)
         // Every zone has a counter, also without evictions.
         var evictions: Int = 0
         if case .update? = decision.writes.first, observed.needsEvictionTaint, observed.getsEvictionTaint {

@@ -19,7 +19,7 @@ public final class NodeNetworkController: Controller {
         loop = ControllerLoop(context)
         writer = Writer(context)
         nodes = context.informers.informer(CoreV1.Node.messageType)
-        loop.watches(nodes) { change in
+        loop.ignoresReads(of: nodes).watches(nodes) { change in
             let networks = [change.old, change.new].map { $0.flatMap { CoreV1.Node($0) }?.spec.podCIDR }
             return networks[0] != networks[1] || networks[1]?.isEmpty == true ? [change.key] : []
         }

@@ -17,7 +17,7 @@ public final class NodeTTLController: Controller {
         loop = ControllerLoop(context, workersMin: NodeController.workersMin)
         writer = Writer(context)
         nodes = context.informers.informer(CoreV1.Node.messageType)
-        loop.watches(nodes) { $0.new == nil ? [] : [$0.key] }
+        loop.reconciles(nodes) { $0.new != nil }.ignoresReads(of: nodes)
     }
 
     public func run() async {

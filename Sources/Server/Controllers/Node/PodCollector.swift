@@ -41,6 +41,7 @@ public final class PodCollector: Controller {
         self.nodes = nodes
         pods = context.informers.informer(CoreV1.Pod.messageType, .node)
         pods.addIndex(Self.ended)
+        loop.ignoresReads(of: nodes).ignoresReads(of: pods)
         loop.watches(nodes) { change in
             let isOut = change.new.map { !Self.outOfService.values($0).isEmpty } ?? true
             return isOut || change.old == nil ? [change.key] : []
@@ -148,7 +149,7 @@ public final class PodCollector: Controller {
             $0.phase = "Failed"
             $0.conditions = [reason].compactMap { $0 }
         }
-        return [.mergeStatus(pod, failed), deletion]
+        return [.ordered([.mergeStatus(pod, failed), deletion])]
     }
 }
 

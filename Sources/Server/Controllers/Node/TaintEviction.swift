@@ -18,30 +18,17 @@ public final class TaintEviction: Controller {
     /// By node name. Has one entry for each node with a taint that evicts pods.
     private let times = Mutex<[String: TaintTimes]>([:])
     private let clock: ListeningClock
-    /// Nodes with a taint that evicts pods.
-    private static let tainted = ObjectIndex("tainted") { object in
-        let taints = CoreV1.Node(object)?.spec.taints ?? []
-        return taints.contains { $0.effect == "NoExecute" } ? [object.objectMeta.name] : []
-    }
-
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
         clock = ListeningClock(context.time)
-        let nodes = context.informers.informer(CoreV1.Node.messageType, Self.tainted)
+        nodes = context.informers.informer(CoreV1.Node.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .node)
-        self.nodes = nodes
-        loop.watches(nodes) { change in
-            let isTainted = [change.old, change.new].contains { node in
-                node.map { !Self.tainted.values($0).isEmpty } ?? false
+        loop.reconciles(nodes) { change in
+            [change.old, change.new].contains { node in
+                node.flatMap(CoreV1.Node.init)?.spec.taints.contains { $0.effect == "NoExecute" } ?? false
             }
-            return isTainted ? [change.key] : []
-        }
-        loop.watches(pods) { change in
-            let node = change.new.flatMap(CoreV1.Pod.init)?.spec.nodeName ?? ""
-            let isTainted = !node.isEmpty && !nodes.objects(Self.tainted, node).isEmpty
-            return isTainted ? [ObjectKey(name: node)] : []
         }
     }
 
@@ -69,8 +56,7 @@ public final class TaintEviction: Controller {
             let decision = Self.decide(
                 taints, observed, known, now: now, uptime: uptime,
                 hearsNodesAt: start + context.settings.nodeMonitorGrace)
-            try await writer.perform(decision.writes)
-            return decision.requeueAfter
+            return try await writer.perform(decision)
         }
     }
 
@@ -86,6 +72,7 @@ public final class TaintEviction: Controller {
         hearsNodesAt: Duration = .zero
     ) -> Decision {
         var decision = Decision()
+        var evictions: [Write] = []
         for pod in pods where !pod.metadata.isBeingDeleted {
             let tolerations = Tolerations(pod.spec.tolerations)
             let left = taints.compactMap { taint in
@@ -99,11 +86,13 @@ public final class TaintEviction: Controller {
             if least > .zero {
                 decision.requeue(after: least)
             } else {
-                decision.writes += pod.eviction(
+                let eviction = pod.eviction(
                     "DeletionByTaintManager", "Taint manager: deleting due to NoExecute taint",
                     event: "TaintManagerEviction", "Marking for deletion Pod \(ObjectKey(of: pod.tree))", now: now)
+                evictions.append(eviction)
             }
         }
+        if !evictions.isEmpty { decision.writes = [.together(evictions)] }
         return decision
     }
 }
@@ -112,10 +101,10 @@ extension CoreV1.Pod {
     /// Deletes the pod. Its status and an event say why.
     func eviction(
         _ reason: String, _ message: String, event: String, _ text: String, now: Timestamp
-    ) -> [Write] {
+    ) -> Write {
         let status = CoreV1.PodStatus { $0.conditions = [disruptionTarget(reason, message, now: now)] }
         let note = EventNote(.normal, about: CoreV1.ObjectReference(to: tree), event, text)
-        return [.announce(note), .mergeStatus(self, status), .delete(tree, DeleteOptions())]
+        return .ordered([.announce(note), .mergeStatus(self, status), .delete(tree, DeleteOptions())])
     }
 }
 

@@ -16,27 +16,13 @@ public struct PodGroupProtection: Controller {
         let (loop, writer) = (ControllerLoop(context), Writer(context))
         let groups = context.informers.informer(SchedulingV1alpha2.PodGroup.messageType)
         let pods = context.informers.informer(CoreV1.Pod.messageType, .podGroup)
-        loop.watches(groups) { change in
-            change.new?.objectMeta.isBeingDeleted == true ? [change.key] : []
-        }
-        loop.watches(pods, only: .podsInGroups) { change in
-            let left = Set(change.old.map(ObjectIndex.podGroup.values) ?? [])
-                .subtracting(change.new.map(ObjectIndex.podGroup.values) ?? [])
-            return left.isEmpty ? [] : Self.group(of: change.old)
-        }
+        loop.reconciles(groups) { $0.new?.objectMeta.isBeingDeleted == true }
         await loop.run { key throws(APIError) in
             guard let group = groups.object(key) else { return nil }
-            let isUsed = !pods.objects(.podGroup, "\(key.namespace)/\(key.name)").isEmpty
+            let isUsed = pods.count(.podGroup, "\(key.namespace)/\(key.name)") > 0
             try await writer.perform(Self.writes(group, isUsed: isUsed))
             return nil
         }
-    }
-
-    private static func group(of pod: Message?) -> [ObjectKey] {
-        guard let pod = pod.flatMap({ CoreV1.Pod($0) }), let name = pod.spec.schedulingGroup?.podGroupName else {
-            return []
-        }
-        return [ObjectKey(namespace: pod.metadata.namespace, name: name)]
     }
 
     /// As in Kubernetes, a group that lost its finalizer does not get it again.

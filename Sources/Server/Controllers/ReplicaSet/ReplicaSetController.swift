@@ -38,7 +38,7 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
         pods.objects.addDigest(PodDigest.self)
-        loop.reconciles(pods.owners).ownsMany(pods).retriesAfterQuotaChanges(context)
+        loop.reconciles(pods.owners).retriesAfterQuotaChanges(context)
     }
 
     func run() async {
@@ -67,14 +67,14 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         let writes = plan.writes
         var failure: APIError?
         do throws(APIError) {
-            try await writer.perform(writes)
+            try await writer.perform(plan)
         } catch {
             failure = error
         }
         guard let result = writes.isEmpty ? observed : try observe(key) else { return nil }
         var report = result.report(failure: failure)
         if let pause = plan.requeueAfter { report.requeue(after: pause) }
-        try await writer.perform(report.writes)
+        try await writer.perform(report)
         if let failure { throw failure }
         return report.requeueAfter
     }

@@ -45,8 +45,8 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
                 decision.requeue(after: .seconds(1))
                 return decision
             }
-            decision.writes.append(
-                .together(surplus.map { Write.delete($0.tree, DeleteOptions(), .podDeletion(by: owner.tree)) }))
+            let deletions = surplus.map { Write.delete($0.tree, DeleteOptions(), .podDeletion(by: owner.tree)) }
+            decision.writes = [.together(deletions)].after(claim.writes)
         }
         return decision
     }

@@ -6,10 +6,6 @@ import Wire
 /// Deletes pods that use devices with a taint that their claims do not tolerate, or no longer tolerate.
 public struct DeviceTaintEviction: Controller {
     public static let name = "device-taint-eviction-controller"
-    /// Claims by the pools that their devices are from.
-    private static let pool = ObjectIndex("device-pool") { object in
-        ResourceV1.ResourceClaim(object).map { Array(Set($0.devices.map(\.poolKey))) } ?? []
-    }
     private static let sliceOfPool = ObjectIndex("slice-of-pool") { object in
         ResourceV1.ResourceSlice(object).map { [$0.poolKey] } ?? []
     }
@@ -25,37 +21,25 @@ public struct DeviceTaintEviction: Controller {
         self.context = context
         loop = ControllerLoop(context)
         writer = Writer(context)
-        let claims = context.informers.informer(ResourceV1.ResourceClaim.messageType, Self.pool)
-        self.claims = claims
+        claims = context.informers.informer(ResourceV1.ResourceClaim.messageType)
         slices = context.informers.informer(ResourceV1.ResourceSlice.messageType, Self.sliceOfPool)
         pods = context.informers.informer(CoreV1.Pod.messageType, .placedByClaim)
-        loop.watches(claims) { change in
-            change.new.map { Self.pool.values($0).isEmpty } == false ? [change.key] : []
-        }
-        loop.watches(slices) { change in
-            guard let slice = ResourceV1.ResourceSlice(change.object) else { return [] }
-            return claims.objects(Self.pool, slice.poolKey).map { ObjectKey(of: $0) }
-        }
-        // A claim is reserved for a pod before the pod has its node.
-        loop.watches(pods, only: .podsWithDevices) { change in
-            guard let pod = change.new.flatMap(CoreV1.Pod.init), !pod.spec.nodeName.isEmpty else { return [] }
-            return pod.claimNames.map { ObjectKey(namespace: change.key.namespace, name: $0) }
-        }
+        loop.reconciles(claims)
     }
 
     public func run() async {
         await loop.run { key throws(APIError) in
-            guard let claim = claims.view(ResourceV1.ResourceClaim.self, key) else { return nil }
+            guard let claim = claims.view(ResourceV1.ResourceClaim.self, key), !claim.devices.isEmpty else {
+                return nil
+            }
             let observed = ObservedDeviceClaim(
                 claim: claim,
-                slices: Self.pool.values(claim.tree).flatMap {
+                slices: Set(claim.devices.map(\.poolKey)).flatMap {
                     slices.views(ResourceV1.ResourceSlice.self, Self.sliceOfPool, $0)
                 },
                 pods: pods.views(CoreV1.Pod.self, .placedByClaim, key.description).filter(claim.isReserved),
                 now: context.time.now)
-            let decision = observed.plan()
-            try await writer.perform(decision.writes)
-            return decision.requeueAfter
+            return try await writer.perform(observed.plan())
         }
     }
 }
@@ -75,7 +59,7 @@ struct ObservedDeviceClaim: Sendable {
         guard !running.isEmpty, let deadline = claim.devices.compactMap(deadline).min() else { return Decision() }
         if deadline > now { return Decision(requeueAfter: deadline - now) }
         return Decision(
-            writes: running.flatMap { pod in
+            writes: running.map { pod in
                 pod.eviction(
                     "DeletionByDeviceTaintManager", "Device Taint manager: deleting due to NoExecute taint",
                     event: "DeviceTaintManagerEviction", "Marking for deletion", now: now)

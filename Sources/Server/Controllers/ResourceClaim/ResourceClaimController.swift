@@ -7,13 +7,6 @@ import Wire
 /// not place, and ends the use of claims by pods that have ended and groups that are gone.
 public struct ResourceClaimController: Controller {
     public static let name = "resource-claim-controller"
-    /// Pods by the templates that they name.
-    private static let template = ObjectIndex("claim-template", only: .podsWithDevices) { object in
-        guard let pod = CoreV1.Pod(object) else { return [] }
-        let names = Set(pod.spec.resourceClaims.compactMap(\.resourceClaimTemplateName))
-        return names.map { ObjectKey(namespace: pod.metadata.namespace, name: $0).description }
-    }
-
     private let context: ControllerContext
     private let making: ControllerLoop
     private let releasing: ControllerLoop
@@ -30,59 +23,15 @@ public struct ResourceClaimController: Controller {
         making = ControllerLoop(context)
         releasing = ControllerLoop(context, queue: "resource-claim-release")
         writer = Writer(context)
-        let pods = context.informers.informer(CoreV1.Pod.messageType, Self.template, ObjectIndex.placedByClaim)
-        self.pods = pods
+        pods = context.informers.informer(CoreV1.Pod.messageType)
         claims = context.informers.informer(ResourceV1.ResourceClaim.messageType, .controller)
         templates = context.informers.informer(ResourceV1.ResourceClaimTemplate.messageType)
         let hasGroups = context.settings.optionalAPIs.features.has(.draWorkloadResourceClaims)
         groups = hasGroups ? context.informers.informer(SchedulingV1alpha2.PodGroup.messageType) : nil
         makingForGroups = ControllerLoop(context, queue: "resource-claim-podgroup")
-        making.watches(pods, only: .podsWithDevices) { change in
-            let needsWork = change.new.map {
-                !Self.template.values($0).isEmpty || !ObjectIndex.placedByClaim.values($0).isEmpty
-            }
-            return needsWork == true ? [change.key] : []
-        }
-        making.watches(templates) { change in
-            change.new == nil ? [] : pods.objects(Self.template, change.key.description).map { ObjectKey(of: $0) }
-        }
-        making.watches(claims) { change in
-            let isAllocated = [change.old, change.new].map {
-                $0.flatMap(ResourceV1.ResourceClaim.init)?.status.allocation != nil
-            }
-            guard isAllocated == [false, true] else { return [] }
-            return pods.objects(ObjectIndex.placedByClaim, change.key.description).map { ObjectKey(of: $0) }
-        }
-        // The pod's status names the claim once it exists.
-        making.watches(claims) { Self.owner(of: $0, kind: "Pod") }
-        releasing.watches(claims) { $0.new == nil ? [] : [$0.key] }
-        releasing.watches(pods, only: .podsWithDevices) { change in
-            guard let pod = CoreV1.Pod(change.object), change.new == nil || !pod.needsClaims else { return [] }
-            return pod.claimNames.map { ObjectKey(namespace: change.key.namespace, name: $0) }
-        }
-        if let groups { watch(groups) }
-    }
-
-    /// The owner of a claim that is new or gone.
-    private static func owner(of change: ObjectChange, kind: String) -> [ObjectKey] {
-        guard change.old == nil || change.new == nil, let owner = change.object.objectMeta.controllerReference,
-            owner.kind == kind
-        else { return [] }
-        return [ObjectKey(namespace: change.key.namespace, name: owner.name)]
-    }
-
-    private func watch(_ groups: Informer) {
-        let pods = context.informers.informer(CoreV1.Pod.messageType, .podGroup)
-        makingForGroups.reconciles(groups).watches(claims) { Self.owner(of: $0, kind: "PodGroup") }
-        makingForGroups.watches(templates) { change in
-            groups.keys.filter { $0.namespace == change.key.namespace }
-        }
-        // The status of a group names its claims, and its pods learn them from there.
-        making.watches(groups) { pods.objects(.podGroup, $0.key.description).map { ObjectKey(of: $0) } }
-        releasing.watches(groups) { change in
-            guard change.new == nil, let group = SchedulingV1alpha2.PodGroup(change.object) else { return [] }
-            return group.claimNames.map { ObjectKey(namespace: change.key.namespace, name: $0) }
-        }
+        making.reconciles(pods, only: .podsWithDevices)
+        releasing.reconciles(claims).ignoresUpdates(of: CoreV1.Pod.self) { $0.needsClaims == $1.needsClaims }
+        if let groups { makingForGroups.reconciles(groups) }
     }
 
     public func run() async {
@@ -125,10 +74,12 @@ public struct ResourceClaimController: Controller {
     private func release(_ key: ObjectKey) async throws(APIError) -> Duration? {
         guard let claim = claims.view(ResourceV1.ResourceClaim.self, key) else { return nil }
         var (users, gone): ([String: CoreV1.Pod], Set<String>) = ([:], [])
-        for name in claim.podNames { users[name] = try await find(name, in: key.namespace, pods) }
+        let reserved = Set(claim.status.reservedFor.map(\.uid))
+        for name in claim.podNames { users[name] = try await find(name, in: key.namespace, pods, uids: reserved) }
         for user in claim.status.reservedFor where user.isPodGroup {
             guard let groups else { break }
-            let group: SchedulingV1alpha2.PodGroup? = try await find(user.name, in: key.namespace, groups)
+            let group: SchedulingV1alpha2.PodGroup? = try await find(
+                user.name, in: key.namespace, groups, uids: reserved)
             if group?.metadata.uid != user.uid { gone.insert(user.uid) }
         }
         try await writer.perform(claim.releaseWrites(pods: users, groupsGone: gone))
@@ -136,10 +87,12 @@ public struct ResourceClaimController: Controller {
     }
 
     /// The scheduler may have reserved a claim for a user that the informer does not show yet, so this asks the server.
+    /// The informer may also show an earlier user with that name.
     private func find<User: MessageView>(
-        _ name: String, in namespace: String, _ informer: Informer
+        _ name: String, in namespace: String, _ informer: Informer, uids: Set<String>
     ) async throws(APIError) -> User? {
-        if let known = informer.view(User.self, ObjectKey(namespace: namespace, name: name)) { return known }
+        let known = informer.view(User.self, ObjectKey(namespace: namespace, name: name))
+        if let known, uids.isEmpty || uids.contains(known.tree.objectMeta.uid) { return known }
         do throws(APIError) {
             return try await context.client.get(User.self, namespace: namespace, name: name)
         } catch {

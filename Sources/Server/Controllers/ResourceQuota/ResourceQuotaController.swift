@@ -8,7 +8,7 @@ import Wire
 /// The API server keeps the numbers up to date with each write. This controller sets them for a new or changed quota,
 /// and repairs them where that is not enough: after writes through members of earlier versions, for pods that their
 /// node does not end in time, for deleted claims that stood for a pod's resources, and after a change of the status by
-/// others.
+/// others. kube-apiserver subtracts nothing, so a separate controller manager also counts after each release.
 public struct ResourceQuotaController: Controller {
     public static let name = "resourcequota-controller"
     /// All quotas are counted again after this time.
@@ -16,6 +16,8 @@ public struct ResourceQuotaController: Controller {
     /// A quota is counted again so long after its status was written: objects that were created meanwhile are not in
     /// the first count, and writes to them did not know the status.
     static let confirmationDelay = Duration.seconds(1)
+    /// With ``ControllerSettings/releasesQuotas``, a quota is counted again so often while one of its limits is reached.
+    static let exhaustedPeriod: Duration = .seconds(5)
 
     private let context: ControllerContext
     private let loop: ControllerLoop
@@ -29,13 +31,14 @@ public struct ResourceQuotaController: Controller {
         loop = ControllerLoop(context, hasBudget: false)
         podLoop = ControllerLoop(context, queue: "resourcequota_pods")
         writer = Writer(context)
-        let quotas = context.informers.informer(CoreV1.ResourceQuota.messageType)
+        let quotas = context.informers.informer(CoreV1.ResourceQuota.messageType, .namespace)
         self.quotas = quotas
         pods = context.informers.informer(CoreV1.Pod.messageType)
         let time = context.time
-        loop.watches(quotas) { change in
+        loop.ignoresReads(of: pods).reconciles(quotas) { change in
             let states = [change.old, change.new].compactMap { $0.flatMap(CoreV1.ResourceQuota.init) }
-            return states.count == 2 && states[0].spec == states[1].spec ? [] : [change.key]
+            if states.count < 2 || states[0].spec != states[1].spec { return true }
+            return context.settings.releasesQuotas && states[1].isExhausted && !states[0].isExhausted
         }
         loop.watches(pods, only: .podsBeingDeleted) { change in
             guard change.new == nil, let pod = change.old.flatMap(CoreV1.Pod.init),
@@ -48,9 +51,27 @@ public struct ResourceQuotaController: Controller {
                 change.new == nil && change.old.flatMap(ResourceV1.ResourceClaim.init)?.podOfResources != nil
             return wasForPod ? quotas.keys(in: change.key.namespace) : []
         }
-        podLoop.watches(pods, only: .podsBeingDeleted) { change in
+        if context.settings.releasesQuotas { followReleases() }
+        podLoop.ignoresReads(of: quotas).reconciles(pods, only: .podsBeingDeleted) { change in
             let isEnding = change.new?.objectMeta.deletionTimestamp != nil
-            return isEnding && !quotas.keys(in: change.key.namespace).isEmpty ? [change.key] : []
+            return isEnding && !quotas.keys(in: change.key.namespace).isEmpty
+        }
+    }
+
+    /// Follows the kinds whose objects use amounts. Others are only counted, and refused only by an exhausted quota.
+    private func followReleases() {
+        let types = [
+            CoreV1.Pod.messageType, CoreV1.Service.messageType, CoreV1.PersistentVolumeClaim.messageType,
+            ResourceV1.ResourceClaim.messageType,
+        ]
+        for type in types {
+            loop.watches(context.informers.informer(type), after: .milliseconds(200)) { [quotas, time = context.time] change in
+                guard let old = change.old, case let keys = quotas.keys(in: change.key.namespace), !keys.isEmpty else {
+                    return []
+                }
+                let now: Timestamp = time.now
+                return change.new.map { QuotaUsage.of($0, now: now) } == QuotaUsage.of(old, now: now) ? [] : keys
+            }
         }
     }
 
@@ -85,7 +106,9 @@ public struct ResourceQuotaController: Controller {
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         guard let quota = quotas.view(CoreV1.ResourceQuota.self, key) else { return nil }
         let used = try await count(quota)
-        guard let repaired = quota.repaired(used: used) else { return nil }
+        guard let repaired = quota.repaired(used: used) else {
+            return context.settings.releasesQuotas && quota.isExhausted ? Self.exhaustedPeriod : nil
+        }
         try await writer.perform([.updatePart(repaired.tree, "status")])
         return Self.confirmationDelay
     }
@@ -146,6 +169,12 @@ public struct ResourceQuotaController: Controller {
 }
 
 extension CoreV1.ResourceQuota {
+    /// Whether objects have used up one of its limits.
+    fileprivate var isExhausted: Bool {
+        let hard = status.hard
+        return status.used.contains { name, amount in !amount.isZero && hard[name].map { amount.compare($0) >= 0 } == true }
+    }
+
     /// Returns the quota with a status that fits its spec and `used`; nil if it has that. Resources that could not be
     /// counted keep their amounts.
     func repaired(used counted: [String: Quantity]) -> CoreV1.ResourceQuota? {
@@ -163,5 +192,7 @@ extension CoreV1.ResourceQuota {
 }
 
 extension Informer {
-    fileprivate func keys(in namespace: String) -> [ObjectKey] { keys.filter { $0.namespace == namespace } }
+    fileprivate func keys(in namespace: String) -> [ObjectKey] {
+        objects(.namespace, namespace).map(ObjectKey.init(of:))
+    }
 }

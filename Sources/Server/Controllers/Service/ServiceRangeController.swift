@@ -18,33 +18,25 @@ public struct ServiceRangeController: Controller {
         self.context = context
         loop = ControllerLoop(context)
         writer = Writer(context)
-        let ranges = context.informers.informer(NetworkingV1.ServiceCIDR.messageType)
-        self.ranges = ranges
+        ranges = context.informers.informer(NetworkingV1.ServiceCIDR.messageType)
         addresses = context.informers.informer(NetworkingV1.IPAddress.messageType)
-        // A deletion may have to wait for another range, or for an address.
-        @Sendable func ending() -> [ObjectKey] {
-            ranges.objects().filter(\.objectMeta.isBeingDeleted).map { ObjectKey(of: $0) }
-        }
-        loop.watches(ranges) { change in ending() + (change.new == nil ? [] : [change.key]) }
-        loop.watches(addresses) { $0.new == nil ? ending() : [] }
+        loop.reconciles(ranges)
     }
 
     public func run() async {
         await loop.run { key throws(APIError) in
-            let all = ranges.objects().compactMap { NetworkingV1.ServiceCIDR($0) }
-            guard let range = all.first(where: { ObjectKey(of: $0.tree) == key }) else { return nil }
+            guard let range = ranges.view(NetworkingV1.ServiceCIDR.self, key) else { return nil }
             var observed = ObservedServiceRange(range: range, others: [], addresses: [], now: context.time.now)
             if range.metadata.isBeingDeleted {
-                observed.others = all.filter { $0 != range }
+                observed.others = ranges.objects().compactMap { NetworkingV1.ServiceCIDR($0) }
+                    .filter { $0.metadata.name != key.name }
                 addresses.forEachObject { address in
                     let labels = address.objectMeta.labels
                     guard Self.manager.allSatisfy({ labels[$0.key] == $0.value }) else { return }
                     observed.addresses.append(address.objectMeta.name)
                 }
             }
-            let decision = observed.reconcile()
-            try await writer.perform(decision.writes)
-            return decision.requeueAfter
+            return try await writer.perform(observed.reconcile())
         }
     }
 }

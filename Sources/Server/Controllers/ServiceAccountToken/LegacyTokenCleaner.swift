@@ -25,6 +25,7 @@ public struct LegacyTokenCleaner: Controller {
         writer = Writer(context)
         accounts = context.informers.informer(CoreV1.ServiceAccount.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .namespace)
+        loop.ignoresReads(of: accounts).ignoresReads(of: pods)
     }
 
     public func run() async {

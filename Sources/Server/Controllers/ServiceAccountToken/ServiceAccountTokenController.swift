@@ -17,24 +17,15 @@ public struct ServiceAccountTokenController: Controller {
     private let accounts: Informer
     /// Contains only Secrets of this type, because others may be many and large.
     private let secrets: Informer
-    private static let account = ObjectIndex("account") { secret in
-        secret.accountKey.map { [$0.description] } ?? []
-    }
-
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context)
         writer = Writer(context)
         accounts = context.informers.informer(CoreV1.ServiceAccount.messageType)
-        let secrets = Informer(
+        secrets = Informer(
             CoreV1.Secret.messageType, selection: Selection(fields: "type=\(Self.secretType)"),
             client: context.client, time: context.time, logger: context.logger)
-        secrets.addIndex(Self.account)
-        self.secrets = secrets
         loop.reconciles(secrets)
-        loop.watches(accounts) { change in
-            secrets.objects(Self.account, change.key.description).map { ObjectKey(of: $0) }
-        }
     }
 
     public func run() async {

@@ -19,18 +19,15 @@ public struct StatefulSetController: Controller {
         self.context = context
         loop = ControllerLoop(context)
         writer = Writer(context)
-        let pods = ControlledObjects<AppsV1.StatefulSet, CoreV1.Pod>(context.informers)
-        self.pods = pods
+        pods = ControlledObjects(context.informers)
         revisions = ControlledObjects(context.informers)
         claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType, .controller)
         pods.objects.addDigest(PodDigest.self)
         claims.addDigest(ClaimDigest.self)
-        loop.reconciles(pods.owners).owns(pods).retriesAfterQuotaChanges(context)
-        loop.watches(claims) { change in
-            // A pod may be waiting for the deletion of its predecessor's claim.
-            guard change.new == nil else { return [] }
-            return pods.owners.candidates(AppsV1.StatefulSet.self, selecting: change.object)
-                .map { ObjectKey(of: $0.tree) }
+        loop.reconciles(pods.owners).retriesAfterQuotaChanges(context)
+        loop.ignoresUpdates(of: claims.type) { old, new in
+            ObjectFields.ownerReferences.isSame(in: old, new)
+                && old.objectMeta.isBeingDeleted == new.objectMeta.isBeingDeleted
         }
     }
 
@@ -54,13 +51,13 @@ public struct StatefulSetController: Controller {
         observed.claims = existingClaims(found.set, found.pods)
         var failure: APIError?
         do throws(APIError) {
-            try await writer.perform(adoptions + observed.plan())
+            try await writer.perform(observed.plan().after(claiming: adoptions))
         } catch {
             failure = error
         }
         guard let result = try observe(set, selector, current, update)?.0 else { return nil }
         let report = result.report()
-        try await writer.perform(report.writes)
+        try await writer.perform(report)
         if let failure { throw failure }
         try await writer.perform(pastRevisions(history, [current, update], result))
         return report.requeueAfter
@@ -73,8 +70,7 @@ public struct StatefulSetController: Controller {
             current: StatefulSetRevision(name: set.status.currentRevision, set: set),
             update: StatefulSetRevision(name: set.status.updateRevision, set: set), now: context.time.now
         ).report()
-        try await writer.perform(report.writes)
-        return report.requeueAfter
+        return try await writer.perform(report)
     }
 
     /// Deletes the oldest revisions beyond the limit, except those that a pod uses.

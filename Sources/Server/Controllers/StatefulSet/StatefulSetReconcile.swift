@@ -24,18 +24,18 @@ struct ObservedStatefulSet: Sendable {
     /// Maximum number of pods created or deleted in one round.
     static let burstMax = 500
 
-    /// Writes of one round. Writes of the same category are independent of each other.
+    /// Writes of one round. Only those of the same ordinal depend on each other.
     private struct Plan {
         var corrections: [Write] = []
-        var correctedClaims: Set<String> = []
-        var claims: [Write] = []
+        /// Updates of owners, by the claim's name.
+        var correctedClaims: [String: Write] = [:]
+        /// Pods whose claims exist. A full storage quota must not hold these up.
         var pods: [Write] = []
-        var deletions: [Write] = []
-
-        var writes: [Write] {
-            corrections + [claims, pods, deletions].filter { !$0.isEmpty }.map { Write.together($0) }
-        }
-
+        /// Claims, each followed by its pod unless that exists.
+        var claims: [Write] = []
+        var podCount: Int = 0
+        var claimCount: Int = 0
+        var deletions: [PodDigest] = []
     }
 
     func plan() -> [Write] {
@@ -43,19 +43,27 @@ struct ObservedStatefulSet: Sendable {
         var plan = Plan()
         planPods(&plan)
         releaseClaims(&plan)
-        return plan.writes
+        // The deletion of a pod also deletes the claims that it owns.
+        let deletions = plan.deletions.flatMap { pod in
+            let names = set.ordinal(of: pod).map { ordinal in
+                set.spec.volumeClaimTemplates.map { set.claimName($0, ordinal) }
+            }
+            return [deletion(of: pod)].after((names ?? []).compactMap { plan.correctedClaims.removeValue(forKey: $0) })
+        }
+        let claims = plan.correctedClaims.sorted { $0.key < $1.key }.map(\.value)
+        return plan.corrections + claims + [plan.pods, plan.claims, deletions].filter { !$0.isEmpty }.map(Write.together)
     }
 
     /// Lets claims outlive the set or their pod as soon as the policy says so, whatever the pods wait for.
     private func releaseClaims(_ plan: inout Plan) {
-        let owned = claims.values.filter { !$0.owners.isEmpty && !plan.correctedClaims.contains($0.name) }
+        let owned = claims.values.filter { !$0.owners.isEmpty && plan.correctedClaims[$0.name] == nil }
         guard !owned.isEmpty else { return }
         let unwanted = ClaimRetention(set).unwantedOwners(among: pods)
         let released = owned.filter { $0.owners.contains { unwanted.contains($0.uid) } }
-        for claim in released.sorted(by: { $0.name < $1.name }) {
+        for claim in released {
             var corrected = claim.tree
             corrected.objectMeta.ownerReferences = claim.owners.filter { !unwanted.contains($0.uid) }
-            plan.corrections.append(.update(corrected))
+            plan.correctedClaims[claim.name] = .update(corrected)
         }
     }
 
@@ -67,7 +75,7 @@ struct ObservedStatefulSet: Sendable {
         let burst = set.creationBurst
         for ordinal in set.ordinals {
             let isSettled = settle(ordinal, byOrdinal[ordinal], &plan)
-            let isFull = plan.pods.count >= burst || plan.claims.count >= CreationAllowance.countMax
+            let isFull = plan.podCount >= burst || plan.claimCount >= CreationAllowance.countMax
             if set.isOrdered && !isSettled || isFull { return }
         }
         let isScaled = scaleDown(byOrdinal.filter { !set.ordinals.contains($0.key) }, &plan)
@@ -83,10 +91,10 @@ struct ObservedStatefulSet: Sendable {
             return false
         }
         if pod.hasEnded {
-            if !pod.isBeingDeleted { plan.deletions.append(deletion(of: pod)) }
+            if !pod.isBeingDeleted { plan.deletions.append(pod) }
             return false
         }
-        if pod.phase == "Pending", !pod.isBeingDeleted { createClaims(ordinal, &plan) }
+        if pod.phase == "Pending", !pod.isBeingDeleted { plan.claims += missingClaims(ordinal, &plan) }
         let isSettled = isAvailable(pod) && !pod.isBeingDeleted
         guard isSettled || !set.isOrdered else {
             if pod.phase == "Pending" { correctClaims(of: pod, ordinal, &plan) }
@@ -106,13 +114,14 @@ struct ObservedStatefulSet: Sendable {
                 return plan.corrections.append(.announce(set.failure("Create", set.podName(ordinal), why)))
             }
         }
-        createClaims(ordinal, &plan)
+        let missing = missingClaims(ordinal, &plan)
         let revision = revision(for: ordinal)
-        plan.pods.append(
-            .deferred { [set] in
-                let pod = revision.set.pod(ordinal, revision: revision.name)
-                return .create(pod.tree, set.podAnnouncement("Create", set.podName(ordinal)))
-            })
+        let creation = Write.deferred { [set] in
+            let pod = revision.set.pod(ordinal, revision: revision.name)
+            return .create(pod.tree, set.podAnnouncement("Create", set.podName(ordinal)))
+        }
+        plan.podCount += 1
+        if missing.isEmpty { plan.pods.append(creation) } else { plan.claims += [creation].after(missing) }
     }
 
     /// Pods with an ordinal below the partition keep the old template.
@@ -123,15 +132,16 @@ struct ObservedStatefulSet: Sendable {
         return strategy.type == "RollingUpdate" && index < set.status.currentReplicas ? current : update
     }
 
-    private func createClaims(_ ordinal: Int, _ plan: inout Plan) {
+    private func missingClaims(_ ordinal: Int, _ plan: inout Plan) -> [Write] {
         let owner = ClaimRetention(set).owner(ordinal, nil)
-        for template in set.spec.volumeClaimTemplates where claims[set.claimName(template, ordinal)] == nil {
-            plan.claims.append(
-                .deferred { [set] in
-                    var claim = set.claim(template, ordinal)
-                    claim.metadata.ownerReferences = [owner].compactMap { $0 }
-                    return .create(claim.tree, set.claimAnnouncement(claim, set.podName(ordinal)))
-                })
+        let missing = set.spec.volumeClaimTemplates.filter { claims[set.claimName($0, ordinal)] == nil }
+        plan.claimCount += missing.count
+        return missing.map { template in
+            .deferred { [set] in
+                var claim = set.claim(template, ordinal)
+                claim.metadata.ownerReferences = [owner].compactMap { $0 }
+                return .create(claim.tree, set.claimAnnouncement(claim, set.podName(ordinal)))
+            }
         }
     }
 
@@ -152,8 +162,7 @@ struct ObservedStatefulSet: Sendable {
             guard let claim = claims[set.claimName(template, ordinal)],
                 let corrected = retention.corrected(claim, ordinal, pod)
             else { continue }
-            plan.corrections.append(.update(corrected))
-            plan.correctedClaims.insert(claim.name)
+            plan.correctedClaims[claim.name] = .update(corrected)
         }
     }
 
@@ -165,7 +174,7 @@ struct ObservedStatefulSet: Sendable {
         for (ordinal, pod) in order { correctClaims(of: pod, ordinal, &plan) }
         guard set.isOrdered else {
             let deleted = order.map(\.value).filter { !$0.isBeingDeleted }
-            plan.deletions += deleted.prefix(Self.burstMax).map(deletion)
+            plan.deletions += deleted.prefix(Self.burstMax)
             return order.isEmpty
         }
         guard let (ordinal, pod) = order.first else { return true }
@@ -174,7 +183,7 @@ struct ObservedStatefulSet: Sendable {
             !isAvailable(entry.value) || entry.value.isBeingDeleted
         }?.key
         let mayGo = isAvailable(pod) || firstUnavailable == ordinal
-        if mayGo, !pod.isBeingDeleted { plan.deletions.append(deletion(of: pod)) }
+        if mayGo, !pod.isBeingDeleted { plan.deletions.append(pod) }
         return false
     }
 
@@ -189,7 +198,7 @@ struct ObservedStatefulSet: Sendable {
             guard let pod = byOrdinal[ordinal] else { return }
             let isOld = pod.labels[StatefulPodLabel.revision] != update.name
             if isOld, !pod.isBeingDeleted {
-                if !pod.hasEnded { plan.deletions.append(deletion(of: pod)) }
+                if !pod.hasEnded { plan.deletions.append(pod) }
                 return
             }
             guard isAvailable(pod), !pod.isBeingDeleted else { return }

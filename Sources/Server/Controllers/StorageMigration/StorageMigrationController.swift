@@ -21,7 +21,7 @@ public struct StorageMigrationController: Controller {
         guard context.settings.optionalAPIs.features.has(.storageVersionMigrator) else { return }
         let loop = ControllerLoop(context, hasBudget: false)
         let migrations = context.informers.informer(StorageMigration.messageType)
-        loop.watches(migrations) { change in
+        loop.ignoresReads(of: migrations).watches(migrations) { change in
             (change.new ?? change.old).flatMap { StorageMigration($0) }.map { [$0.resourceKey] } ?? []
         }
         await loop.run { key throws(APIError) in

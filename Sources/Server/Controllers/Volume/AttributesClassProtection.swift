@@ -33,21 +33,13 @@ public struct AttributesClassProtection: Controller {
         users = [CoreV1.PersistentVolumeClaim.messageType, CoreV1.PersistentVolume.messageType].map {
             context.informers.informer($0, Self.byClass)
         }
-        loop.watches(classes) { change in
-            change.new.map(Protection.attributesClass.needsReconcile) == true ? [change.key] : []
-        }
-        for informer in users {
-            loop.watches(informer) { change in
-                let left = Set(change.old.map(Self.byClass.values) ?? [])
-                return left.subtracting(change.new.map(Self.byClass.values) ?? []).map { ObjectKey(name: $0) }
-            }
-        }
+        loop.reconciles(classes) { $0.new.map(Protection.attributesClass.needsReconcile) == true }
     }
 
     public func run() async {
         await loop.run { key throws(APIError) in
             guard let object = classes.object(key) else { return nil }
-            let isUsed = users.contains { !$0.objects(Self.byClass, key.name).isEmpty }
+            let isUsed = object.objectMeta.isBeingDeleted && users.contains { $0.count(Self.byClass, key.name) > 0 }
             try await writer.perform(Protection.attributesClass.reconcile(object, isUsed: isUsed))
             return nil
         }

@@ -17,15 +17,9 @@ public struct EphemeralVolumes: Controller {
         writer = Writer(context)
         pods = context.informers.informer(CoreV1.Pod.messageType)
         claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType)
-        loop.watches(pods, only: .podsWithStorage) { change in
-            guard change.old == nil, let pod = change.new.flatMap({ CoreV1.Pod($0) }) else { return [] }
-            return pod.spec.volumes.contains { $0.volumeSource.ephemeral != nil } ? [change.key] : []
-        }
-        loop.watches(claims) { change in
-            guard change.new == nil, let owner = change.object.objectMeta.controllerReference,
-                owner.kind == "Pod"
-            else { return [] }
-            return [ObjectKey(namespace: change.key.namespace, name: owner.name)]
+        loop.reconciles(pods, only: .podsWithStorage) { change in
+            guard change.old == nil, let pod = change.new.flatMap({ CoreV1.Pod($0) }) else { return false }
+            return pod.spec.volumes.contains { $0.volumeSource.ephemeral != nil }
         }
     }
 

@@ -18,14 +18,6 @@ public struct VolumeBinder: Controller {
     private let classes: Informer
     private let pods: Informer
 
-    /// Claims that wait for a volume, by the name of their class; empty for claims without a class.
-    private static let waitingClaim = ObjectIndex("waiting-claim") { object in
-        guard let claim = CoreV1.PersistentVolumeClaim(object), claim.spec.volumeName.isEmpty,
-            claim.metadata.annotations[VolumeAnnotation.bindCompleted] == nil
-        else { return [] }
-        return [claim.storageClass ?? ""]
-    }
-
     /// Volumes without a claim, by the name of their class.
     private static let freeVolume = ObjectIndex("free-volume") { object in
         guard let volume = CoreV1.PersistentVolume(object), volume.spec.claimRef == nil else { return [] }
@@ -42,34 +34,17 @@ public struct VolumeBinder: Controller {
         self.context = context
         loop = ControllerLoop(context)
         writer = Writer(context)
-        let claims = context.informers.informer(
-            CoreV1.PersistentVolumeClaim.messageType, Self.waitingClaim)
-        let volumes = context.informers.informer(
+        claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType)
+        volumes = context.informers.informer(
             CoreV1.PersistentVolume.messageType, Self.freeVolume, Self.claimedVolume)
         classes = context.informers.informer(StorageV1.StorageClass.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType)
-        (self.claims, self.volumes) = (claims, volumes)
-        loop.watches(claims) { change in
-            let claimed = volumes.objects(Self.claimedVolume, change.key.description)
-            return [change.key] + claimed.map { ObjectKey(of: $0) }
-        }
-        loop.watches(volumes) { change in
-            guard let volume = CoreV1.PersistentVolume(change.object) else { return [] }
-            if let claim = volume.claimKey { return [change.key, claim] }
-            let waiting = claims.objects(Self.waitingClaim, volume.storageClass)
-            return [change.key] + waiting.map { ObjectKey(of: $0) }
-        }
-        loop.watches(pods) { change in VolumeRecycler.volume(of: change.key).map { [$0] } ?? [] }
+        loop.reconciles(claims).reconciles(volumes)
         loop.watches(pods, only: .podsWithStorage) { change in
             // A claim's event names the pods that it waits for.
             guard change.old == nil, let pod = CoreV1.Pod(change.object), pod.spec.nodeName.isEmpty else { return [] }
             return pod.spec.volumes.compactMap { $0.claimName(inPod: pod.metadata.name) }
                 .map { ObjectKey(namespace: change.key.namespace, name: $0) }
-        }
-        loop.watches(classes) { change in
-            // The class may have become the default one.
-            let waiting = [change.key.name, ""].flatMap { claims.objects(Self.waitingClaim, $0) }
-            return waiting.map { ObjectKey(of: $0) }
         }
     }
 
@@ -77,8 +52,7 @@ public struct VolumeBinder: Controller {
         await loop.run { key throws(APIError) in
             let decision =
                 key.namespace.isEmpty ? try await planVolume(key) : Decision(writes: try await planClaim(key))
-            try await writer.perform(decision.writes)
-            return decision.requeueAfter
+            return try await writer.perform(decision)
         }
     }
 
@@ -86,12 +60,8 @@ public struct VolumeBinder: Controller {
         guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else { return [] }
         let className = claim.storageClass ?? ""
         var observed = ObservedClaim(claim: claim)
-        observed.storageClass = classes.view(StorageV1.StorageClass.self, ObjectKey(name: className))
-        if context.settings.provisionsAllClasses, observed.storageClass?.provisioner != "kubernetes.io/no-provisioner" {
-            observed.storageClass?.provisioner = HostPathProvisioner.name
-            observed.storageClass?.mountOptions = []
-        }
         if claim.spec.volumeName.isEmpty {
+            observed.storageClass = storageClass(className)
             observed.volumes =
                 volumes.views(CoreV1.PersistentVolume.self, Self.freeVolume, className)
                 + volumes.views(CoreV1.PersistentVolume.self, Self.claimedVolume, key.description)
@@ -108,6 +78,15 @@ public struct VolumeBinder: Controller {
                 CoreV1.PersistentVolume.self, ObjectKey(name: claim.spec.volumeName))
         }
         return try observed.plan()
+    }
+
+    private func storageClass(_ name: String) -> StorageV1.StorageClass? {
+        var found = classes.view(StorageV1.StorageClass.self, ObjectKey(name: name))
+        if context.settings.provisionsAllClasses, found?.provisioner != "kubernetes.io/no-provisioner" {
+            found?.provisioner = HostPathProvisioner.name
+            found?.mountOptions = []
+        }
+        return found
     }
 
     /// Pods that use a claim and have no node yet.
@@ -127,7 +106,8 @@ public struct VolumeBinder: Controller {
     private func planVolume(_ key: ObjectKey) async throws(APIError) -> Decision {
         guard let volume = volumes.view(CoreV1.PersistentVolume.self, key) else { return Decision() }
         let claim = try await claim(of: volume)
-        let recycler = pods.view(CoreV1.Pod.self, VolumeRecycler.podKey(key.name))
+        let isRecycled = volume.spec.persistentVolumeReclaimPolicy == "Recycle"
+        let recycler = isRecycled ? pods.view(CoreV1.Pod.self, VolumeRecycler.podKey(key.name)) : nil
         return ObservedVolume(volume: volume, claim: claim, recycler: recycler, now: context.time.now).plan()
     }
 

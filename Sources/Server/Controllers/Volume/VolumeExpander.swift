@@ -18,15 +18,12 @@ public struct VolumeExpander: Controller {
         writer = Writer(context)
         claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType)
         volumes = context.informers.informer(CoreV1.PersistentVolume.messageType)
-        loop.watches(claims) { change in
-            let claim = change.new.flatMap { CoreV1.PersistentVolumeClaim($0) }
-            return claim?.isWaitingForSpace == true ? [change.key] : []
-        }
+        loop.reconciles(claims) { $0.new.flatMap { CoreV1.PersistentVolumeClaim($0) }?.isWaitingForSpace == true }
     }
 
     public func run() async {
         await loop.run { key throws(APIError) in
-            guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key),
+            guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key), claim.isWaitingForSpace,
                 let volume = volumes.view(
                     CoreV1.PersistentVolume.self, ObjectKey(name: claim.spec.volumeName))
             else { return nil }
@@ -66,7 +63,7 @@ public struct VolumeExpander: Controller {
         }
         var told = claim
         told.status.capacity["storage"] = claim.requestedStorage
-        return writes + [.updatePart(told.tree, "status")]
+        return [.updatePart(told.tree, "status")].after(writes)
     }
 }
 

@@ -17,39 +17,20 @@ public final class VolumeLabelController: Controller {
     private let drivers: Informer
     private let labels = Mutex(VolumeLabels())
 
-    /// Pods by the names of their claims.
-    private static let byClaim = ObjectIndex("selinux-warning-claim", only: .podsWithStorage) { object in
-        CoreV1.Pod(object).map { pod in claimNames(pod).values.map { "\(pod.metadata.namespace)/\($0)" } } ?? []
-    }
-
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context, workers: 1)
-        pods = context.informers.informer(CoreV1.Pod.messageType, Self.byClaim)
+        pods = context.informers.informer(CoreV1.Pod.messageType)
         claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType)
         volumes = context.informers.informer(CoreV1.PersistentVolume.messageType)
         drivers = context.informers.informer(StorageV1.CSIDriver.messageType)
-        loop.watches(pods) { change in
+        loop.ignoresReads(of: pods).reconciles(pods) { change in
             let phases = [change.old, change.new].map { $0.flatMap { CoreV1.Pod($0) }?.status.phase }
-            return phases[0] == phases[1] ? [] : [change.key]
-        }
-        loop.watches(claims) { [pods] change in
-            let bound = [change.old, change.new].map {
-                $0.flatMap { CoreV1.PersistentVolumeClaim($0) }?.spec.volumeName ?? ""
-            }
-            if bound[0] == bound[1] { return [] }
-            return pods.objects(Self.byClaim, "\(change.key.namespace)/\(change.key.name)").map(ObjectKey.init(of:))
-        }
-        loop.watches(drivers) { [pods] change in
-            let mounts = [change.old, change.new].map {
-                $0.flatMap { StorageV1.CSIDriver($0) }?.spec.seLinuxMount ?? false
-            }
-            return mounts[0] == mounts[1] ? [] : pods.objects().map(ObjectKey.init(of:))
+            return phases[0] != phases[1]
         }
     }
 
     public func run() async {
-        for informer in [claims, volumes, drivers] { await informer.waitUntilSynced() }
         context.settings.metrics.volumeConflicts.show { [weak self] in self?.labels.withLock(\.conflicts) ?? [] }
         await loop.run { [self] key throws(APIError) in
             let pod = pods.view(CoreV1.Pod.self, key).flatMap {

@@ -15,9 +15,7 @@ public struct VolumeProtection: Controller {
         loop = ControllerLoop(context)
         writer = Writer(context)
         volumes = context.informers.informer(CoreV1.PersistentVolume.messageType)
-        loop.watches(volumes) { change in
-            change.new.map(Protection.volume.needsReconcile) == true ? [change.key] : []
-        }
+        loop.reconciles(volumes) { $0.new.map(Protection.volume.needsReconcile) == true }
     }
 
     public func run() async {

@@ -112,7 +112,7 @@ struct ObservedVolume: Sendable {
         guard recycler.status.phase == "Succeeded" else { return Decision() }
         let note = EventNote(
             .normal, about: CoreV1.ObjectReference(to: volume.tree), "VolumeRecycled", "Volume recycled")
-        return Decision(writes: [deletion, .update(unbound.tree, [note])])
+        return Decision(writes: [.ordered([deletion, .update(unbound.tree, [note])])])
     }
 
     private func delete() -> [Write] {

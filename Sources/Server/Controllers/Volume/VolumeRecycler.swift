@@ -51,12 +51,6 @@ struct VolumeRecycler: Sendable {
 
     static func podKey(_ volume: String) -> ObjectKey { ObjectKey(namespace: namespace, name: prefix + volume) }
 
-    /// The volume that a pod is named after.
-    static func volume(of pod: ObjectKey) -> ObjectKey? {
-        guard pod.namespace == namespace, pod.name.hasPrefix(prefix) else { return nil }
-        return ObjectKey(name: String(pod.name.dropFirst(prefix.utf8.count)))
-    }
-
     /// Returns whether `other` empties this volume, and did not begin before its release. Anybody may have created a pod
     /// with that name.
     func isSame(as other: CoreV1.Pod, releasedAt release: Timestamp?) -> Bool {

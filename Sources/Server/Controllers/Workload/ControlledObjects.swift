@@ -10,30 +10,8 @@ struct ControlledObjects<Owner: SelectingKind, Object: MessageView>: Sendable {
     let objects: Informer
 
     init(_ informers: InformerSet) {
-        owners = informers.informer(Owner.messageType, .controller, .selector)
+        owners = informers.informer(Owner.messageType, .controller)
         objects = informers.informer(Object.messageType, .controller, .uncontrolledLabel)
-    }
-
-    /// Excludes the objects that a controller of another kind has.
-    var filter: ObjectFilter {
-        ObjectFilter("claimable-by-\(Owner.messageType.kind)", reading: .ownerReferences) { object in
-            (object.objectMeta.controllerReference?.kind ?? Owner.messageType.kind) == Owner.messageType.kind
-        }
-    }
-
-    /// The owners to reconcile after a change of an object: its controller, or those that may adopt it.
-    func owners(of change: ObjectChange) -> [ObjectKey] {
-        if let old = change.old, let new = change.new, ObjectFields.ownerReferences.isSame(in: old, new) {
-            return new.controller(of: Owner.messageType).map { [$0] } ?? keys(selecting: new)
-        }
-        let controllers = [change.old, change.new].compactMap { $0?.controller(of: Owner.messageType) }
-        if !controllers.isEmpty { return Array(Set(controllers)) }
-        return change.new.map(keys(selecting:)) ?? []
-    }
-
-    /// The number of objects that have the same controller as `object`; 0 if it has none.
-    func countControlled(with object: Message) -> Int {
-        object.objectMeta.controllerReference.map { objects.count(.controller, $0.uid) } ?? 0
     }
 
     /// Objects that name `owner` as their controller.
@@ -48,20 +26,9 @@ struct ControlledObjects<Owner: SelectingKind, Object: MessageView>: Sendable {
 
     /// Objects without a controller that `owner` may select. Not all of them match its selector.
     func orphans(for owner: Owner) -> [Object] {
-        objects.views(Object.self, .uncontrolledLabel, owner.selectorKey.text)
-    }
-
-    /// The owners that select an object without a controller.
-    private func keys(selecting object: Message) -> [ObjectKey] {
-        let metadata = object.objectMeta
-        guard owners.hasValues(.selector), metadata.controllerReference == nil else { return [] }
-        let labels = metadata.labels
-        return owners.candidates(Owner.self, selecting: object)
-            .filter { owner in
-                // The reconciliation of the owner reports a selector that the API accepted but that is invalid.
-                let selector = try? LabelSelector(checked: owner.objectSelector)
-                return selector?.matches(labels) ?? false
-            }
-            .map { ObjectKey(of: $0.tree) }
+        let labels = owner.objectSelector?.matchLabels ?? [:]
+        let key = SelectorKey(owner.tree.objectMeta.namespace, selector: labels)
+        return objects.objects(.uncontrolledLabel, key.text) { $0.objectMeta.labels.contains(all: labels) }
+            .map(Object.init(unchecked:))
     }
 }

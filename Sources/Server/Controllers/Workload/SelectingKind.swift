@@ -36,13 +36,6 @@ extension CoreV1.ReplicationController: SelectingKind {
     }
 }
 
-extension SelectingKind {
-    /// The index key of the objects that it may select.
-    var selectorKey: SelectorKey {
-        SelectorKey(tree.objectMeta.namespace, selector: objectSelector?.matchLabels ?? [:])
-    }
-}
-
 extension LabelSelector {
     /// The selector of an object, which the API has validated.
     init(checked selector: MetaV1.LabelSelector?) throws(APIError) {

@@ -9,7 +9,7 @@ public import Wire
 /// share one informer.
 ///
 /// Reads are synchronous. They may return slightly outdated state. Callers that must
-/// see their own writes call ``waitUntil(_:)`` first.
+/// see their own writes call ``waitUntil(_:)`` first. Each read is recorded in the task's ``Reads``, if it has any.
 public final class Informer: Sendable {
     public typealias Handler = @Sendable (ObjectChange) -> Void
 
@@ -25,6 +25,7 @@ public final class Informer: Sendable {
     fileprivate struct State {
         var cache = ObjectCache()
         var handlers: [Subscriber] = []
+        var readers: Readers = Readers()
         var handlerCount: UInt64 = 0
         var isSynced = false
         var waiting = WaitingTasks()
@@ -104,7 +105,7 @@ public final class Informer: Sendable {
         case .page(let objects, let isFirst, let revision):
             if isFirst { state.withLock { $0.cache.beginList() } }
             for object in objects {
-                try change { cache throws(APIError) in try cache.put(listed: object) }
+                try change(isListed: true) { cache throws(APIError) in try cache.put(listed: object) }
             }
             if let revision { complete(at: revision) }
         case .put(let object):
@@ -131,13 +132,19 @@ public final class Informer: Sendable {
     /// key; nil if nothing changed.
     @discardableResult
     private func change<Failure: Error>(
-        _ body: (inout ObjectCache) throws(Failure) -> ObjectChange?
+        isListed: Bool = false, _ body: (inout ObjectCache) throws(Failure) -> ObjectChange?
     ) throws(Failure) -> ObjectKey? {
-        let (change, handlers) = try state.withLock { state throws(Failure) in
-            (try body(&state.cache), state.handlers)
+        let (change, handlers, readers) = try state.withLock { state throws(Failure) in
+            let change: ObjectChange? = try body(&state.cache)
+            let readers: [Readers.Entry] = change.map { state.readers.concerned(by: $0, in: state.cache) } ?? []
+            return (change, state.handlers, readers)
         }
         guard let change else { return nil }
-        for subscriber in handlers where change.filters.contains(subscriber.filter) { subscriber.handler(change) }
+        func announce(_ change: ObjectChange) {
+            for subscriber in handlers where change.filters.contains(subscriber.filter) { subscriber.handler(change) }
+            Reads.wake(readers, for: change)
+        }
+        if isListed { change.steps.forEach(announce) } else { announce(change) }
         return change.key
     }
 }
@@ -172,45 +179,81 @@ extension Informer {
     /// Newest revision that the copy contains.
     public var revision: ResourceVersion { state.withLock { $0.cache.revision } }
 
-    public var count: Int { state.withLock { $0.cache.count } }
-    public var keys: [ObjectKey] { state.withLock { $0.cache.keys } }
+    public var count: Int { read({ _ in .all }, count: { $0 }) { $0.count } }
+    public var keys: [ObjectKey] { read({ _ in .all }, count: { $0.count }) { $0.keys } }
 
-    public func contains(_ key: ObjectKey) -> Bool { state.withLock { $0.cache.contains(key) } }
+    public func contains(_ key: ObjectKey) -> Bool { stored(key) != nil }
 
     /// The number of objects with `value` in `index`. Decodes none.
     public func count(_ index: ObjectIndex, _ value: String) -> Int {
-        state.withLock { $0.cache.count(index, value) }
+        read({ .indexed($0.position(of: index), value) }, count: { $0 }) { $0.count(index, value) }
     }
 
     /// Whether any object has a value in `index`.
-    public func hasValues(_ index: ObjectIndex) -> Bool { state.withLock { $0.cache.hasValues(index) } }
-
-    public func object(_ key: ObjectKey) -> Message? {
-        state.withLock { $0.cache.object(key) }?.knownTree
+    public func hasValues(_ index: ObjectIndex) -> Bool {
+        read({ _ in .all }, count: { $0 ? 1 : 0 }) { $0.hasValues(index) }
     }
+
+    public func object(_ key: ObjectKey) -> Message? { stored(key)?.knownTree }
 
     /// All objects, in no particular order. Decodes them all.
-    public func objects() -> [Message] {
-        state.withLock { $0.cache.objects() }.map(\.knownTree)
-    }
+    public func objects() -> [Message] { allStored.map(\.knownTree) }
 
     /// Calls `body` for each object, in no particular order. Only one decoded object is in memory at a time.
     public func forEachObject(_ body: (Message) -> Void) {
-        for object in state.withLock({ $0.cache.objects() }) { body(object.knownTree) }
+        for object in allStored { body(object.knownTree) }
     }
 
     /// The objects with `value` in `index`, in no particular order; see ``addIndex(_:)``.
     public func objects(_ index: ObjectIndex, _ value: String) -> [Message] {
-        state.withLock { $0.cache.objects(index, value) }.map(\.knownTree)
+        read({ .indexed($0.position(of: index), value) }, count: { $0.count }) { $0.objects(index, value) }
+            .map(\.knownTree)
+    }
+
+    /// The same, as far as `selects` accepts them. Changes of the others wake no reader.
+    public func objects(_ index: ObjectIndex, _ value: String, where selects: @escaping @Sendable (Message) -> Bool)
+        -> [Message]
+    {
+        read({ .indexed($0.position(of: index), value) }, count: { $0.count }, where: selects) {
+            $0.objects(index, value)
+        }.map(\.knownTree).filter(selects)
     }
 
     /// The digests of the objects with `value` in `index`, in no particular order; see ``addDigest(_:)``.
     public func digests<Digest: ObjectDigest>(_ type: Digest.Type, _ index: ObjectIndex, _ value: String) -> [Digest] {
-        state.withLock { $0.cache.digests(type, index, value) }
+        read({ .indexed($0.position(of: index), value) }, count: { $0.count }) { $0.digests(type, index, value) }
     }
 
     public func digest<Digest: ObjectDigest>(_ type: Digest.Type, _ key: ObjectKey) -> Digest? {
-        state.withLock { $0.cache.digest(type, key) }
+        read({ _ in .object(key) }, count: { $0 == nil ? 0 : 1 }) { $0.digest(type, key) }
+    }
+
+    private var allStored: [StoredObject] { read({ _ in .all }, count: { $0.count }) { $0.objects() } }
+
+    private func stored(_ key: ObjectKey) -> StoredObject? {
+        read({ _ in .object(key) }, count: { $0 == nil ? 0 : 1 }) { $0.object(key) }
+    }
+
+    /// Adds the task's ``Reads`` under the same lock, so that no change falls between.
+    @inline(__always)
+    private func read<Found: Sendable>(
+        _ subject: (borrowing ObjectCache) -> Reads.Subject, count: (Found) -> Int,
+        where selects: Readers.Selects? = nil, _ find: (borrowing ObjectCache) -> Found
+    ) -> Found {
+        let reads: Reads? = Reads.current
+        return state.withLock { state in
+            let found: Found = find(state.cache)
+            guard let reads else { return found }
+            let subject: Reads.Subject = subject(state.cache)
+            if reads.record(subject, of: self, objectCount: count(found), isSelective: selects != nil) {
+                state.readers.add(reads, to: subject, where: selects)
+            }
+            return found
+        }
+    }
+
+    func remove(_ reads: Reads, from subject: Reads.Subject) {
+        state.withLock { $0.readers.remove(reads, from: subject) }
     }
 
     public func view<Kind: MessageView>(_ kind: Kind.Type, _ key: ObjectKey) -> Kind? {

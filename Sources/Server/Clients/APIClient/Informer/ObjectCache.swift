@@ -137,11 +137,23 @@ struct ObjectCache: Sendable {
 
     private func slots(_ index: ObjectIndex, _ value: String) -> Set<Slot> { entries(of: index).slots[value] ?? [] }
 
-    private func entries(of index: ObjectIndex) -> IndexEntries {
-        guard let entries = indexes.first(where: { $0.index == index }) else {
+    private func entries(of index: ObjectIndex) -> IndexEntries { indexes[position(of: index)] }
+
+    func position(of index: ObjectIndex) -> Int {
+        guard let position = indexes.firstIndex(where: { $0.index == index }) else {
             preconditionFailure("no index \(index.name) here")
         }
-        return entries
+        return position
+    }
+
+    /// The values of the old and of the new state. Some may be there twice.
+    func values(of change: ObjectChange, inIndexAt position: Int) -> [String] {
+        guard change.filters.contains(indexes[position].filter) else { return [] }
+        let index: ObjectIndex = indexes[position].index
+        guard let changed = change.changed, let old = change.old, index.inputs?.isDisjoint(with: changed) != true else {
+            return index.values(change.object)
+        }
+        return index.values(old) + index.values(change.object)
     }
 
     private func column<Digest: ObjectDigest>(_ type: Digest.Type) -> Digests<Digest> {
@@ -215,7 +227,9 @@ extension ObjectCache {
         for place in indexes.indices { indexes[place].move(slot, from: old, to: new, changed: changed) }
         for place in digests.indices { digests[place].update(slot, tree, object, changed: changed) }
         set(slot, object, new.filters, byteCount)
-        return ObjectChange(old: old.tree, new: tree, filters: old.filters.union(new.filters))
+        var change = ObjectChange(old: old.tree, new: tree, filters: old.filters.union(new.filters))
+        change.changed = changed
+        return change
     }
 
     private mutating func set(_ slot: Slot, _ object: StoredObject, _ passed: FilterSet, _ byteCount: Int) {

@@ -37,6 +37,8 @@ public struct ObjectChange: Sendable {
     public let key: ObjectKey
     /// The informer's filters that the old or the new state passes.
     let filters: FilterSet
+    /// Of an update: the inputs of the informer's indexes that differ.
+    var changed: ObjectFields?
 
     public init(old: Message?, new: Message?) { self.init(old: old, new: new, filters: .unfiltered) }
 
@@ -46,6 +48,12 @@ public struct ObjectChange: Sendable {
         key = ObjectKey(of: object)
         self.old = old
         self.new = new
+    }
+
+    /// A removal and an addition if a list has found another object under the name; otherwise the change itself.
+    var steps: [ObjectChange] {
+        guard let old, let new, old.objectMeta.uid != new.objectMeta.uid else { return [self] }
+        return [ObjectChange(old: old, new: nil, filters: filters), ObjectChange(old: nil, new: new, filters: filters)]
     }
 
     /// The current state of the object, or its final state.

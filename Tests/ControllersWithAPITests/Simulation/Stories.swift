@@ -1,0 +1,204 @@
+import APIClient
+import Kubernetes
+import Wire
+
+@testable import Controllers
+
+extension Story {
+    static let all = [
+        replacedVolume, replacedNode, eviction, statefulSet, daemonSet, cronJob, replacedJob, rollout, templates,
+        deletedNamespace,
+    ]
+
+    private static let containers = "containers: [{name: c, image: example.com/c:1}]"
+    private static let pause: Step = { _ in true }
+
+    private static func object(_ apiVersion: String, _ kind: String, _ name: String, _ rest: String) -> String {
+        "apiVersion: \(apiVersion)\nkind: \(kind)\nmetadata: {name: \(name)}\n\(rest)"
+    }
+
+    private static func pod(_ name: String, on node: String) -> String {
+        object("v1", "Pod", name, "spec: {nodeName: \(node), \(containers)}")
+    }
+
+    private static func workload(_ kind: String, _ more: String) -> String {
+        let template = "template: {metadata: {labels: {app: w}}, spec: {\(containers)}}"
+        return object("apps/v1", kind, "w", "spec: {selector: {matchLabels: {app: w}}, \(template), \(more)}")
+    }
+
+    private static func jobSpec(labels: String) -> String {
+        "template: {metadata: {labels: {\(labels)}}, spec: {restartPolicy: Never, \(containers)}}"
+    }
+
+    private static let claimSpec = "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}"
+
+    private static let volume = object(
+        "v1", "PersistentVolume", "disk",
+        """
+        spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi},
+               csi: {driver: driver.example.com, volumeHandle: one}}
+        """)
+
+    /// An administrator creates a mounted volume's object again, to change an immutable field.
+    private static let replacedVolume = Story(
+        namespace: "replaced-volume",
+        objects: [
+            volume, object("v1", "PersistentVolumeClaim", "data", "spec: {volumeName: disk, \(claimSpec)}"),
+            object(
+                "v1", "Pod", "db, labels: {disk: one}",
+                "spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}], \(containers)}"),
+        ],
+        inUse: ["pods", "persistentvolumeclaims", "volumeattachments"],
+        steps: [
+            { try await $0.all(CoreV1.Node.self).contains { !$0.status.volumesInUse.isEmpty } },
+            { scene in
+                _ = try await scene.delete(CoreV1.PersistentVolume.self, "disk")
+                guard try await scene.api.find(CoreV1.PersistentVolume.self, "disk") != nil else { return true }
+                return try await scene.patch(CoreV1.PersistentVolume.self, "disk", #"{"metadata":{"finalizers":[]}}"#)
+            },
+            { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Lost" }, pause, pause,
+            { scene in
+                try await scene.create(volume)
+                return true
+            },
+            { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Bound" },
+            { try await $0.all(CoreV1.Node.self).contains { $0.status.volumesAttached.count == 1 } },
+        ])
+
+    private static let replacedNode = Story(
+        namespace: "replaced-node", objects: [pod("a", on: "n2")], inUse: ["pods"],
+        steps: [
+            { try await $0.running().count == 1 }, { try await $0.delete(CoreV1.Node.self, "n2") }, pause,
+            { scene in
+                try await Machines(api: scene.api).register("n2")
+                return true
+            },
+        ])
+
+    private static let eviction = Story(
+        namespace: "eviction", objects: ["a", "b", "c", "kept-a", "kept-b", "kept-c"].map { pod($0, on: "n3") },
+        refuses: { $0.address.resource.name == "pods" && $0.address.name?.hasPrefix("kept") == true },
+        steps: [
+            { try await $0.patch(CoreV1.Node.self, "n3", #"{"spec":{"taints":[{"key":"k","effect":"NoExecute"}]}}"#) },
+            { try await $0.all(CoreV1.Pod.self).count == 3 },
+        ])
+
+    /// The storage quota allows two of four replicas, and one of those is lost.
+    private static let statefulSet = Story(
+        namespace: "stateful-set",
+        objects: [
+            workload(
+                "StatefulSet",
+                """
+                replicas: 2, podManagementPolicy: Parallel,
+                  volumeClaimTemplates: [{metadata: {name: d}, spec: {\(claimSpec)}}]
+                """)
+        ],
+        refuses: {
+            $0.isCreation(of: "persistentvolumeclaims") && !["d-w-0", "d-w-1"].contains($0.object?.objectMeta.name)
+        },
+        inUse: ["pods", "persistentvolumeclaims"],
+        steps: [
+            { try await $0.running().count == 2 },
+            { try await $0.patch(AppsV1.StatefulSet.self, "w", #"{"spec":{"replicas":4}}"#) },
+            { try await $0.delete(CoreV1.Pod.self, "w-1") },
+            { try await $0.running().map(\.metadata.name) == ["w-0", "w-1"] },
+        ])
+
+    private static let daemonSet = Story(
+        namespace: "daemon-set", objects: [workload("DaemonSet", "minReadySeconds: 0")],
+        refuses: { call in
+            call.isCreation(of: "pods") && call.object.map { PodDigest(CoreV1.Pod(unchecked: $0)).node } == "n4"
+        },
+        steps: [{ try await Set($0.running().map(\.spec.nodeName)).isSuperset(of: ["n1", "n2", "n5"]) }])
+
+    private static let cronJob = Story(
+        namespace: "cron-job",
+        objects: [
+            object(
+                "batch/v1", "CronJob", "c",
+                """
+                spec: {schedule: "* * * * *", successfulJobsHistoryLimit: 0,
+                       jobTemplate: {spec: {\(jobSpec(labels: "ends: soon"))}}}
+                """)
+        ],
+        refuses: { $0.isDeletion(of: "jobs") },
+        steps: [
+            { try await $0.all(BatchV1.Job.self).count >= 3 },
+            { try await $0.patch(BatchV1.CronJob.self, "c", #"{"spec":{"suspend":true}}"#) },
+            { try await $0.all(BatchV1.Job.self).allSatisfy(\.isFinished) },
+        ])
+
+    /// A Job is replaced while no controller runs.
+    private static let replacedJob = Story(
+        namespace: "replaced-job", objects: [object("batch/v1", "Job", "j", "spec: {\(jobSpec(labels: "old: job"))}")],
+        steps: [
+            { try await !$0.running().isEmpty },
+            { scene in
+                await scene.stopControllers()
+                _ = try await scene.delete(BatchV1.Job.self, "j")
+                try await scene.create(object("batch/v1", "Job", "j", "spec: {\(jobSpec(labels: "ends: soon"))}"))
+                return true
+            },
+            { try await $0.all(BatchV1.Job.self).first?.status.trueCondition("Complete") != nil },
+            { try await $0.all(CoreV1.Pod.self).allSatisfy { $0.metadata.label("old") == nil } },
+        ])
+
+    private static let rollout = Story(
+        namespace: "rollout",
+        objects: [
+            workload("Deployment", "replicas: 2"),
+            object("v1", "Service", "w", "spec: {selector: {app: w}, ports: [{port: 80}]}"),
+            object("v1", "ResourceQuota", "q", "spec: {hard: {pods: 4}}"),
+            object(
+                "policy/v1", "PodDisruptionBudget", "w", "spec: {maxUnavailable: 1, selector: {matchLabels: {app: w}}}"),
+        ],
+        inUse: ["deployments", "replicasets", "services"],
+        steps: [
+            { try await $0.running().count == 2 },
+            {
+                try await $0.patch(
+                    AppsV1.Deployment.self, "w", #"{"spec":{"template":{"metadata":{"labels":{"new":"pod"}}}}}"#)
+            },
+            { try await $0.all(CoreV1.Pod.self).map { $0.metadata.label("new") } == ["pod", "pod"] },
+            { try await $0.all(DiscoveryV1.EndpointSlice.self).flatMap(\.endpoints).count == 2 },
+            { try await $0.patch(AppsV1.Deployment.self, "w", #"{"spec":{"replicas":4}}"#) },
+            { try await $0.all(PolicyV1.PodDisruptionBudget.self).first?.status.currentHealthy == 4 },
+        ])
+
+    /// A pod whose claims are made from templates.
+    private static let templates = Story(
+        namespace: "templates",
+        objects: [
+            object("storage.k8s.io/v1", "StorageClass", "local", "provisioner: martlet.dev/host-path"),
+            object(
+                "resource.k8s.io/v1", "ResourceClaimTemplate", "gpu",
+                "spec: {spec: {devices: {requests: [{name: r, exactly: {deviceClassName: gpu}}]}}}"),
+            object(
+                "v1", "Pod", "p",
+                """
+                spec:
+                  \(containers)
+                  resourceClaims: [{name: gpu, resourceClaimTemplateName: gpu}]
+                  volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {storageClassName: local, \(claimSpec)}}}}]
+                """),
+        ],
+        inUse: ["pods", "persistentvolumeclaims", "persistentvolumes", "resourceclaims"],
+        steps: [
+            { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Bound" },
+            { try await $0.all(CoreV1.Pod.self).first?.status.resourceClaimStatuses.count == 1 },
+        ])
+
+    private static let deletedNamespace = Story(
+        namespace: "deleted-namespace",
+        objects: [
+            object("v1", "Service", "s", "spec: {ports: [{port: 80}]}"),
+            object("v1", "Endpoints", "s", "subsets: [{addresses: [{ip: 10.9.0.1}], ports: [{port: 80}]}]"),
+            workload("ReplicaSet", "replicas: 1"),
+        ],
+        steps: [
+            { try await !$0.all(DiscoveryV1.EndpointSlice.self).isEmpty },
+            { try await $0.delete(CoreV1.Namespace.self, $0.namespace) },
+            { try await $0.api.find(CoreV1.Namespace.self, $0.namespace) == nil },
+        ])
+}
