@@ -43,7 +43,13 @@ private enum ZoneScript {
         var now = Duration.zero
         return script.flatMap { line -> [String] in
             switch line.verb {
-            case "now": now = .seconds(Int(line.name) ?? 0)
+            case "now":
+                var lines: [String] = []
+                while now < .seconds(Int(line.name) ?? 0) {
+                    now += ZoneDisruption.period
+                    lines += zones.admit(now: now).map { "\($0) has its turn at \(now.components.seconds)" }
+                }
+                return lines
             case "nodes":
                 // `nodes a 1 5` are a1 to a5 in zone a.
                 let member = ZoneDisruption.Member(
@@ -52,12 +58,12 @@ private enum ZoneScript {
                     zones.observe("\(line.name)\(number)", line.says("gone") ? nil : member, now: now)
                 }
                 if !concerned.isEmpty { return ["examine \(concerned.joined(separator: " "))"] }
-            case "ask":
+            case "ask", "tainted":
                 return line.words.dropFirst().map { name in
-                    switch zones.permission(for: name, now: now) {
+                    switch zones.permission(for: name, needsTaint: line.verb == "ask", now: now) {
                     case .revoked: "\(name) loses it"
                     case .withheld: "\(name) keeps what it has"
-                    case .granted(let pause): "\(name) after \(pause)"
+                    case .granted: "\(name) gets it"
                     }
                 }
             default: Issue.record("no such line: \(line.verb)")
@@ -76,7 +82,7 @@ private struct NodeScript {
         var health = NodeHealth(uptime: .zero)
         var leases = LeaseRenewals()
         var uptime = Duration.zero
-        var permission = ZoneDisruption.Permission.granted(after: .zero)
+        var permission = ZoneDisruption.Permission.granted
         for line in lines {
             switch line.verb {
             case "node":
@@ -119,7 +125,7 @@ private struct NodeScript {
                     switch line.name {
                     case "revoked": .revoked
                     case "withheld": .withheld
-                    default: .granted(after: .seconds(line.int("after") ?? 0))
+                    default: .granted
                     }
             default: Issue.record("no such line: \(line.verb)")
             }

@@ -51,6 +51,12 @@ public final class NodeController: Controller {
         await withDiscardingTaskGroup { group in
             group.addTask { [clock] in await clock.run() }
             group.addTask { [leases] in await leases.run() }
+            group.addTask { [self] in
+                await loop.tick(every: ZoneDisruption.period) {
+                    let now = clock.now
+                    return zones.withLock { $0.admit(now: now) }.map { ObjectKey(name: $0) }
+                }
+            }
             await leases.waitUntilSynced()
             // A renewed lease changes nothing but the time until which the node counts as healthy. When that time is
             // over, the node is looked at again.
@@ -85,7 +91,10 @@ public final class NodeController: Controller {
             grace: node.condition("Ready") == nil
                 ? context.settings.nodeStartupGrace : context.settings.nodeMonitorGrace,
             now: context.time.now, uptime: now)
-        if !isReady { observed.permission = zones.withLock { $0.permission(for: key.name, now: now) } }
+        if !isReady {
+            let needsTaint = observed.needsEvictionTaint
+            observed.permission = zones.withLock { $0.permission(for: key.name, needsTaint: needsTaint, now: now) }
+        }
         let decision = observed.reconcile()
         try await writer.perform(decision)
         // Every zone has a counter, also without evictions.

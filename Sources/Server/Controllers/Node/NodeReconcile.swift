@@ -7,7 +7,7 @@ struct ObservedNode: Sendable {
     var node: CoreV1.Node
     var health: NodeHealth
     /// Whether the node can get a taint that evicts its pods.
-    var permission = ZoneDisruption.Permission.granted(after: .zero)
+    var permission = ZoneDisruption.Permission.granted
     /// Pods on the node that were not yet marked since it is not ready.
     var pods: [CoreV1.Pod]
     var grace: Duration
@@ -23,7 +23,6 @@ struct ObservedNode: Sendable {
         } else if let unknown = markedSilent() {
             return Decision(writes: [.updatePart(unknown.tree, "status"), .announce(notReady)])
         }
-        if needsEvictionTaint, case .granted(let pause) = permission, pause > .zero { decision.requeue(after: pause) }
         var tainted = node
         tainted.spec.taints = wantedTaints()
         for (key, value) in wantedLabels() where node.metadata.label(key) != value {
@@ -105,14 +104,22 @@ struct ObservedNode: Sendable {
     private func wantedTaints() -> [CoreV1.Taint] {
         let wanted = conditionTaints()
         var taints = node.spec.taints.filter { taint in
-            !NodeTaint.managed.contains(taint.key)
-                || wanted.contains { $0.key == taint.key && $0.effect == taint.effect }
+            !isManaged(taint) || wanted.contains { $0.key == taint.key && $0.effect == taint.effect }
         }
         for taint in wanted
         where !taints.contains(where: { $0.key == taint.key && $0.effect == taint.effect }) {
             taints.append(taint)
         }
         return taints
+    }
+
+    /// Whether the controller adds and removes a taint. The same keys with other effects belong to others.
+    private func isManaged(_ taint: CoreV1.Taint) -> Bool {
+        switch Effect(rawValue: taint.effect) {
+        case .noSchedule?: NodeTaint.managed.contains(taint.key)
+        case .noExecute?: [NodeTaint.notReady, NodeTaint.unreachable].contains(taint.key)
+        case nil: false
+        }
     }
 
     /// The taint of a node that is not ready.
@@ -137,7 +144,7 @@ struct ObservedNode: Sendable {
         switch permission {
         case .revoked: false
         case .withheld: hasEvictionTaint
-        case .granted(let pause): hasEvictionTaint || pause <= .zero
+        case .granted: true
         }
     }
 

@@ -36,8 +36,7 @@ struct ZoneDisruption: Sendable {
         case revoked
         /// The node cannot get the taint, but keeps it.
         case withheld
-        /// The node can get the taint after this time.
-        case granted(after: Duration)
+        case granted
     }
 
     private struct Zone {
@@ -45,9 +44,14 @@ struct ZoneDisruption: Sendable {
         var size = 0
         var ready = 0
         var unready = 0
-        /// When the zone last gave out a taint, or will.
+        /// When the zone last gave out a taint.
         var lastTurn: Duration?
+        /// The nodes that wait for a turn, and since when.
+        var waiting: [String: Duration] = [:]
     }
+
+    /// Time between two calls of ``admit(now:)``.
+    static let period: Duration = .seconds(1)
 
     private let rates: NodeEvictionRates
     /// How long nodes have to report after the first one is ready again.
@@ -56,8 +60,8 @@ struct ZoneDisruption: Sendable {
     private var zones: [String: Zone] = [:]
     private var readyCount = 0
     private var unreadyCount = 0
-    /// When nodes that wait can get the taint.
-    private var turns: [String: Duration] = [:]
+    /// Nodes that have had their turn, until they have the taint.
+    private var admitted: Set<String> = []
     /// No node gets the taint before.
     private var earliest = Duration.zero
 
@@ -78,15 +82,15 @@ struct ZoneDisruption: Sendable {
         let (wasTotal, paces) = (isTotal, affected.map { interval($0) })
         if let old { count(old, -1) }
         if let member { count(member, 1) }
+        if member?.isReady != false || member?.zone != old?.zone { dismiss(name) }
         members[name] = member
-        if member?.isReady != false || member?.zone != old?.zone { turns[name] = nil }
         for zone in affected where zones[zone]?.size == 0 { zones[zone] = nil }
         var changed = Set(zip(affected, paces).filter { interval($0) != $1 }.map(\.0))
         if isTotal != wasTotal {
             if wasTotal { earliest = now + grace }
             changed = Set(zones.keys)
         }
-        return restart(changed, now: now).filter { $0 != name }
+        return restart(changed).filter { $0 != name }
     }
 
     private mutating func count(_ member: Member, _ change: Int) {
@@ -102,15 +106,16 @@ struct ZoneDisruption: Sendable {
     }
 
     /// Takes back the turns in these zones, and returns their nodes that are not ready.
-    private mutating func restart(_ zones: Set<String>, now: Duration) -> [String] {
+    private mutating func restart(_ zones: Set<String>) -> [String] {
         guard !zones.isEmpty else { return [] }
-        for zone in zones {
-            guard let turn = self.zones[zone]?.lastTurn else { continue }
-            self.zones[zone]?.lastTurn = min(turn, now)
-        }
-        let waiting = members.filter { !$0.value.isReady && zones.contains($0.value.zone) }.keys
-        for name in waiting { turns[name] = nil }
-        return waiting.sorted()
+        let unready = members.filter { !$0.value.isReady && zones.contains($0.value.zone) }.keys
+        for name in unready { dismiss(name) }
+        return unready.sorted()
+    }
+
+    private mutating func dismiss(_ name: String) {
+        admitted.remove(name)
+        if let zone = members[name]?.zone { zones[zone]?.waiting[name] = nil }
     }
 
     /// Time between two taints in a zone; nil if it gives out none.
@@ -120,20 +125,47 @@ struct ZoneDisruption: Sendable {
         let isPartial =
             zone.ready > 0 && zone.unready > 2 && Double(zone.unready) / Double(count) >= rates.unhealthyThreshold
         let rate = isPartial ? (count > rates.largeZoneThreshold ? rates.reduced : 0) : rates.normal
-        return rate > 0 ? .seconds(1 / rate) : nil
+        // A tiny rate must not overflow the duration.
+        return rate > 0 ? .seconds(min(1 / rate, 1e9)) : nil
     }
 
-    /// Returns whether an observed node that is not ready can get the taint. Reserves a turn for it.
-    mutating func permission(for name: String, now: Duration) -> Permission {
+    /// Returns whether an observed node that is not ready can get the taint.
+    ///
+    /// - Parameter needsTaint: Only such a node waits for a turn. ``admit(now:)`` says when it has come.
+    mutating func permission(for name: String, needsTaint: Bool, now: Duration) -> Permission {
         if isTotal { return .revoked }
-        guard let zone = members[name]?.zone, let interval = interval(zone) else { return .withheld }
-        let last = zones[zone]?.lastTurn
-        let turn = turns[name] ?? max(now, earliest, last.map { $0 + interval } ?? .zero)
-        if turns[name] == nil {
-            turns[name] = turn
-            zones[zone, default: Zone()].lastTurn = turn
+        guard needsTaint, let zone = members[name]?.zone, interval(zone) != nil else {
+            dismiss(name)
+            return .withheld
         }
-        return .granted(after: max(.zero, turn - now))
+        if !admitted.contains(name), zones[zone]?.waiting[name] == nil {
+            zones[zone]?.waiting[name] = now
+            if zones[zone]?.waiting.count == 1 { _ = admit(in: zone, now: now) }
+        }
+        return admitted.contains(name) ? .granted : .withheld
+    }
+
+    /// Gives out the turns that have come, and returns their nodes.
+    mutating func admit(now: Duration) -> [String] {
+        zones.filter { !$0.value.waiting.isEmpty }.keys.sorted().flatMap { admit(in: $0, now: now) }
+    }
+
+    private mutating func admit(in zone: String, now: Duration) -> [String] {
+        guard let interval = interval(zone) else { return [] }
+        // Turns that nobody took are not saved up.
+        var turn = max(earliest, now - Self.period, zones[zone]?.lastTurn.map { $0 + interval } ?? .zero)
+        guard turn <= now else { return [] }
+        var names: [String] = []
+        for (name, since) in zones[zone]?.waiting.sorted(by: { ($0.value, $0.key) < ($1.value, $1.key) }) ?? [] {
+            turn = max(turn, since)
+            guard turn <= now else { break }
+            zones[zone]?.waiting[name] = nil
+            zones[zone]?.lastTurn = turn
+            names.append(name)
+            turn += interval
+        }
+        admitted.formUnion(names)
+        return names
     }
 }
 
