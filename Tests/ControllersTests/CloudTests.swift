@@ -14,11 +14,12 @@ struct CloudTests {
         #expect(try await script.run() == example.expected)
     }
 
-    @Test("gives a node what it lacks, and removes the taint that kept pods away")
-    func nodes() throws {
+    @Test("gives a node what it lacks, and removes the taint that kept pods away", arguments: [true, false])
+    func nodes(isSimulated: Bool) throws {
         let cloud = LocalCloud(try #require(IPv4Range("192.0.2.0/30")))
         var node = CoreV1.Node {
             $0.metadata.name = "n1"
+            $0.metadata.annotations["simulated.martlet.dev/node"] = isSimulated ? "true" : nil
             $0.metadata.labels = ["topology.kubernetes.io/zone": "attic"]
             $0.spec.taints = ["node.cloudprovider.kubernetes.io/uninitialized", "mine"].map { key in
                 CoreV1.Taint { ($0.key, $0.effect) = (key, "NoSchedule") }
@@ -29,7 +30,8 @@ struct CloudTests {
             return #expect(Bool(false))
         }
         node = try #require(CoreV1.Node(tree))
-        #expect(node.spec.providerID == "local://n1")
+        #expect(node.spec.providerID == (isSimulated ? "local://n1" : ""))
+        #expect(!node.awaitsCloud)
         #expect(node.spec.taints.map(\.key) == ["mine"])
         #expect(
             node.metadata.labels == [
@@ -69,7 +71,12 @@ extension CloudTests {
             let node = CoreV1.Node {
                 $0.metadata.name = line.name
                 $0.metadata.annotations["cloud.martlet.dev/machine"] = line["machine"]
-                $0.spec.taints = line.list("taints").map { key in CoreV1.Taint { $0.key = key } }
+                $0.spec.taints = line.list("taints").map { key in
+                    CoreV1.Taint {
+                        $0.key = key
+                        $0.effect = line["effect"] ?? "NoSchedule"
+                    }
+                }
                 $0.status.conditions = [
                     CoreV1.NodeCondition { ($0.type, $0.status) = ("Ready", line["ready"] ?? "") }
                 ]
@@ -118,9 +125,7 @@ struct IPv4RangeTests {
     func parts() throws {
         let range = try #require(IPv4Range("10.244.0.0/16"))
         #expect(range.partCount(bits: 24) == 256)
-        #expect(range.part(255, bits: 24).description == "10.244.255.0/24")
-        #expect(range.number(ofPart: range.part(255, bits: 24)) == 255)
-        #expect(range.number(ofPart: try #require(IPv4Range("10.245.0.0/24"))) == nil)
+        #expect(range.partCount(bits: 15) == 0)
     }
 }
 

@@ -104,6 +104,7 @@ struct PermissionTests {
         _ = try await api.admin.create(
             CoreV1.Node {
                 $0.metadata.name = "routed"
+                $0.metadata.annotations["simulated.martlet.dev/node"] = "true"
                 ($0.spec.podCIDR, $0.spec.podCIDRs) = ("10.244.0.0/24", ["10.244.0.0/24"])
             })
         try await api.until {

@@ -159,11 +159,11 @@ def test_a_kubelet_with_a_bootstrap_token_becomes_ready_and_renews_its_certifica
     node.register()
     eventually(lambda: kubectl("get", "node", node.name, "--no-headers").split()[1] == "Ready")
     node.request_certificate()  # With the first one, for which nobody else has to be asked.
-    eventually(lambda: node.plane.get(f"/api/v1/nodes/{node.name}")["spec"]["providerID"])
+    eventually(lambda: not node.plane.get(f"/api/v1/nodes/{node.name}")["spec"].get("taints"))
     status, body = node.plane.curl(f"/api/v1/nodes/{node.name}", *node.credentials, token="")
     assert status == 200, body
     stored = json.loads(body)
-    assert stored["spec"]["providerID"] == f"local://{node.name}"
+    assert "providerID" not in stored["spec"]
     assert "topology.kubernetes.io/zone" in stored["metadata"]["labels"]
     kubectl("delete", "node", node.name)
 

@@ -48,6 +48,25 @@ def test_the_node_of_a_machine_that_is_gone_is_deleted(kubectl, namespace):
     eventually(lambda: "NotFound" in kubectl.run("get", "node", node).stderr)
 
 
+def test_only_simulated_nodes_get_routes_and_provider_ids(tmp_path):
+    plane = ControlPlane(tmp_path, "--load-balancer-cidr", "192.0.2.0/24", "--allocate-node-cidrs=true",
+                         "--cluster-cidr=10.244.0.0/16", "--configure-cloud-routes=true").start()
+    try:
+        kubectl = Kubectl(KUBECTLS["1.20"], plane)
+
+        def node(name):
+            return json.dumps(kubectl.json("get", "node", name))
+
+        for name, annotations in [("real", {}), ("simulated", {"simulated.martlet.dev/node": "true"})]:
+            kubectl("create", "-f", "-", stdin=json.dumps(
+                {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name, "annotations": annotations}}))
+            eventually(lambda name=name: all(word in node(name) for word in ("10.244.", "kubernetes.io/zone")))
+        eventually(lambda: all(word in node("simulated") for word in ("RouteCreated", "local://simulated")))
+        assert "RouteCreated" not in node("real") and "providerID" not in node("real")
+    finally:
+        plane.stop()
+
+
 def test_an_external_cloud_controller_has_services_and_nodes_to_itself(tmp_path):
     """What it writes stays, and pods wait until it has taken the taint away."""
     plane = ControlPlane(tmp_path, "--cloud-provider", "external").start()

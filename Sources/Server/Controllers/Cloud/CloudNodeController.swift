@@ -32,7 +32,7 @@ public struct CloudNodeController: Controller {
 
     static func write(_ node: CoreV1.Node, _ instance: CloudInstance) -> Write {
         var known = node
-        if known.spec.providerID.isEmpty { known.spec.providerID = instance.providerID }
+        if known.spec.providerID.isEmpty, !instance.providerID.isEmpty { known.spec.providerID = instance.providerID }
         known.metadata.labels[TopologyLabel.zone] = instance.zone
         known.metadata.labels[TopologyLabel.region] = instance.region
         known.spec.taints.removeAll { $0.key == taint }
@@ -43,8 +43,10 @@ public struct CloudNodeController: Controller {
 }
 
 extension CoreV1.Node {
-    fileprivate var awaitsCloud: Bool {
-        !metadata.isBeingDeleted
-            && (spec.providerID.isEmpty || spec.taints.contains { $0.key == CloudNodeController.taint })
+    var awaitsCloud: Bool {
+        if metadata.isBeingDeleted { return false }
+        if spec.taints.contains(where: { $0.key == CloudNodeController.taint }) { return true }
+        guard spec.providerID.isEmpty else { return false }
+        return isSimulated || metadata.label(TopologyLabel.zone) == nil || metadata.label(TopologyLabel.region) == nil
     }
 }

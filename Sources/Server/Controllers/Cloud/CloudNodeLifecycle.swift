@@ -37,7 +37,7 @@ public struct CloudNodeLifecycle: Controller {
         guard !node.metadata.isBeingDeleted else { return [] }
         var changed = node
         if node.isReady {
-            changed.spec.taints.removeAll { $0.key == taint }
+            changed.spec.taints.removeAll(where: \.isOfShutdown)
         } else if let instance {
             guard instance.isShutDown, !node.isMarkedShutDown else { return [] }
             changed.spec.taints.append(CoreV1.Taint { ($0.key, $0.effect) = (taint, "NoSchedule") })
@@ -53,5 +53,9 @@ public struct CloudNodeLifecycle: Controller {
 
 extension CoreV1.Node {
     fileprivate var isReady: Bool { condition("Ready")?.status == "True" }
-    fileprivate var isMarkedShutDown: Bool { spec.taints.contains { $0.key == CloudNodeLifecycle.taint } }
+    fileprivate var isMarkedShutDown: Bool { spec.taints.contains(where: \.isOfShutdown) }
+}
+
+extension CoreV1.Taint {
+    fileprivate var isOfShutdown: Bool { key == CloudNodeLifecycle.taint && effect == "NoSchedule" }
 }

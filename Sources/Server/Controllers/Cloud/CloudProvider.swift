@@ -38,7 +38,7 @@ public struct CloudRoute: Hashable, Sendable {
 
 /// A machine of a cloud.
 public struct CloudInstance: Hashable, Sendable {
-    /// `local://node-1`
+    /// `local://node-1`; empty to leave it to another cloud.
     public var providerID: String
     public var zone: String
     public var region: String

@@ -71,16 +71,20 @@ public final class LocalCloud: CloudProvider {
     static let machineAnnotation = "cloud.martlet.dev/machine"
 
     /// Every node is a machine of this cloud, unless an annotation says that it is gone. Labels that it has already say
-    /// where it is.
+    /// where it is. Only simulated nodes get a provider ID, because a real cloud could never replace it.
     public func instance(of node: CoreV1.Node) -> CloudInstance? {
         let labels = node.metadata.labels
         let machine = node.metadata.annotations[Self.machineAnnotation]
         if machine == "gone" { return nil }
         return CloudInstance(
-            providerID: "local://\(node.metadata.name)", zone: labels[TopologyLabel.zone] ?? "local",
-            region: labels[TopologyLabel.region] ?? "local",
+            providerID: node.isSimulated ? "local://\(node.metadata.name)" : "",
+            zone: labels[TopologyLabel.zone] ?? "local", region: labels[TopologyLabel.region] ?? "local",
             isShutDown: machine == "shut-down")
     }
+}
+
+extension CoreV1.Node {
+    var isSimulated: Bool { metadata.annotation("simulated.martlet.dev/node") == "true" }
 }
 
 enum TopologyLabel {

@@ -4,7 +4,8 @@ import Kubernetes
 import Logging
 import Wire
 
-/// Gives the networks of each node's pods a route in the cloud, and says in the node's status whether they have one.
+/// Gives the pod CIDRs of each simulated node a route in the cloud, and says in the node's status whether they have one.
+/// Real nodes are left to their network plugin, since the local cloud moves no packets.
 public struct RouteController: Controller {
     public static let name = "route-controller"
     /// Interval at which the cloud's routes are compared again, as `--route-reconciliation-period` has it by default.
@@ -33,14 +34,17 @@ public struct RouteController: Controller {
         }
         await loop.run { key throws(APIError) in
             let node = nodes.view(CoreV1.Node.self, key)
+            let networks: [String] = node.flatMap { $0.isSimulated ? $0.spec.podCIDRs : nil } ?? []
             var failure: CloudError?
             do throws(CloudError) {
-                try await Self.reconcile(key.name, node?.spec.podCIDRs ?? [], cloud)
+                try await Self.reconcile(key.name, networks, cloud)
             } catch { failure = error }
             guard let node, !node.spec.podCIDRs.isEmpty else {
                 if let failure { throw .noResponse("the routes to a deleted node remain: \(failure.message)") }
                 return nil
             }
+            // It may become simulated later.
+            guard node.isSimulated else { return Self.period }
             if let failure { context.events.record(Self.note(node, failure)) }
             if let condition = Self.condition(node, hasRoutes: failure == nil, now: context.time.now) {
                 let json = String(decoding: ObjectCodec.encode(condition.tree, .json), as: UTF8.self)

@@ -20,9 +20,9 @@ public struct NodeNetworks: Hashable, Sendable, CustomStringConvertible {
 
 /// An IPv6 range that is divided into networks.
 public struct IPv6NodeNetworks: Hashable, Sendable, CustomStringConvertible {
-    private let first: IPAddress
-    private let prefixLength: Int
-    private let bits: Int
+    let range: AddressRange
+    /// The prefix length of each network.
+    let bits: Int
     /// As in Kubernetes, there are no more than 65,536 networks.
     private static let numberBitsMax = 16
 
@@ -34,24 +34,9 @@ public struct IPv6NodeNetworks: Hashable, Sendable, CustomStringConvertible {
         guard halves.count == 2, let length = Int(halves[1]), let address = IPAddress(halves[0]), address.isIPv6,
             (1...126).contains(length), bits <= 126, (0...Self.numberBitsMax).contains(bits - length)
         else { return nil }
-        (first, prefixLength, self.bits) = (address.masked(to: length), length, bits)
+        range = AddressRange(address: address, prefixLength: length).masked
+        self.bits = bits
     }
 
-    public var description: String { "\(first)/\(prefixLength)" }
-
-    var count: Int { 1 << (bits - prefixLength) }
-
-    /// Returns the network with number 0 to ``count`` - 1.
-    func network(_ number: Int) -> String {
-        "\(IPAddress(number: first.number + UInt128(number) << UInt128(128 - bits)))/\(bits)"
-    }
-
-    /// Returns the number of a network; nil if it is no such network.
-    func number(of network: String) -> Int? {
-        let halves = network.split(separator: "/")
-        guard halves.count == 2, Int(halves[1]) == bits, let address = IPAddress(halves[0]), address.isIPv6,
-            address.masked(to: prefixLength) == first
-        else { return nil }
-        return Int((address.number - first.number) >> UInt128(128 - bits))
-    }
+    public var description: String { range.description }
 }

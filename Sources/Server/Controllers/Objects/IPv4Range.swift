@@ -1,6 +1,6 @@
 import Wire
 
-/// An `AddressRange` of IPv4 addresses, such as `192.0.2.0/24`, whose hosts and parts are numbered for allocation.
+/// An `AddressRange` of IPv4 addresses, such as `192.0.2.0/24`, whose hosts are numbered for allocation.
 public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
     private let first: UInt32
     /// The length of the prefix that all addresses have in common: 8 to 32.
@@ -16,7 +16,7 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
 
     private init(first: UInt32, bits: Int) { (self.first, self.bits) = (first, bits) }
 
-    private var range: AddressRange { AddressRange(address: IPAddress(ipv4: first), prefixLength: bits) }
+    var range: AddressRange { AddressRange(address: IPAddress(ipv4: first), prefixLength: bits) }
 
     public var description: String { range.description }
 
@@ -46,16 +46,6 @@ public struct IPv4Range: Hashable, Sendable, CustomStringConvertible {
 
     /// The number of parts with the prefix length `bits`.
     func partCount(bits: Int) -> Int { bits < self.bits ? 0 : 1 << (bits - self.bits) }
-
-    /// Returns the part with number 0 to ``partCount(bits:)`` - 1.
-    func part(_ number: Int, bits: Int) -> IPv4Range {
-        IPv4Range(first: first + UInt32(number) << UInt32(32 - bits), bits: bits)
-    }
-
-    /// Returns the number of a part; nil if it is no such part.
-    func number(ofPart part: IPv4Range) -> Int? {
-        contains(part) ? Int((part.first - first) >> UInt32(32 - part.bits)) : nil
-    }
 
     func contains(_ other: IPv4Range) -> Bool {
         other.bits >= bits && range.contains(other.range.address)
