@@ -91,6 +91,7 @@ private struct NodeVolumesScript {
             case "volume": observed.wanted.append(Self.wanted(line))
             case "attachment": add(line)
             case "unresolved": observed.unresolved.append((Self.key(line.name), line["volume"]))
+            case "no-forced-detach": observed.forcesDetach = false
             default: Issue.record("no such line: \(line.verb)")
             }
         }

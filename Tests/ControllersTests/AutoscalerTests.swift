@@ -79,6 +79,18 @@ struct AutoscalerTests {
                 }
             }, api)
         #expect(object == "12000")
+        for (version, kind, place) in [
+            ("", "Service", "services/main"), ("", "Namespace", "metrics"),
+            ("networking.k8s.io/v1beta1", "Ingress", "ingresses.networking.k8s.io/main"),
+        ] {
+            api.serve(#"{"items":[{"describedObject":{"name":"main"},"value":"5"}]}"#, at: "\(path)/\(place)/load")
+            var source = AutoscalingV2.ObjectMetricSource()
+            source.metric.name = "load"
+            source.describedObject.apiVersion = version
+            source.describedObject.kind = kind
+            source.describedObject.name = "main"
+            #expect(await read({ $0.object = source }, api) == "5000", "\(kind) in the version \(version)")
+        }
         api.serve(
             #"{"items":[{"value":"3"},{"value":"4"}]}"#,
             at: "/apis/external.metrics.k8s.io/v1beta1/namespaces/a/queue?labelSelector=name%3Djobs")
@@ -97,7 +109,10 @@ struct AutoscalerTests {
 struct UsageComparisonTests {
     private static let now = Timestamp(seconds: 10_000)
 
-    private func replicas(_ readySince: [Int], measuredFor window: Int) throws -> Int {
+    private func replicas(
+        _ readySince: [Int], measuredFor window: Int, ready: String = "True",
+        settings: AutoscalerSettings = AutoscalerSettings()
+    ) throws -> Int {
         let pods = readySince.enumerated().map { index, seconds in
             CoreV1.Pod {
                 $0.metadata.name = "p\(index)"
@@ -105,7 +120,7 @@ struct UsageComparisonTests {
                 $0.status.startTime = Self.now - .seconds(seconds + 1)
                 $0.status.conditions = [
                     CoreV1.PodCondition {
-                        ($0.type, $0.status) = ("Ready", "True")
+                        ($0.type, $0.status) = ("Ready", ready)
                         $0.lastTransitionTime = Self.now - .seconds(seconds)
                     }
                 ]
@@ -116,7 +131,7 @@ struct UsageComparisonTests {
             resource: "cpu", container: nil, target: .average(100), currentReplicas: pods.count, pods: pods,
             usages: Dictionary(uniqueKeysWithValues: names.map { ($0, 300) }),
             since: Dictionary(uniqueKeysWithValues: names.map { ($0, Self.now - .seconds(window)) }),
-            tolerance: Tolerance(below: 0.1, above: 0.1), now: Self.now
+            tolerance: Tolerance(below: 0.1, above: 0.1), now: Self.now, settings: settings
         ).result().replicas
     }
 
@@ -125,6 +140,16 @@ struct UsageComparisonTests {
         #expect(try replicas([1000, 60], measuredFor: 30) == 6)
         #expect(try replicas([1000, 10], measuredFor: 30) == 3)
         #expect(throws: MetricError.self) { try replicas([10], measuredFor: 30) }
+    }
+
+    @Test("follows the settings for how long a pod is starting")
+    func startSettings() throws {
+        var settings = AutoscalerSettings()
+        settings.cpuInitializationPeriod = .seconds(5)
+        #expect(try replicas([1000, 10], measuredFor: 30, settings: settings) == 6)
+        #expect(throws: MetricError.self) { try replicas([1000], measuredFor: 30, ready: "False", settings: settings) }
+        settings.initialReadinessDelay = .zero
+        #expect(try replicas([1000], measuredFor: 30, ready: "False", settings: settings) == 3)
     }
 }
 
@@ -139,6 +164,7 @@ private struct AutoscalerWorld {
     private var total: Int64?
     private var rivals: [ObjectKey] = []
     private var history = ScalingHistory()
+    private var settings = AutoscalerSettings()
     private var now = start
     private(set) var lines: [String] = []
     private static let start = Timestamp(seconds: 1_000_000)
@@ -148,6 +174,8 @@ private struct AutoscalerWorld {
         case "autoscaler":
             autoscaler.spec = Self.spec(line)
             replicas = line.int("replicas") ?? 1
+            if let seconds = line.int("default-window") { settings.downscaleWindow = .seconds(seconds) }
+            if let percent = line.int("default-tolerance") { settings.tolerance = Double(percent) / 100 }
         case "use": usage = line.name
         case "total": total = Int64(line.name)
         case "rival": rivals = [ObjectKey(namespace: "", name: line.name)]
@@ -246,7 +274,8 @@ private struct AutoscalerWorld {
                 $0.spec.replicas = replicas
                 $0.status.replicas = replicas
                 $0.status.selector = "app=web"
-            }, pods: pods, readings: [reading], rivals: rivals, history: history, now: now)
+            }, pods: pods, readings: [reading], rivals: rivals, history: history, now: now,
+            settings: settings)
         let outcome = observed.reconcile()
         history = outcome.history
         autoscaler.status = outcome.status

@@ -34,6 +34,46 @@ struct CronJobTests {
         #expect(job.spec.parallelism == 2)
     }
 
+    /// A zone of the time zone database that is always this many hours ahead of UTC.
+    private func zone(hours: Int) throws -> TimeZoneRules {
+        var part: [UInt8] = Array("TZif2".utf8)
+        part += [UInt8](repeating: 0, count: 34)
+        part += [1]
+        part += [UInt8](repeating: 0, count: 10)
+        return try TimeZoneRules(file: part + part + Array("\nXXX-\(hours)\n".utf8))
+    }
+
+    @Test(
+        "reads its schedule in the zone of the prefix, of timeZone, or of the machine",
+        arguments: [
+            ("0 12 * * *", "", "2026-01-01T03:00:00Z"),
+            ("0 12 * * *", "Two", "2026-01-01T12:00:00+02:00"),
+            ("CRON_TZ=Two 0 12 * * *", "", "UnsupportedSchedule 2026-01-01T10:00:00Z"),
+            ("TZ=  0 12 * * * ", "Two", "UnsupportedSchedule 2026-01-01T14:00:00+02:00"),
+            ("TZ=Local @daily", "", "UnsupportedSchedule 2026-01-01T15:00:00Z"),
+            ("CRON_TZ=Moon/Base 0 12 * * *", "", "UnsupportedSchedule UnparseableSchedule"),
+            ("CRON_TZ=Two", "", "UnsupportedSchedule UnparseableSchedule"),
+        ])
+    func zones(schedule: String, timeZone: String, expected: String) throws {
+        let created = Timestamp(seconds: 1_767_225_600)
+        let cronJob = BatchV1.CronJob {
+            $0.metadata.creationTimestamp = created
+            $0.spec.schedule = schedule
+            $0.spec.timeZone = timeZone.isEmpty ? nil : timeZone
+        }
+        let two = try zone(hours: 2)
+        let zones = CronJobZones(local: try zone(hours: 9)) { $0 == "Two" ? two : nil }
+        let observed = ObservedCronJob(cronJob: cronJob, jobs: [], zones: zones, now: created + .seconds(72_000))
+        let results: [String] = observed.plan().writes.map { write in
+            switch write {
+            case .announce(let note): note.reason
+            case .create(let job, _): job.objectMeta.annotations[BatchV1.Job.scheduledTimeAnnotation] ?? ""
+            default: "?"
+            }
+        }
+        #expect(results.joined(separator: " ") == expected)
+    }
+
     @Test("a clock that somebody sets is noticed, one that drifts is not")
     func clock() {
         let start = Timestamp(seconds: 1_000_000)
@@ -112,7 +152,7 @@ private struct CronJobWorld {
 
     private var observed: ObservedCronJob {
         ObservedCronJob(
-            cronJob: cronJob, jobs: Array(jobs.values), zone: cronJob.spec.timeZone == nil ? .utc : nil,
+            cronJob: cronJob, jobs: Array(jobs.values), zones: CronJobZones(local: .utc) { _ in nil },
             now: now)
     }
 

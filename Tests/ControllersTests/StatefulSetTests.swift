@@ -45,6 +45,27 @@ struct StatefulSetTests {
         #expect(claim.metadata.labels == ["app": "db", "tier": "storage"])
     }
 
+    @Test(
+        "gives a claim the owners of its template, and no second controller",
+        arguments: [
+            ("Retain", false, ["operator"]), ("Delete", false, ["operator", "db"]), ("Delete", true, ["operator"]),
+        ])
+    func templateOwners(policy: String, isController: Bool, expected: [String]) {
+        let owner = MetaV1.OwnerReference {
+            $0.name = "operator"
+            $0.controller = isController
+        }
+        var template = CoreV1.PersistentVolumeClaim()
+        template.metadata.ownerReferences = [owner]
+        var set = AppsV1.StatefulSet()
+        set.metadata.name = "db"
+        set.spec.volumeClaimTemplates = [template]
+        set.spec.persistentVolumeClaimRetentionPolicy = .init { $0.whenDeleted = policy }
+        var claim = set.claim(template, 0)
+        if let own = ClaimRetention(set).owner(0, nil) { claim.addRetentionOwner(own) }
+        #expect(claim.metadata.ownerReferences.map(\.name) == expected)
+    }
+
     @Test("names revisions as Kubernetes does")
     func revisions() throws {
         let template = CoreV1.PodTemplateSpec {

@@ -15,7 +15,8 @@ struct GoCommandLineTests {
         ("--secure_port 1 -v=2 -v 3", "--secure-port=1 --v=2 --v=3"),
         ("--feature-gates=A=true --own a --feature-gates B=false", "--feature-gates=A=true,B=false --own a"),
         ("--goaway-chance 0.001 --profiling=False --cloud-config= --secure-port=1", "--secure-port=1"),
-        ("--horizontal-pod-autoscaler-downscale-stabilization=5m0s --horizontal-pod-autoscaler-tolerance=0.10", ""),
+        ("--legacy-service-account-token-clean-up-period=8760h0m0s --max-endpoints-per-slice=100", ""),
+        ("--disable-force-detach-on-timeout", "--disable-force-detach-on-timeout=true"),
     ])
     func isTranslated(_ given: String, _ expected: String) {
         #expect(line(given).problems.isEmpty)

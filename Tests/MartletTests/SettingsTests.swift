@@ -347,6 +347,19 @@ struct SettingsTests {
         #expect(try !hasCloud("--load-balancer-cidr=192.0.2.0/28", "--disable=cloud"))
     }
 
+    @Test("has the settings of autoscalers and of forced detach")
+    func autoscalers() throws {
+        let words = [
+            "tolerance=0.05", "downscale-stabilization=0", "cpu-initialization-period=1m", "initial-readiness-delay=5s",
+        ].map { "--horizontal-pod-autoscaler-\($0)" }
+        let settings = try Settings(command(words + ["--disable-force-detach-on-timeout=true"])).controllers
+        #expect(!settings.forcesDetach)
+        #expect(settings.autoscalers.tolerance == 0.05)
+        #expect(settings.autoscalers.downscaleWindow == .zero)
+        #expect(settings.autoscalers.cpuInitializationPeriod == .seconds(60))
+        #expect(settings.autoscalers.initialReadinessDelay == .seconds(5))
+    }
+
     @Test("simulates up to 100,000 nodes, whose leases last as long as asked")
     func nodes() throws {
         let words = ["--simulated-nodes=100000", "--node-monitor-grace-period=4m"]
@@ -387,6 +400,9 @@ struct SettingsTests {
             ("--node-startup-grace-period=0", "takes 1s at least"),
             ("--node-eviction-rate=-0.1", "takes nodes per second"),
             ("--secondary-node-eviction-rate=inf", "takes nodes per second"),
+            ("--horizontal-pod-autoscaler-tolerance=nan", "takes a fraction from 0 on"),
+            ("--horizontal-pod-autoscaler-downscale-stabilization=25h", "takes 24h at most"),
+            ("--horizontal-pod-autoscaler-initial-readiness-delay=-1s", "takes 0s at least"),
             ("--unhealthy-zone-threshold=55", "takes a share from 0 to 1"),
             ("--large-cluster-size-threshold=-1", "takes no negative number"),
         ])

@@ -30,11 +30,23 @@ struct ControllerFlags: ParsableArguments {
     var largeClusterSizeThreshold = NodeEvictionRates().largeZoneThreshold
     @Option(help: "Fraction of a zone's nodes (at least three) that must be NotReady for the zone to be unhealthy.")
     var unhealthyZoneThreshold = NodeEvictionRates().unhealthyThreshold
+    @Option(
+        help: ArgumentHelp(
+            "Whether a volume stays attached to an unhealthy node that has not unmounted it after six minutes."))
+    var disableForceDetachOnTimeout: Bool = false
+    @Option(help: "Fraction by which a metric may differ from its target without scaling.")
+    var horizontalPodAutoscalerTolerance: Double = AutoscalerSettings().tolerance
+    @Option(help: "Time for which an autoscaler does not scale down below one of its recommendations.")
+    var horizontalPodAutoscalerDownscaleStabilization: String = "5m"
+    @Option(help: "Time after a pod's start in which autoscalers use only CPU samples from while it was ready.")
+    var horizontalPodAutoscalerCpuInitializationPeriod: String = "5m"
+    @Option(help: "Time after a pod's start in which autoscalers treat changes of its readiness as part of the start.")
+    var horizontalPodAutoscalerInitialReadinessDelay: String = "30s"
     @Option(help: "Whether to allocate a pod CIDR to each node from --cluster-cidr.")
     var allocateNodeCidrs = false
     @Option(
         help: ArgumentHelp(
-            "Whether to configure a cloud route to each node's pod CIDR, and report it in the node's status."
+            "Whether to record a route to each simulated node's pod CIDR, and report it in the node's status."
                 + " Requires --allocate-node-cidrs."))
     var configureCloudRoutes = false
     @Option(help: "IPv4 CIDR for pods, followed by an IPv6 CIDR for dual-stack: 10.244.0.0/16,fd00:10:244::/48.")
@@ -76,6 +88,8 @@ struct ControllerFlags: ParsableArguments {
         settings.nodeStartupGrace = try Self.duration(
             nodeStartupGracePeriod, "--node-startup-grace-period", example: "1m", min: (.seconds(1), "1s"))
         settings.nodeEvictionRates = try evictionRates()
+        settings.forcesDetach = !disableForceDetachOnTimeout
+        settings.autoscalers = try autoscalers()
         settings.nodeNetworks = try nodeNetworks()
         settings.hasCloudRoutes = configureCloudRoutes
         if configureCloudRoutes, runsCloud, settings.nodeNetworks == nil {
@@ -104,6 +118,27 @@ struct ControllerFlags: ParsableArguments {
         }
         guard duration.duration >= min.duration else { throw SettingError(flag, "takes \(min.text) at least") }
         return duration.duration
+    }
+
+    private func autoscalers() throws(SettingError) -> AutoscalerSettings {
+        let prefix = "--horizontal-pod-autoscaler-"
+        func period(_ text: String, _ name: String) throws(SettingError) -> Duration {
+            let duration = try Self.duration(text, prefix + name, example: "5m", min: (.zero, "0s"))
+            // Each autoscaler keeps its recommendations for the whole window.
+            guard duration <= .seconds(24 * 3600) else { throw SettingError(prefix + name, "takes 24h at most") }
+            return duration
+        }
+        guard horizontalPodAutoscalerTolerance.isFinite, horizontalPodAutoscalerTolerance >= 0 else {
+            throw SettingError(prefix + "tolerance", "takes a fraction from 0 on, such as 0.1")
+        }
+        var settings = AutoscalerSettings()
+        settings.tolerance = horizontalPodAutoscalerTolerance
+        settings.downscaleWindow = try period(horizontalPodAutoscalerDownscaleStabilization, "downscale-stabilization")
+        settings.cpuInitializationPeriod = try period(
+            horizontalPodAutoscalerCpuInitializationPeriod, "cpu-initialization-period")
+        settings.initialReadinessDelay = try period(
+            horizontalPodAutoscalerInitialReadinessDelay, "initial-readiness-delay")
+        return settings
     }
 
     private func evictionRates() throws(SettingError) -> NodeEvictionRates {

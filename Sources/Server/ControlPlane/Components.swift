@@ -118,6 +118,7 @@ struct Components: Sendable {
             measurements.workQueues, measurements.controllers
         )
         controllerSettings.timeZone = TimeZones.find
+        controllerSettings.localTimeZone = TimeZones.local
         controllerSettings.applyDefaults = { ObjectRules.applyDefaults(to: &$0) }
         controllerSettings.certificateAuthority = identity?.authority
         controllerSettings.signToken = { [key = tokenKeys.signing] claims in

@@ -49,6 +49,7 @@ struct ControllerManagerProgram: AsyncParsableCommand {
         var settings = try controllers.settings(hasSimulatedNodes: false, runsCloud: false)
         settings.timeZone = TimeZones.find
         settings.releasesQuotas = true
+        settings.localTimeZone = TimeZones.local
         settings.optionalAPIs = OptionalAPIs(features: features)
         if let text = serviceClusterIpRange {
             guard ServiceRange(text) != nil else {

@@ -88,7 +88,10 @@ extension KubernetesFlag {
             cluster-signing-kube-apiserver-client-key-file cluster-signing-kubelet-client-cert-file
             cluster-signing-kubelet-client-key-file cluster-signing-kubelet-serving-cert-file
             cluster-signing-kubelet-serving-key-file cluster-signing-legacy-unknown-cert-file
-            cluster-signing-legacy-unknown-key-file configure-cloud-routes? controllers, large-cluster-size-threshold
+            cluster-signing-legacy-unknown-key-file configure-cloud-routes? controllers, disable-force-detach-on-timeout?
+            horizontal-pod-autoscaler-cpu-initialization-period horizontal-pod-autoscaler-downscale-stabilization
+            horizontal-pod-autoscaler-initial-readiness-delay horizontal-pod-autoscaler-tolerance
+            large-cluster-size-threshold
             node-cidr-mask-size node-cidr-mask-size-ipv4 node-cidr-mask-size-ipv6 node-eviction-rate
             node-monitor-grace-period node-startup-grace-period root-ca-file secondary-node-eviction-rate
             service-account-private-key-file terminated-pod-gc-threshold unhealthy-zone-threshold
@@ -108,14 +111,11 @@ extension KubernetesFlag {
             pv-recycler-increment-timeout-nfs pv-recycler-minimum-timeout-hostpath pv-recycler-minimum-timeout-nfs
             pv-recycler-timeout-increment-hostpath pvclaimbinder-sync-period resource-quota-sync-period
             route-reconciliation-period
-        C only 0.1: horizontal-pod-autoscaler-tolerance
         C only 100: max-endpoints-per-slice
         C only 1000: mirroring-max-endpoints-per-subset
-        C only 30s: horizontal-pod-autoscaler-initial-readiness-delay
-        C only 5m: horizontal-pod-autoscaler-cpu-initialization-period horizontal-pod-autoscaler-downscale-stabilization
         C only 8760h: legacy-service-account-token-clean-up-period
         C only RangeAllocator: cidr-allocator-type
-        C only false: disable-force-detach-on-timeout? enable-hostpath-provisioner? enable-leader-migration?
+        C only false: enable-hostpath-provisioner? enable-leader-migration?
         C only true: enable-dynamic-provisioning?
         C rejected Martlet has no in-tree cloud volume plugins: external-cloud-volume-plugin
         C rejected Martlet migrates no controllers between leases: leader-migration-config

@@ -1,3 +1,4 @@
+import Glibc
 import Wire
 
 /// The machine's time zone database.
@@ -9,6 +10,17 @@ package enum TimeZones {
         if name == "UTC" { return .utc }
         // The name comes from an object, and must not refer to a file outside the directory.
         guard !name.isEmpty, !name.hasPrefix("/"), !name.contains("..") else { return nil }
-        do { return try TimeZoneRules(file: Files.read("\(directory)/\(name)")) } catch { return nil }
+        return read("\(directory)/\(name)")
+    }
+
+    /// The zone of this process, as Go finds it: the one that TZ names, or else the machine's. UTC if it is unknown.
+    package static var local: TimeZoneRules {
+        let variable = unsafe getenv("TZ").map { unsafe String(cString: $0) } ?? "/etc/localtime"
+        let name = variable.hasPrefix(":") ? String(variable.dropFirst()) : variable
+        return (name.hasPrefix("/") ? read(name) : find(name)) ?? .utc
+    }
+
+    private static func read(_ path: String) -> TimeZoneRules? {
+        do { return try TimeZoneRules(file: Files.read(path)) } catch { return nil }
     }
 }

@@ -70,6 +70,7 @@ public struct AttachDetachController: Controller {
             guard node?.waitsForAttachments ?? true else { return nil }
             var observed = ObservedNodeVolumes(name: key.name, node: node, now: context.time.now)
             findWanted(&observed)
+            observed.forcesDetach = context.settings.forcesDetach
             observed.attachments = attachments.views(
                 StorageV1.VolumeAttachment.self, Self.attachmentNode, key.name
             ).compactMap { attachment in

@@ -32,6 +32,8 @@ struct ObservedNodeVolumes: Sendable {
     /// When the last pod of an attachment ended, by the attachment's name.
     var unusedSince: [String: Timestamp] = [:]
     var now: Timestamp
+    /// Whether ``releaseWait`` applies.
+    var forcesDetach: Bool = true
 
     /// A volume that an unhealthy node does not release is detached after this time.
     static let releaseWait = Duration.seconds(360)
@@ -121,7 +123,7 @@ struct ObservedNodeVolumes: Sendable {
         let left = Self.releaseWait - (now - (unusedSince[attachment.metadata.name] ?? now))
         let isHealthy = node?.status.conditions.contains { $0.type == "Ready" && $0.status == "True" } ?? false
         // A healthy node releases the volume by itself, and its status says so.
-        return isHealthy ? max(left, Self.releaseWait) : left > .zero ? left : nil
+        return isHealthy || !forcesDetach ? max(left, Self.releaseWait) : left > .zero ? left : nil
     }
 
     /// Lists the attached volumes in the node's status. Announces those that are new to their pods.

@@ -62,11 +62,10 @@ public struct CronJobController: Controller {
 
     private func observe(_ key: ObjectKey) -> ObservedCronJob? {
         guard let cronJob = cronJobs.view(BatchV1.CronJob.self, key) else { return nil }
-        var zone: TimeZoneRules? = .utc
-        if let name = cronJob.spec.timeZone { zone = context.settings.timeZone(name) }
+        let zones = CronJobZones(local: context.settings.localTimeZone, find: context.settings.timeZone)
         return ObservedCronJob(
             cronJob: cronJob,
-            jobs: jobs.views(BatchV1.Job.self, .controller, cronJob.metadata.uid), zone: zone,
+            jobs: jobs.views(BatchV1.Job.self, .controller, cronJob.metadata.uid), zones: zones,
             now: context.time.now)
     }
 }

@@ -7,8 +7,7 @@ struct ObservedCronJob: Sendable {
     var cronJob: BatchV1.CronJob
     /// Jobs that name the CronJob as their controller.
     var jobs: [BatchV1.Job]
-    /// Nil if the machine does not know the time zone of the CronJob.
-    var zone: TimeZoneRules?
+    var zones: CronJobZones
     var now: Timestamp
 
     /// Delay between the scheduled time and the creation of a Job. It hides small clock differences.
@@ -26,8 +25,7 @@ struct ObservedCronJob: Sendable {
     func plan() -> Decision {
         var decision = Decision(writes: outdatedJobs.map { deletion($0) })
         guard !cronJob.metadata.isBeingDeleted else { return decision }
-        guard let zone else {
-            let name = cronJob.spec.timeZone ?? ""
+        if let name = cronJob.spec.timeZone, zones.named(name) == nil {
             decision.writes.append(
                 note(
                     .warning, "UnknownTimeZone",
@@ -35,8 +33,16 @@ struct ObservedCronJob: Sendable {
             return decision
         }
         if cronJob.spec.suspend == true { return decision }
-        do throws(CronScheduleError) {
-            schedule(try CronSchedule(parsing: cronJob.spec.schedule), zone, &decision)
+        if cronJob.spec.schedule.contains("TZ") {
+            decision.writes.append(
+                note(
+                    .warning, "UnsupportedSchedule",
+                    "CRON_TZ or TZ used in schedule \"\(cronJob.spec.schedule)\" is not officially supported, see "
+                        + "https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ for more details"))
+        }
+        do throws(CronJobZones.Problem) {
+            let (times, zone) = try zones.schedule(of: cronJob.spec)
+            schedule(times, zone, &decision)
         } catch {
             decision.writes.append(
                 note(
@@ -79,7 +85,8 @@ struct ObservedCronJob: Sendable {
                     "Missed scheduled time to start a job: \(due.rfc1123)"))
             return
         }
-        start(due, zone, &decision)
+        // The time in a Job's annotation is in UTC unless `timeZone` is set.
+        start(due, cronJob.spec.timeZone.flatMap(zones.named) ?? .utc, &decision)
     }
 
     private func start(_ due: Timestamp, _ zone: TimeZoneRules, _ decision: inout Decision) {

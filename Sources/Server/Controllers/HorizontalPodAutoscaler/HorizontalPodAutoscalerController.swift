@@ -63,7 +63,8 @@ public struct HorizontalPodAutoscalerController: Controller {
             let observed = ObservedAutoscaler(
                 autoscaler: autoscaler, scale: scale, pods: pods, readings: await readings(autoscaler, scale),
                 rivals: histories.rivals(of: key, scale.status.selector, pods),
-                history: histories[key] ?? ScalingHistory(), now: context.time.now)
+                history: histories[key] ?? ScalingHistory(), now: context.time.now,
+                settings: context.settings.autoscalers)
             var outcome = observed.reconcile()
             notes = outcome.notes
             if let rescale = outcome.rescale {
@@ -140,11 +141,7 @@ public struct HorizontalPodAutoscalerController: Controller {
         of autoscaler: AutoscalingV2.HorizontalPodAutoscaler
     ) throws(APIError) -> ResourceAddress {
         let target = autoscaler.spec.scaleTargetRef
-        // As in Kubernetes, the version may be one that is no longer served.
-        let found =
-            context.kinds.type(target.apiVersion, target.kind)
-            ?? context.kinds.type(group: String(target.group), kind: target.kind)
-        guard let type = found, type.resource != nil else {
+        guard let type = target.type(in: context.kinds), type.resource != nil else {
             throw .noResponse("no matches for kind \"\(target.kind)\" in group \"\(target.group)\"")
         }
         return ResourceAddress(
@@ -200,7 +197,12 @@ private final class Histories: Sendable {
 
 extension AutoscalingV2.CrossVersionObjectReference {
     /// `apps` of `apps/v1`
-    fileprivate var group: Substring {
+    var group: Substring {
         apiVersion.contains("/") ? apiVersion.prefix { $0 != "/" } : ""
+    }
+
+    /// As in Kubernetes, group and kind decide: the version may be missing, or no longer served.
+    func type(in kinds: ServedKinds) -> MessageType? {
+        kinds.type(apiVersion, kind) ?? kinds.type(group: String(group), kind: kind)
     }
 }

@@ -90,7 +90,7 @@ extension ObservedAutoscaler {
         }
         return try UsageComparison(
             resource: resource, container: container, target: target, currentReplicas: current, pods: pods,
-            usages: usages, since: since, tolerance: tolerance, now: now
+            usages: usages, since: since, tolerance: tolerance, now: now, settings: settings
         ).result()
     }
 
@@ -179,8 +179,8 @@ extension ObservedAutoscaler {
     private var tolerance: Tolerance {
         let behavior = autoscaler.spec.behavior
         return Tolerance(
-            below: behavior?.scaleDown?.tolerance.map(Self.share) ?? Tolerance.standard,
-            above: behavior?.scaleUp?.tolerance.map(Self.share) ?? Tolerance.standard)
+            below: behavior?.scaleDown?.tolerance.map(Self.share) ?? settings.tolerance,
+            above: behavior?.scaleUp?.tolerance.map(Self.share) ?? settings.tolerance)
     }
 
     private static func share(_ quantity: Quantity) -> Double { Double(quantity.milliunits) / 1000 }
@@ -188,9 +188,6 @@ extension ObservedAutoscaler {
 
 /// The relative deviation from a target that causes no scaling.
 struct Tolerance: Hashable, Sendable {
-    /// kube-controller-manager's `--horizontal-pod-autoscaler-tolerance`.
-    static let standard = 0.1
-
     let below: Double
     let above: Double
 

@@ -49,8 +49,8 @@ struct MetricsReader: Sendable {
         let described = source.describedObject
         do throws(MetricError) {
             var place = "metrics"
-            if described.kind != "Namespace" || described.apiVersion != "v1" {
-                guard let type = kinds.type(described.apiVersion, described.kind), let resource = type.resource else {
+            if described.kind != "Namespace" || !described.group.isEmpty {
+                guard let type = described.type(in: kinds), let resource = type.resource else {
                     throw MetricError("unable to map kind \(described.kind) to resource")
                 }
                 place = "\(resource.name)\(type.group.isEmpty ? "" : ".\(type.group)")/\(described.name)"

@@ -15,6 +15,7 @@ struct ObservedAutoscaler: Sendable {
     var rivals: [ObjectKey] = []
     var history: ScalingHistory
     var now: Timestamp
+    var settings: AutoscalerSettings = AutoscalerSettings()
 
     struct Outcome: Sendable {
         var status: AutoscalingV2.HorizontalPodAutoscalerStatus
@@ -115,9 +116,10 @@ struct ObservedAutoscaler: Sendable {
     ) {
         let limits = ScalingLimits(
             behavior: autoscaler.spec.behavior, replicasMin: replicasMin,
-            replicasMax: autoscaler.spec.maxReplicas, current: current, now: now)
+            replicasMax: autoscaler.spec.maxReplicas, current: current, downscaleWindow: settings.downscaleWindow,
+            now: now)
         let stable = limits.stabilize(best.replicas, outcome.history)
-        outcome.history.recommend(best.replicas, now: now)
+        outcome.history.recommend(best.replicas, now: now, window: settings.downscaleWindow)
         outcome.status.set("AbleToScale", true, stable.reason, stable.message, now)
         let limited = limits.limit(stable.replicas, outcome.history)
         outcome.status.set(

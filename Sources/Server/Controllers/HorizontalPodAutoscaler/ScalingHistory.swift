@@ -9,9 +9,7 @@ struct ScalingHistory: Hashable, Sendable {
         let replicas: Int
     }
 
-    /// Default window during which a high recommendation prevents scaling down.
-    static let stabilizationDefault = Duration.seconds(300)
-    /// Maximum length of a window or period.
+    /// Maximum length of an autoscaler's own windows and periods.
     private static let memory = Duration.seconds(3600)
 
     private(set) var recommendations: [Entry] = []
@@ -22,8 +20,9 @@ struct ScalingHistory: Hashable, Sendable {
         if recommendations.isEmpty { recommendations = [Entry(time: now, replicas: replicas)] }
     }
 
-    mutating func recommend(_ replicas: Int, now: Timestamp) {
-        recommendations.removeAll { !($0.time...($0.time + Self.memory)).contains(now) }
+    /// - Parameter window: The default window for scaling down.
+    mutating func recommend(_ replicas: Int, now: Timestamp, window: Duration) {
+        recommendations.removeAll { !($0.time...($0.time + max(Self.memory, window))).contains(now) }
         recommendations.append(Entry(time: now, replicas: replicas))
     }
 
@@ -49,6 +48,8 @@ struct ScalingLimits: Sendable {
     let replicasMin: Int
     let replicasMax: Int
     let current: Int
+    /// For a behavior without a window for scaling down.
+    let downscaleWindow: Duration
     let now: Timestamp
 
     struct Finding: Hashable, Sendable {
@@ -60,9 +61,7 @@ struct ScalingLimits: Sendable {
     /// Limits the change to what all recommendations of the stabilization window support.
     func stabilize(_ desired: Int, _ history: ScalingHistory) -> Finding {
         let up = Duration.seconds(behavior?.scaleUp?.stabilizationWindowSeconds ?? 0)
-        let down =
-            behavior?.scaleDown?.stabilizationWindowSeconds.map(Duration.seconds)
-            ?? ScalingHistory.stabilizationDefault
+        let down = behavior?.scaleDown?.stabilizationWindowSeconds.map(Duration.seconds) ?? downscaleWindow
         let least = (history.recommendations(within: up, now: now) + [desired]).min() ?? desired
         let most = (history.recommendations(within: down, now: now) + [desired]).max() ?? desired
         let stable = behavior == nil ? most : min(max(current, least), most)

@@ -31,10 +31,7 @@ struct UsageComparison: Sendable {
     var since: [String: Timestamp] = [:]
     let tolerance: Tolerance
     let now: Timestamp
-
-    /// Time after its start during which a pod that is not ready is not measured.
-    private static let startPeriod = Duration.seconds(300)
-    private static let readinessDelay = Duration.seconds(30)
+    var settings: AutoscalerSettings = AutoscalerSettings()
 
     func result() throws(MetricError) -> Result {
         if pods.isEmpty { throw MetricError("no pods returned by selector while calculating replica count") }
@@ -95,11 +92,11 @@ struct UsageComparison: Sendable {
     private func isStarting(_ pod: CoreV1.Pod) -> Bool {
         guard let condition = pod.condition("Ready"), let start = pod.status.startTime else { return true }
         let changed = condition.lastTransitionTime ?? start
-        if now - start < Self.startPeriod {
+        if now - start < settings.cpuInitializationPeriod {
             let isMeasuredBefore = since[pod.metadata.name].map { $0 < changed } ?? true
             return condition.status == "False" || isMeasuredBefore
         }
-        return condition.status == "False" && changed - start < Self.readinessDelay
+        return condition.status == "False" && changed - start < settings.initialReadinessDelay
     }
 
     private typealias Ratio = (ratio: Double, utilization: Int?, average: Int64)

@@ -51,6 +51,9 @@ public struct ControllerSettings: Sendable {
     /// The same for a node that has not reported yet whether it is ready.
     public var nodeStartupGrace = Duration.seconds(60)
     public var nodeEvictionRates = NodeEvictionRates()
+    /// Whether a volume is detached when an unhealthy node has not released it in time.
+    public var forcesDetach: Bool = true
+    public var autoscalers: AutoscalerSettings = AutoscalerSettings()
     /// How many pods that have ended are kept; 0 for any number.
     public var endedPodsMax = 12_500
     /// Where the networks of nodes' pods are taken from; nil if nodes get none from the controllers.
@@ -79,6 +82,8 @@ public struct ControllerSettings: Sendable {
     public var absentOwners: Set<String> = []
     /// Returns a time zone by name, such as `Europe/Paris`; nil if the machine does not know it.
     public var timeZone: @Sendable (String) -> TimeZoneRules? = { $0 == "UTC" ? .utc : nil }
+    /// The zone of CronJobs that name none.
+    public var localTimeZone: TimeZoneRules = .utc
     /// Gives an object the API server's defaults, which a ControllerRevision from an earlier version may lack.
     public var applyDefaults: @Sendable (inout Message) -> Void = { _ in }
     /// The parts of the API that are switched on.

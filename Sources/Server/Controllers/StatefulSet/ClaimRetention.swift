@@ -65,6 +65,17 @@ struct ClaimRetention: Sendable {
     }
 }
 
+extension CoreV1.PersistentVolumeClaim {
+    /// Adds the owner that the retention policy requires to a new claim, unless its template names a controller or an
+    /// owner of the same name.
+    mutating func addRetentionOwner(_ owner: MetaV1.OwnerReference) {
+        let isOwned = metadata.ownerReferences.contains {
+            $0.controller == true || ($0.apiVersion, $0.kind, $0.name) == (owner.apiVersion, owner.kind, owner.name)
+        }
+        if !isOwned { metadata.ownerReferences.append(owner) }
+    }
+}
+
 extension MetaV1.OwnerReference {
     /// A reference to the pod that controls another object.
     fileprivate init(controller pod: PodDigest) {

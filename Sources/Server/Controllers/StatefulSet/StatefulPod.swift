@@ -34,6 +34,7 @@ extension AppsV1.StatefulSet {
             $0.metadata.labels = template.metadata.labels.merging(spec.selector?.matchLabels ?? [:]) { _, own in own }
             $0.metadata.annotations = template.metadata.annotations
             $0.metadata.finalizers = template.metadata.finalizers
+            $0.metadata.ownerReferences = template.metadata.ownerReferences
             $0.spec = template.spec
         }
     }

@@ -139,7 +139,7 @@ struct ObservedStatefulSet: Sendable {
         return missing.map { template in
             .deferred { [set] in
                 var claim = set.claim(template, ordinal)
-                claim.metadata.ownerReferences = [owner].compactMap { $0 }
+                if let owner { claim.addRetentionOwner(owner) }
                 return .create(claim.tree, set.claimAnnouncement(claim, set.podName(ordinal)))
             }
         }
