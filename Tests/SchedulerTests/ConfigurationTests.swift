@@ -45,6 +45,33 @@ struct SchedulerConfigurationTests {
         #expect(configuration.profiles == ["first": first, "second": SchedulerProfile()])
     }
 
+    @Test(
+        "switches off what is done for a pod that fits nowhere",
+        arguments: [
+            ("postFilter: {disabled: [{name: DefaultPreemption}]}", false, true),
+            ("multiPoint: {disabled: [{name: DefaultPreemption}]}", false, true),
+            ("postFilter: {disabled: [{name: '*'}]}", false, false),
+            ("postFilter: {disabled: [{name: '*'}], enabled: [{name: DefaultPreemption}]}", true, false),
+            (
+                "multiPoint: {disabled: [{name: DefaultPreemption}]}, postFilter: {enabled: [{name: DefaultPreemption}]}",
+                true, true
+            ),
+        ])
+    func postFilters(plugins: String, preempts: Bool, deallocatesClaims: Bool) throws {
+        var profile = SchedulerProfile()
+        profile.preempts = preempts
+        profile.deallocatesClaims = deallocatesClaims
+        #expect(try configuration("profiles: [{plugins: {\(plugins)}}]").profiles == ["default-scheduler": profile])
+    }
+
+    @Test("accepts a preScore that changes no score")
+    func preScores() throws {
+        let score = "score: {disabled: [{name: '*'}], enabled: [{name: NodeResourcesFit}, {name: TaintToleration}]}"
+        let preScore = "preScore: {disabled: [{name: '*'}], enabled: [{name: TaintToleration}]}"
+        let expected = try configuration("profiles: [{plugins: {\(score)}}]").profiles
+        #expect(try configuration("profiles: [{plugins: {\(score), \(preScore)}}]").profiles == expected)
+    }
+
     @Test("configures plugins")
     func arguments() throws {
         let configuration = try configuration(
@@ -95,8 +122,16 @@ struct SchedulerConfigurationTests {
                 "profiles[0].plugins.score.enabled[0].name: there is no plugin \"Coscheduling\""
             ),
             (
-                "profiles: [{plugins: {multiPoint: {disabled: [{name: DefaultPreemption}]}}}]",
-                "profiles[0].plugins.multiPoint.disabled[0].name: DefaultPreemption can't be disabled"
+                "profiles: [{plugins: {multiPoint: {disabled: [{name: DefaultBinder}]}}}]",
+                "profiles[0].plugins.multiPoint.disabled[0].name: DefaultBinder can't be disabled"
+            ),
+            (
+                "profiles: [{plugins: {postFilter: {enabled: [{name: NodePorts}]}}}]",
+                "profiles[0].plugins.postFilter.enabled[0].name: NodePorts is no postFilter plugin"
+            ),
+            (
+                "profiles: [{plugins: {preScore: {disabled: [{name: TaintToleration}]}}}]",
+                "profiles[0].plugins.preScore: TaintToleration can't score without it: disable it in score too"
             ),
             (
                 "profiles: [{pluginConfig: [{name: DynamicResources, args: {bindingTimeout: 10ms}}]}]",

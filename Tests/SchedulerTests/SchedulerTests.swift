@@ -81,6 +81,48 @@ struct SchedulerTests {
         }
     }
 
+    @Test("tells a pod that it fits nowhere despite conflicts and refusals", arguments: [409, 403])
+    func repeatsReports(code: Int) async throws {
+        let error = APIError(code: code, reason: code == 409 ? .conflict : .forbidden, message: "not now")
+        for _ in 0..<3 { api.failNext("update", "pods", with: error) }
+        _ = try await api.create(pod("p1"))
+        try await running {
+            // The engine itself tries the pod again only after five minutes.
+            let isTold = await eventually {
+                if let end = time.sleepEnds.first, end < .seconds(60) {
+                    time.advance(by: max(.zero, end - time.uptime))
+                }
+                return count(\.isToldToWait) == 1
+            }
+            #expect(isTold)
+        }
+    }
+
+    @Test("deletes no pod for a profile without preemption")
+    func withoutPreemption() async throws {
+        let yaml = """
+            apiVersion: kubescheduler.config.k8s.io/v1
+            kind: KubeSchedulerConfiguration
+            profiles: [{plugins: {postFilter: {disabled: [{name: "*"}]}}}]
+            """
+        let scheduler = Scheduler(
+            client: api, time: time, configuration: try SchedulerConfiguration(try Value(yaml: Array(yaml.utf8))),
+            pluginDirectory: "/nowhere", logger: Logger(label: "test"))
+        _ = try await api.create(node("n1", pods: 1))
+        var low = pod("low")
+        low.spec.nodeName = "n1"
+        var high = pod("high")
+        high.spec.priority = 1000
+        for pod in [low, high] { _ = try await api.create(pod) }
+        let task = Task { await scheduler.run() }
+        #expect(await eventually { !api.all(CoreV1.Pod.self).flatMap(\.status.conditions).isEmpty })
+        task.cancel()
+        await task.value
+        let messages = api.all(CoreV1.Pod.self).flatMap(\.status.conditions).map(\.message)
+        #expect(messages == ["0/1 nodes are available: 1 Too many pods."])
+        #expect(count { $0.metadata.deletionTimestamp != nil || !$0.status.nominatedNodeName.isEmpty } == 0)
+    }
+
     @Test("binds pods while others still have to be told why they fit nowhere")
     func reportsHoldUpNobody() async throws {
         let many = SchedulingProgress.bindingsMax + SchedulingProgress.reportsMax + 50

@@ -52,10 +52,39 @@ struct SchedulingProgressTests {
         var progress = SchedulingProgress(profiles: [:])
         let limit = SchedulingProgress.reportsMax
         #expect(progress.work(for: EngineDriver.Output(rejections: (0...limit + 1).map(rejection))).count == limit)
-        progress.apply(.reported, now: .zero)
-        progress.apply(.reported, now: .zero)
+        for number in 0..<2 { progress.apply(.reported(rejection(number).pod, succeeded: true), now: .zero) }
         let next = progress.work(for: EngineDriver.Output(placements: [placement(limit)]))
         #expect(described(next) == ["bind p\(limit)", "report p\(limit + 1)"])
+    }
+
+    @Test("withdraws the nomination of an outranked pod after it is written")
+    func outranked() throws {
+        var progress = SchedulingProgress(profiles: [:])
+        var low = rejection(1)
+        low.nominatedNode = "n1"
+        #expect(described(progress.work(for: EngineDriver.Output(rejections: [low]))) == ["report p1"])
+        var high = rejection(2)
+        high.preemption = Preemption(
+            preemptor: Preemption.Pod(name: high.pod, uid: high.uid), schedulerName: "", node: "n1", victims: [],
+            outranked: [Preemption.Pod(name: low.pod, uid: low.uid)])
+        #expect(!described(progress.work(for: EngineDriver.Output(rejections: [high]))).contains("report p1"))
+        progress.apply(.reported(low.pod, succeeded: true), now: .zero)
+        guard case .report(let report)? = progress.work(for: EngineDriver.Output()).first else {
+            return #expect(Bool(false))
+        }
+        #expect(report.pod == low.pod && report.nominatedNode == "")
+    }
+
+    @Test("lets the engine decide again about a pod whose claim could not be deallocated")
+    func deallocation() {
+        var progress = SchedulingProgress(profiles: [:])
+        let pod = Preemption.Pod(name: PodName("default", "p1"), uid: "u1")
+        progress.apply(.deallocated(usedBy: pod, succeeded: false), now: .zero)
+        for expected in [[pod], []] {
+            var input = EngineDriver.Input()
+            progress.complete(&input, isListed: true, now: .zero)
+            #expect(input.failedDeallocations == expected)
+        }
     }
 
     @Test("sets a timer only if no earlier one runs")

@@ -19,6 +19,8 @@ final class EngineDriver {
         var bindings: [(Placement, Bool)] = []
         /// Preemptions whose victims could not be deleted.
         var failedPreemptions: [Preemption] = []
+        /// Pods whose idle claims could not be deallocated. The engine decides again, as they may be in use by now.
+        var failedDeallocations: [Preemption.Pod] = []
         var nodes: [NodeUpdates.Update] = []
         var nodeVolumes: [(name: String, volumes: NodeVolumes?)] = []
         var namespaces: [NamespaceUpdates.Update] = []
@@ -128,6 +130,7 @@ final class EngineDriver {
             engine.finishBinding(of: placement, succeeded: succeeded, now: now)
         }
         for preemption in input.failedPreemptions { engine.failPreemption(preemption, now: now) }
+        for pod in input.failedDeallocations { engine.retry(pod, now: now) }
         engine.apply(input, now: now)
         engine.finishAllocation(of: input.writtenClaims, now: now)
         input.errand?(&engine)

@@ -4,7 +4,7 @@ import StrategyHost
 import Wire
 
 /// The result of applying the policy's spec.
-struct PolicyStatus: Equatable, Sendable {
+struct PolicyStatus: StatusWrite, Equatable {
     static let policyName = "default"
     static let objectName = PodName("", policyName)
     static let defaultStrategy = "spread"
@@ -19,6 +19,10 @@ struct PolicyStatus: Equatable, Sendable {
     /// The shadow that became the strategy, until the policy names another.
     var promotion: ShadowPromotion?
     var libraries = LibraryComparison()
+
+    var object: PodName { Self.objectName }
+
+    func following(_ earlier: PolicyStatus) -> PolicyStatus { self }
 
     /// What does not change with each decision.
     var withoutCounters: PolicyStatus {

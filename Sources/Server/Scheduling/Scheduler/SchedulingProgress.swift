@@ -8,7 +8,7 @@ import Wire
 struct SchedulingProgress {
     /// Largest number of concurrent bindings.
     static let bindingsMax = 128
-    /// Largest number of concurrent writes of rejections.
+    /// Largest number of concurrent writes to the statuses of pods, and as many to those of groups.
     static let reportsMax = 32
     /// Largest number of pods for which room is made at a time.
     static let preemptionsMax = 32
@@ -19,8 +19,8 @@ struct SchedulingProgress {
         case allocate(Placement)
         case bind(Placement)
         case preempt(Preemption)
-        case report(Rejection)
-        case deallocate(claim: PodName, usedBy: String)
+        case report(PodReport)
+        case deallocate(claim: PodName, usedBy: Preemption.Pod)
         case reportGroup(GroupReport)
         case publish(PolicyStatus)
         case consult(Consultation)
@@ -34,14 +34,12 @@ struct SchedulingProgress {
         /// Whether the steps for the pod's volumes were written.
         case prepared(Placement, succeeded: Bool)
         case allocated(Placement, SchedulingWriter.ClaimsResult)
-        case deallocated
+        case deallocated(usedBy: Preemption.Pod, succeeded: Bool)
         /// Whether all victims were deleted.
         case preempted(Preemption, succeeded: Bool)
-        case reported
-        case reportedGroup(PodName)
-        case published
-        /// The status is to be written again, unless there is a newer one.
-        case unpublished(PolicyStatus)
+        case reported(PodName, succeeded: Bool)
+        case reportedGroup(PodName, succeeded: Bool)
+        case published(succeeded: Bool)
         case advised(ExtenderAdvice)
         case loaded(PreparedStrategies)
         case timer
@@ -56,16 +54,15 @@ struct SchedulingProgress {
     private var nodes: [String: NodeDescription] = [:]
     /// Pods that have a node and all their volumes. If they name claims for devices, these are written first.
     private var ready: [Placement] = []
-    /// Claims whose devices are taken back, and the UIDs of the only pods that may use them.
-    private var idleClaims: [PodName: String] = [:]
+    /// Claims whose devices are taken back, and the only pods that may use them.
+    private var idleClaims: [PodName: Preemption.Pod] = [:]
+    private var failedDeallocations: [Preemption.Pod] = []
     private var preemptions = 0
     private var pendingPreemptions: [Preemption] = []
     private var failedPreemptions: [Preemption] = []
-    private var reports = 0
-    private var pendingReports = PendingRejections()
-    private var groupReports = GroupReports()
-    private var isPublishing = false
-    private var pendingPolicyReport: PolicyStatus?
+    private var podReports: PendingWrites<PodReport> = PendingWrites(concurrencyMax: reportsMax)
+    private var groupReports: PendingWrites<GroupReport> = PendingWrites(concurrencyMax: reportsMax)
+    private var policyReports: PendingWrites<PolicyStatus> = PendingWrites(concurrencyMax: 1)
     private var isPreparing = false
     private var pendingRequest: StrategyPreparation.Request?
     /// Strategies for the engine.
@@ -89,9 +86,16 @@ struct SchedulingProgress {
         ready += finished.ready + prepared.ready.map(\.withoutClaims)
         input.bindings = results + (finished.failed + prepared.failed).map { ($0, false) }
         for placement in prepared.failed {
-            for claim in placement.claims { idleClaims[claim.name] = placement.uid }
+            for claim in placement.claims {
+                idleClaims[claim.name] = Preemption.Pod(name: placement.pod, uid: placement.uid)
+            }
         }
         input.failedPreemptions = failedPreemptions
+        input.failedDeallocations = failedDeallocations
+        failedDeallocations = []
+        podReports.advance(to: now)
+        groupReports.advance(to: now)
+        policyReports.advance(to: now)
         input.strategies = strategies
         input.advice = advice.take()
         (results, failedPreemptions, strategies) = ([], [], nil)
@@ -122,16 +126,13 @@ struct SchedulingProgress {
                 ready.append(placement.withoutClaims)
             }
         case .advised(let result): advice = result
-        case .deallocated: reports -= 1
+        case .deallocated(let pod, let succeeded): if !succeeded { failedDeallocations.append(pod) }
         case .preempted(let preemption, let succeeded):
             preemptions -= 1
             if !succeeded { failedPreemptions.append(preemption) }
-        case .reported: reports -= 1
-        case .reportedGroup(let name): groupReports.end(name)
-        case .published: isPublishing = false
-        case .unpublished(let report):
-            isPublishing = false
-            pendingPolicyReport = pendingPolicyReport ?? report
+        case .reported(let pod, let succeeded): podReports.end(pod, succeeded: succeeded, now: now)
+        case .reportedGroup(let group, let succeeded): groupReports.end(group, succeeded: succeeded, now: now)
+        case .published(let succeeded): policyReports.end(PolicyStatus.objectName, succeeded: succeeded, now: now)
         case .loaded(let loaded):
             isPreparing = false
             strategies = loaded
@@ -148,7 +149,10 @@ struct SchedulingProgress {
         while let report = groupReports.begin() { work.append(.reportGroup(report)) }
         startPolicy(output, &work)
         if let asked = output.consultation { work.append(.consult(asked)) }
-        let next = [output.wakeAt, devices.deadline].compactMap { $0 }.min()
+        let deadlines: [Duration?] = [
+            output.wakeAt, devices.deadline, podReports.deadline, groupReports.deadline, policyReports.deadline,
+        ]
+        let next = deadlines.compactMap { $0 }.min()
         if let next, wakeAt.map({ next < $0 }) ?? true {
             wakeAt = next
             work.append(.wake(at: next))
@@ -158,7 +162,7 @@ struct SchedulingProgress {
 
     private mutating func startBindings(_ placements: [Placement], _ work: inout [Work]) {
         for placement in placements {
-            pendingReports.revoke(placement.pod)
+            podReports.revoke(placement.pod)
             guard let steps = volumes.prepare(placement, on: nodes[placement.node]) else {
                 ready.append(placement)
                 continue
@@ -177,31 +181,26 @@ struct SchedulingProgress {
 
     private mutating func startRejections(_ rejections: [Rejection], _ work: inout [Work]) {
         for rejection in rejections {
-            pendingReports.add(rejection)
-            if let claim = rejection.idleClaim { idleClaims[claim] = rejection.uid }
-            if let preemption = rejection.preemption { pendingPreemptions.append(preemption) }
+            podReports.add(PodReport(rejection))
+            if let claim = rejection.idleClaim {
+                idleClaims[claim] = Preemption.Pod(name: rejection.pod, uid: rejection.uid)
+            }
+            guard let preemption = rejection.preemption else { continue }
+            pendingPreemptions.append(preemption)
+            for pod in preemption.outranked { podReports.add(PodReport(outranked: pod)) }
         }
         while preemptions < Self.preemptionsMax, !pendingPreemptions.isEmpty {
             preemptions += 1
             work.append(.preempt(pendingPreemptions.removeFirst()))
         }
-        while reports < Self.reportsMax, let rejection = pendingReports.popFirst() {
-            reports += 1
-            work.append(.report(rejection))
-        }
-        for (claim, uid) in idleClaims {
-            reports += 1
-            work.append(.deallocate(claim: claim, usedBy: uid))
-        }
+        while let report = podReports.begin() { work.append(.report(report)) }
+        for (claim, pod) in idleClaims { work.append(.deallocate(claim: claim, usedBy: pod)) }
         idleClaims = [:]
     }
 
     private mutating func startPolicy(_ output: EngineDriver.Output, _ work: inout [Work]) {
-        pendingPolicyReport = output.report ?? pendingPolicyReport
-        if !isPublishing, let report = pendingPolicyReport.take() {
-            isPublishing = true
-            work.append(.publish(report))
-        }
+        if let report = output.report { policyReports.add(report) }
+        if let report = policyReports.begin() { work.append(.publish(report)) }
         pendingRequest = output.request ?? pendingRequest
         if !isPreparing, let request = pendingRequest.take() {
             isPreparing = true

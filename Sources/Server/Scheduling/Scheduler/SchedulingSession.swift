@@ -194,17 +194,12 @@ final class SchedulingSession: Sendable {
             if succeeded { metrics.recordBinding(attempts: placement.attempts, after: end - placement.waitingSince) }
             return .bound(placement, succeeded: succeeded)
         case .preempt(let preemption): return .preempted(preemption, succeeded: await writer.perform(preemption))
-        case .report(let rejection):
-            await writer.report(rejection)
-            return .reported
-        case .deallocate(let claim, let uid):
-            await writer.deallocate(claim, usedBy: uid)
-            return .deallocated
-        case .reportGroup(let report):
-            await writer.report(report)
-            return .reportedGroup(report.group)
+        case .report(let report): return .reported(report.pod, succeeded: await writer.report(report))
+        case .deallocate(let claim, let pod):
+            return .deallocated(usedBy: pod, succeeded: await writer.deallocate(claim, usedBy: pod.uid))
+        case .reportGroup(let report): return .reportedGroup(report.group, succeeded: await writer.report(report))
         case .consult(let asked): return .advised(await writer.extenders.advice(on: asked))
-        case .publish(let report): return await publish(report)
+        case .publish(let report): return .published(succeeded: await publish(report))
         case .load(let request): return .loaded(await preparation.prepare(request))
         case .promote(let promotion):
             await writer.write(promotion)
@@ -215,14 +210,12 @@ final class SchedulingSession: Sendable {
         }
     }
 
-    private func publish(_ report: PolicyStatus) async -> Completion? {
+    private func publish(_ report: PolicyStatus) async -> Bool {
         guard followsPolicy else {
             if let refusal = report.refusal { logger.error("the strategy of --strategy is not used: \(refusal)") }
-            return .published
+            return true
         }
-        if await writer.publish(report) { return .published }
-        do { try await time.sleep(for: .seconds(1)) } catch { return nil }
-        return .unpublished(report)
+        return await writer.publish(report)
     }
 
     private func record(

@@ -25,6 +25,7 @@ extension SchedulingWriter {
             metadata: ["pod": "\(placement.pod)", "node": "\(placement.node)", "error": "\(error.message)"])
         // The next attempt starts from what others have changed.
         guard !error.isConflict, !error.isNotFound else { return }
-        await report(Rejection(of: placement, failure: "\(step.failure.pod): \(error.message)"))
+        // If this fails too, the pod's next attempt reports again.
+        _ = await report(PodReport(Rejection(of: placement, failure: "\(step.failure.pod): \(error.message)")))
     }
 }

@@ -6,8 +6,7 @@ import SchedulerEngine
 import Wire
 
 extension SchedulingWriter {
-    /// Deletes the victims of a preemption, and withdraws less important nominations to the node. Returns whether all
-    /// victims are being deleted.
+    /// Deletes the victims of a preemption. Returns whether all of them are being deleted.
     func perform(_ preemption: Preemption) async -> Bool {
         do throws(ExtenderFailure) {
             guard try await extenders.accept(preemption) else { return false }
@@ -15,7 +14,6 @@ extension SchedulingWriter {
             logger.warning("\(error)")
             return false
         }
-        for pod in preemption.outranked { await withdrawNomination(of: pod, from: preemption.node) }
         do throws(APIError) {
             for victim in preemption.victims { try await delete(victim, for: preemption) }
             return true
@@ -54,19 +52,6 @@ extension SchedulingWriter {
                 .normal, about: reference(name, victim.uid), "Preempted",
                 "Preempted by pod \(preemption.preemptor.uid) on node \(preemption.node)"),
             from: preemption.schedulerName)
-    }
-
-    /// Failures matter little: the pod gets another value when it has a node.
-    private func withdrawNomination(of pod: Preemption.Pod, from node: String) async {
-        do throws(APIError) {
-            try await changeStatus(of: pod) { pod in
-                if pod.status.nominatedNodeName == node { pod.status.nominatedNodeName = "" }
-            }
-        } catch {
-            logger.info(
-                "a pod was not told that it lost its room",
-                metadata: ["pod": "\(pod.name)", "node": "\(node)", "error": "\(error.message)"])
-        }
     }
 
     /// Changes the status of a pod, if it still exists.

@@ -48,42 +48,42 @@ struct SchedulingWriter: Sendable {
     /// Largest size of an event's message. The condition has the whole text.
     private static let noteBytesMax = 1024
 
-    /// Writes the reason for a rejection to the pod's status and to an event.
-    func report(_ rejection: Rejection) async {
-        let pod = rejection.pod
-        events.record(
-            EventNote(
-                .warning, about: reference(pod, rejection.uid), "FailedScheduling",
-                rejection.message.shortened(toBytes: Self.noteBytesMax)), from: rejection.schedulerName)
-        let address = ResourceAddress(
-            CoreV1.Pod.messageType, namespace: pod.namespace, name: pod.name,
-            subresource: "status")
-        var condition = CoreV1.PodCondition {
-            $0.type = "PodScheduled"
-            $0.status = "False"
-            $0.reason = rejection.isError ? "SchedulerError" : "Unschedulable"
-            $0.message = rejection.message
-            $0.lastTransitionTime = Timestamp(seconds: time.now.seconds)
+    /// Writes why a pod waits to its status and to an event. Returns false if the write is to be repeated.
+    func report(_ report: PodReport) async -> Bool {
+        if let rejection = report.rejection {
+            events.record(
+                EventNote(
+                    .warning, about: reference(report.pod, report.uid), "FailedScheduling",
+                    rejection.message.shortened(toBytes: Self.noteBytesMax)), from: rejection.schedulerName)
         }
+        let now = Timestamp(seconds: time.now.seconds)
         do throws(APIError) {
-            guard var current = CoreV1.Pod(try await client.get(address.withoutSubresource)),
-                current.metadata.uid == rejection.uid, current.spec.nodeName.isEmpty
-            else { return }
-            let before = current.status
-            condition.observedGeneration = current.metadata.generation
-            current.status.conditions.set(condition)
-            if let node = rejection.nominatedNode { current.status.nominatedNodeName = node }
-            guard current.status != before else { return }
-            _ = try await client.update(current.tree, at: address, WriteOptions())
-        } catch  where error.isNotFound || error.isConflict || Task.isCancelled {
-            // The pod was deleted or changed, so a newer decision will follow, or the scheduler is stopping.
+            try await changeStatus(of: report.pod) { (pod: inout CoreV1.Pod) in
+                guard pod.metadata.uid == report.uid, pod.spec.nodeName.isEmpty else { return false }
+                let before = pod.status
+                if let rejection = report.rejection {
+                    let condition = CoreV1.PodCondition {
+                        $0.type = "PodScheduled"
+                        $0.status = "False"
+                        $0.reason = rejection.isError ? "SchedulerError" : "Unschedulable"
+                        $0.message = rejection.message
+                        $0.lastTransitionTime = now
+                        $0.observedGeneration = pod.metadata.generation
+                    }
+                    pod.status.conditions.set(condition)
+                }
+                if let node = report.nominatedNode { pod.status.nominatedNodeName = node }
+                return pod.status != before
+            }
+        } catch  where error.isNotFound || Task.isCancelled {
+            // The pod was deleted, or the scheduler is stopping.
         } catch {
             logger.warning(
                 "a pod could not be told why it waits",
-                metadata: [
-                    "pod": "\(pod)", "error": "\(error.message)",
-                ])
+                metadata: ["pod": "\(report.pod)", "error": "\(error.message)"])
+            return false
         }
+        return true
     }
 
     /// Largest number of attempts to change a status that others change too.
@@ -120,7 +120,7 @@ struct SchedulingWriter: Sendable {
 
     /// Writes the policy's status, and an event if a strategy is not used.
     ///
-    /// - Returns: false after a temporary error.
+    /// - Returns: false if the write is to be repeated.
     func publish(_ report: PolicyStatus) async -> Bool {
         do throws(APIError) {
             var changed: CoreV1.ObjectReference?
@@ -143,8 +143,7 @@ struct SchedulingWriter: Sendable {
                 metadata: [
                     "error": "\(error.message)"
                 ])
-            let isRejected = (400..<500).contains(error.code) && error.code != 429
-            return isRejected && !error.isConflict
+            return false
         }
         return true
     }

@@ -77,9 +77,12 @@ extension SchedulerEngine {
             guard let entry = pods[victim.name], entry.description.uid == victim.uid else { continue }
             entry.isVictim = false
         }
-        guard let entry = pods[preemption.preemptor.name], entry.description.uid == preemption.preemptor.uid else {
-            return
-        }
+        retry(preemption.preemptor, now: now)
+    }
+
+    /// Tries an unschedulable pod again after its backoff.
+    public mutating func retry(_ pod: Preemption.Pod, now: Duration) {
+        guard let entry = pods[pod.name], entry.description.uid == pod.uid else { return }
         queue.retry(entry, now: now)
     }
 

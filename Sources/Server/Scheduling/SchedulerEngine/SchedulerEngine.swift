@@ -183,7 +183,9 @@ extension SchedulerEngine {
     /// Adds or replaces a pod.
     public mutating func upsert(_ pod: PodDescription, now: Duration) {
         var pod = pod
-        pod.demand.profile = configuration.profiles[pod.schedulerName]?.demand ?? ProfileDemand()
+        let profile = configuration.profiles[pod.schedulerName]
+        pod.demand.profile = profile?.demand ?? ProfileDemand()
+        if profile?.preempts == false { pod.mayPreempt = false }
         if !configuration.placesGroups { pod.group = nil }
         resolveDevices(&pod)
         if let priority = groups[of: pod]?.description?.priority { pod.priority = priority }

@@ -10,6 +10,10 @@ public struct SchedulerProfile: Hashable, Sendable {
     public var defaultSpread: DefaultSpread?
     /// Time in which drivers must have prepared the devices of a claim.
     public var devicePreparationMax = Duration.seconds(600)
+    /// Whether less important pods are deleted for a pod that fits nowhere.
+    public var preempts: Bool = true
+    /// Whether the idle claims of a pod that fits nowhere lose their devices, so that they can get others.
+    public var deallocatesClaims: Bool = true
 
     public struct DefaultSpread: Hashable, Sendable {
         public var required: [SpreadConstraint]

@@ -93,16 +93,18 @@ struct ProfileNotes {
 extension SchedulerProfile {
     /// The extension points at which a plugin does not run on its own here. They may be present, but empty.
     private static let fixedPoints = [
-        "preEnqueue", "queueSort", "preFilter", "postFilter", "preScore", "reserve", "permit", "preBind", "bind",
-        "postBind",
+        "preEnqueue", "queueSort", "preFilter", "reserve", "permit", "preBind", "bind", "postBind",
         "placementGenerate", "placementScore",
     ]
+    private static let selectablePoints: [String] = ["multiPoint", "filter", "postFilter", "preScore", "score"]
 
     fileprivate init(_ profile: ConfigurationMap, _ notes: inout ProfileNotes) throws(ConfigurationError) {
         self.init()
-        if let points = try profile.map("plugins", fields: ["multiPoint", "filter", "score"] + Self.fixedPoints) {
+        if let points = try profile.map("plugins", fields: Self.selectablePoints + Self.fixedPoints) {
             for point in Self.fixedPoints { _ = try points.map(point, fields: []) }
             try selectPlugins(points)
+            try selectPostFilters(points)
+            try checkPreScores(points)
         }
         var configured: Set<String> = []
         for plugin in try profile.maps("pluginConfig", fields: ["name", "args"]) {
@@ -122,9 +124,9 @@ extension SchedulerProfile {
     ]
     /// Kubernetes' other default plugins, which are always in use.
     private static let others: Set = [
-        "SchedulingGates", "PrioritySort", FilterPlugin.volumeBinding.name, "DefaultPreemption", "DefaultBinder",
-        "NodeDeclaredFeatures",
+        "SchedulingGates", "PrioritySort", FilterPlugin.volumeBinding.name, "DefaultBinder", "NodeDeclaredFeatures",
     ]
+    private static let preemption: String = "DefaultPreemption"
     /// The filters that a profile may leave out.
     private static let filters = Dictionary(
         uniqueKeysWithValues: FilterPlugin.allCases.filter { $0 != .volumeBinding }.map { ($0.name, $0) })
@@ -175,11 +177,55 @@ extension SchedulerProfile {
         }
     }
 
+    private mutating func selectPostFilters(_ points: ConfigurationMap) throws(ConfigurationError) {
+        let names = [Self.preemption, FilterPlugin.dynamicResources.name]
+        let states = try Self.states(of: names, at: "multiPoint", points)
+            .merging(Self.states(of: names, at: "postFilter", points)) { _, specific in specific }
+        preempts = states[Self.preemption] ?? true
+        deallocatesClaims = states[FilterPlugin.dynamicResources.name] ?? true
+    }
+
+    /// A preScore only prepares its plugin's score. In Kubernetes, some scores are the same without it, and the others
+    /// fail for every pod.
+    private func checkPreScores(_ points: ConfigurationMap) throws(ConfigurationError) {
+        let dependent: [String: Int32] = [
+            "InterPodAffinity": weights.interPodAffinity, "PodTopologySpread": weights.podTopologySpread,
+            "TaintToleration": weights.taintToleration,
+        ]
+        let independent = ["NodeAffinity", "NodeResourcesBalancedAllocation", "NodeResourcesFit", "VolumeBinding"]
+        let states = try Self.states(of: independent + dependent.keys, at: "preScore", points)
+        if let name = dependent.filter({ $0.value > 0 && states[$0.key] == false }).keys.min() {
+            throw points.problem("preScore", "\(name) can't score without it: disable it in score too")
+        }
+    }
+
+    /// Returns whether an extension point enables or disables each of `names`, if it does either.
+    ///
+    /// - Parameter names: The only plugins that may be enabled, except in multiPoint.
+    private static func states(
+        of names: [String], at point: String, _ points: ConfigurationMap
+    ) throws(ConfigurationError) -> [String: Bool] {
+        guard let plugins = try points.map(point, fields: ["enabled", "disabled"]) else { return [:] }
+        var states: [String: Bool] = [:]
+        for plugin in try plugins.maps("disabled", fields: ["name", "weight"]) {
+            let name = try Self.name(plugin, isAnyAllowed: true)
+            for disabled in name == "*" ? names : [name] { states[disabled] = false }
+        }
+        for plugin in try plugins.maps("enabled", fields: ["name", "weight"]) {
+            let name = try Self.name(plugin)
+            guard point == "multiPoint" || names.contains(name) else {
+                throw plugin.problem("name", "\(name) is no \(point) plugin")
+            }
+            states[name] = true
+        }
+        return states
+    }
+
     private static func name(
         _ plugin: ConfigurationMap, isAnyAllowed: Bool = false
     ) throws(ConfigurationError) -> String {
         let name = try plugin.text("name") ?? ""
-        let isKnown = scores.contains(name) || filters[name] != nil || others.contains(name)
+        let isKnown = scores.contains(name) || filters[name] != nil || others.contains(name) || name == preemption
         guard isKnown || isAnyAllowed && name == "*" else {
             throw plugin.problem("name", "there is no plugin \"\(name)\"")
         }

@@ -134,7 +134,8 @@ extension SchedulingWriter {
                 return pod.metadata.uid == placement.uid
             }
         } catch {
-            await deallocate(PodName(placement.pod.namespace, claim.metadata.name), usedBy: placement.uid)
+            // If the claim stays, a later attempt finds it.
+            _ = await deallocate(PodName(placement.pod.namespace, claim.metadata.name), usedBy: placement.uid)
             throw error
         }
         if DeviceClaimDescription(claim).preparation != .ready { result.awaitsDrivers = true }
@@ -156,7 +157,9 @@ extension SchedulingWriter {
 
     /// Takes back the devices of a claim that nobody may use but a pod, or groups without pods on nodes, so that it can get
     /// others. A claim that was made for resources is deleted, as the next node may need another one.
-    func deallocate(_ name: PodName, usedBy uid: String) async {
+    ///
+    /// - Returns: false if a write has failed.
+    func deallocate(_ name: PodName, usedBy uid: String) async -> Bool {
         do throws(APIError) {
             var claim = try await client.get(
                 ResourceV1.ResourceClaim.self, namespace: name.namespace, name: name.name)
@@ -164,7 +167,7 @@ extension SchedulingWriter {
                 claim.metadata.finalizers.removeAll { $0 == Self.finalizer }
                 _ = try await client.update(claim)
                 try await client.delete(ResourceV1.ResourceClaim.self, namespace: name.namespace, name: name.name)
-                return
+                return true
             }
             let idle = try await idleGroups(among: claim.status.reservedFor, in: name.namespace) + [uid]
             try await changeStatus(of: name) { (claim: inout ResourceV1.ResourceClaim) in
@@ -179,7 +182,9 @@ extension SchedulingWriter {
             logger.warning(
                 "the devices of a claim could not be taken back",
                 metadata: ["claim": "\(name)", "error": "\(error.message)"])
+            return false
         }
+        return true
     }
 
     /// Returns the UIDs of the groups that have no pod on a node.

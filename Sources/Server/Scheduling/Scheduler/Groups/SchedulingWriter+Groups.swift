@@ -6,8 +6,8 @@ import SchedulerEngine
 import Wire
 
 extension SchedulingWriter {
-    /// Writes to a PodGroup whether its pods have nodes.
-    func report(_ report: GroupReport) async {
+    /// Writes to a PodGroup whether its pods have nodes. Returns false if the write is to be repeated.
+    func report(_ report: GroupReport) async -> Bool {
         let now = Timestamp(seconds: time.now.seconds)
         do throws(APIError) {
             try await changeStatus(of: report.group) { (group: inout SchedulingV1alpha2.PodGroup) in
@@ -19,7 +19,9 @@ extension SchedulingWriter {
             logger.warning(
                 "a group of pods was not told whether it has nodes",
                 metadata: ["podGroup": "\(report.group)", "error": "\(error.message)"])
+            return false
         }
+        return true
     }
 }
 

@@ -12,6 +12,8 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     private(set) var progress = RebalanceProgress()
     /// Whether the engine may have reservations.
     private var hasReservations = false
+    /// Whether the last write of the status has failed.
+    private var isUnpublished: Bool = false
     private var nextTaintAt = Timestamp.zero
     private var nextInspectionAt = Timestamp.zero
 
@@ -22,6 +24,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     /// The time until the next step, if nothing happens.
     var interval: Duration? {
         if progress.isActive || hasReservations || !cluster.markedNodes.tainted.isEmpty { return .seconds(1) }
+        if isUnpublished { return .seconds(10) }
         return progress.ledger.count > 0 || !progress.failures.skipped.isEmpty ? .seconds(60) : nil
     }
 
@@ -52,8 +55,10 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         }
         guard !Task.isCancelled else { return }
         await updateTaints()
+        isUnpublished = false
         guard let policy = cluster.policy, progress.report.differs(from: policy) else { return }
         do throws(APIError) { _ = try await cluster.publish(progress.report, onlyIf: nil) } catch {
+            isUnpublished = true
             cluster.warn("the status of rebalancing could not be written: \(error.message)")
         }
     }

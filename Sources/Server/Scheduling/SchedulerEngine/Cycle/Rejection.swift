@@ -99,14 +99,17 @@ extension SchedulerEngine {
         }
         rejection.plugins = cache.rejection?.plugins ?? []
         rejection.message = "\(intro) \(cache.rejection?.reasons ?? "")."
-        rejection.idleClaim = idleClaim(of: pod, cache)
-        var claims = " "
-        if !pod.demand.profile.unusedFilters.contains(.dynamicResources) {
+        let profile = entry.podClass.profile
+        if profile.deallocatesClaims { rejection.idleClaim = idleClaim(of: pod, cache) }
+        var separator = " "
+        if profile.deallocatesClaims, !pod.demand.profile.unusedFilters.contains(.dynamicResources) {
             let others = pod.devices == nil ? RejectionText.noClaims : RejectionText.noIdleClaims
-            claims = " \(rejection.idleClaim == nil ? others : RejectionText.idleClaim), "
+            rejection.message += " \(rejection.idleClaim == nil ? others : RejectionText.idleClaim)"
+            separator = ", "
         }
+        guard profile.preempts else { return (rejection, nil) }
         if let obstacle = preemptionObstacle(entry, cache) {
-            rejection.message += "\(claims)preemption: \(obstacle)"
+            rejection.message += "\(separator)preemption: \(obstacle)"
             return (rejection, nil)
         }
         var reasons = cache.rejection?.preemption
@@ -120,7 +123,7 @@ extension SchedulerEngine {
             reasons = counts.text
             if entry.nominatedNode == nil { cache.rejection?.preemption = reasons }
         }
-        rejection.message += "\(claims)preemption: \(intro) \(reasons ?? "")."
+        rejection.message += "\(separator)preemption: \(intro) \(reasons ?? "")."
         if entry.nominatedNode != nil {
             nominate(entry, to: nil)
             rejection.nominatedNode = ""
