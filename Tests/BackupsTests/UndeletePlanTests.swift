@@ -50,6 +50,8 @@ struct UndeletePlanTests {
     private func outline(of line: Line, named name: String) -> ObjectOutline {
         var outline = ObjectOutline(uid: name)
         outline.owners = line.list("owners")
+        outline.namespaces = Set(line.list("namespaces"))
+        outline.clusterRole = line["role"]
         if let volume = line["volume"] { outline.detail = .claim(volume: volume) }
         if let claim = line["claim"] {
             outline.detail = .volume(claim: "a/\(claim)", claimUID: claim, isRetained: true)

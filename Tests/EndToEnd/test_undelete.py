@@ -203,6 +203,48 @@ def test_admission_applies_and_a_second_run_completes_the_first(cluster):
     assert cluster.run().returncode == 64
 
 
+def test_an_object_is_not_mutated_again_and_may_be_older_than_its_schema(cluster):
+    names = {"plural": "pools", "kind": "Pool"}
+    version = VERSION | {"schema": {"openAPIV3Schema": {"type": "object", "properties": {"size": {"type": "integer"}}}}}
+    spec = {"group": "example.com", "scope": "Namespaced", "names": names, "versions": [version]}
+    cluster.create(DEFINITIONS, "pools.example.com", spec=spec)
+    cluster.kubectl("wait", "crd/pools.example.com", "--for=condition=Established", KUBECTL_TIMEOUT)
+    rule = {"apiGroups": ["example.com"], "apiVersions": ["*"], "operations": ["CREATE"], "resources": ["pools"]}
+    change = {"expression": "[JSONPatch{op: 'replace', path: '/size', value: object.size + 1}]"}
+    policy = {
+        "reinvocationPolicy": "Never",
+        "matchConstraints": {"resourceRules": [rule]},
+        "mutations": [{"patchType": "JSONPatch", "jsonPatch": change}],
+    }
+    cluster.create(f"{ADMISSION}/mutatingadmissionpolicies", "grow", spec=policy)
+    cluster.create(f"{ADMISSION}/mutatingadmissionpolicybindings", "grow", spec={"policyName": "grow"})
+    pools = "/apis/example.com/v1/namespaces/default/pools"
+    assert cluster.create(pools, "small", apiVersion="example.com/v1", kind="Pool", size=1)["size"] == 2
+    minimum = {"op": "add", "path": "/spec/versions/0/schema/openAPIV3Schema/properties/size/minimum", "value": 9}
+    cluster.kubectl("patch", "crd/pools.example.com", "--type=json", "-p", json.dumps([minimum]))
+    cluster.snapshot()
+    cluster.delete(f"{DEFINITIONS}/pools.example.com")
+    assert cluster.undelete("crd/pools.example.com")["small"] == "restored"
+    assert cluster.must("GET", f"{pools}/small")["size"] == 2
+
+
+def test_quotas_limit_workloads_and_missing_cluster_objects_are_listed(cluster):
+    kubectl, small = cluster.kubectl, "/api/v1/namespaces/small"
+    kubectl("create", "namespace", "small")
+    kubectl("create", "quota", "-nsmall", "two", "--hard=pods=2")
+    eventually(lambda: cluster.must("GET", f"{small}/resourcequotas/two")["status"]["used"])
+    kubectl("create", "deployment", "-nsmall", "web", "--image=web:1", "--replicas=7")
+    kubectl("create", "clusterrole", "of-small", "--verb=get", "--resource=nodes")
+    kubectl("create", "clusterrolebinding", "for-small", "--clusterrole=of-small", "--serviceaccount=small:default")
+    cluster.snapshot()
+    kubectl("delete", "clusterrole/of-small", "clusterrolebinding/for-small")
+    cluster.delete(small)
+    results = cluster.undelete("-n", "small")
+    assert results["two"] == "restored" and "missing too" in results["of-small"] == results["for-small"]
+    kubectl("wait", "-nsmall", "deployment/web", "--for=condition=ReplicaFailure", KUBECTL_TIMEOUT)
+    assert len(cluster.must("GET", f"{small}/pods")["items"]) <= 2
+
+
 def test_only_cluster_administrators_may_undelete(cluster):
     def statuses():
         paths = ("/martlet/store/undelete", "/martlet/store/undelete/inspect")

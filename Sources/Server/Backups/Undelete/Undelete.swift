@@ -49,7 +49,10 @@ package struct Undelete {
     package mutating func run(progress: (Int) -> Void) async throws {
         while case let families = plan.nextFamilies(), !families.isEmpty {
             try await create(families, progress)
-            if !isDryRun { try await waitForDefinitions(among: families.flatMap { $0 }) }
+            if !isDryRun {
+                try await waitForDefinitions(among: families.flatMap { $0 })
+                try await waitForQuotas(among: families.flatMap { $0 })
+            }
             plan.settle()
         }
         for key in plan.pending {
@@ -145,16 +148,38 @@ package struct Undelete {
     }
 
     private mutating func waitForDefinitions(among keys: [EntryKey]) async throws {
-        var waiting = keys.filter { $0.collection == EntryKey.definitions && isRestored($0) }
+        let late = try await wait(for: keys.filter { $0.collection == EntryKey.definitions }) { _, live in
+            if case .definition(_, true)? = live.detail { true } else { false }
+        }
+        for key in late {
+            plan.record(UndeleteOutcome(.failed, "it is back, but not established: check its conditions"), for: key)
+        }
+    }
+
+    private mutating func waitForQuotas(among keys: [EntryKey]) async throws {
+        let late = try await wait(for: keys.filter { $0.collection == EntryKey.quotas }) { [plan] key, live in
+            // An earlier server does not tell.
+            live.counted?.isSuperset(of: plan.objects[key]?.saved?.counted ?? []) ?? true
+        }
+        for key in late {
+            let notes = plan.notes(on: key) + ["its usage is not known yet, so it may be exceeded"]
+            plan.record(UndeleteOutcome(.restored, notes.joined(separator: "; ")), for: key)
+        }
+    }
+
+    /// Returns the restored objects among `keys` that their controller has not made ready in time.
+    private func wait(
+        for keys: [EntryKey], until isReady: (EntryKey, ObjectOutline) -> Bool
+    ) async throws -> [EntryKey] {
+        var waiting = keys.filter(isRestored)
         let deadline = ContinuousClock.now + Self.establishmentMax
         while !waiting.isEmpty, ContinuousClock.now < deadline {
             try await Task.sleep(for: .milliseconds(50))
-            let live = try await client.live(waiting)
-            waiting.removeAll { if case .definition(_, true)? = live[$0]?.detail { true } else { false } }
+            for (key, live) in try await client.live(waiting) where isReady(key, live) {
+                waiting.removeAll { $0 == key }
+            }
         }
-        for key in waiting {
-            plan.record(UndeleteOutcome(.failed, "it is back, but not established: check its conditions"), for: key)
-        }
+        return waiting
     }
 
     /// Kubernetes' garbage collector remembers absent owners, and deletes their dependents again. The pause also lets

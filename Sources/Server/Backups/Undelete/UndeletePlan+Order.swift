@@ -6,10 +6,12 @@ extension UndeletePlan {
         case definitions, namespaces
         /// What pods use, and what limits them.
         case configuration
+        /// They limit the pods of workloads. Until its usage is known, a new quota limits nothing.
+        case quotas
         case workloads
         /// Their webhooks may be among the workloads.
         case customResources
-        /// What would reject the other objects. A new quota does so until its usage is known.
+        /// What would reject the other objects.
         case gates
 
         init(_ key: EntryKey) {
@@ -17,7 +19,8 @@ extension UndeletePlan {
             switch key.collection {
             case EntryKey.definitions: self = .definitions
             case EntryKey.namespaces: self = .namespaces
-            case "core/resourcequotas", "apiregistration.k8s.io/apiservices": self = .gates
+            case EntryKey.quotas: self = .quotas
+            case "apiregistration.k8s.io/apiservices": self = .gates
             case "core/replicationcontrollers": self = .workloads
             case _ where group == "admissionregistration.k8s.io": self = .gates
             case _ where group == "apps" || group == "batch": self = .workloads

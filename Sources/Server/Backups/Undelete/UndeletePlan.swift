@@ -52,8 +52,21 @@ struct UndeletePlan: Sendable {
     /// The objects whose current state the plan depends on.
     var related: Set<EntryKey> {
         let selected = pending.union(pending.flatMap(requirements) + possibleDependents)
-        return selected.union(
+        return selected.union(referrers.keys).union(
             selected.flatMap { $0.containers + owners(of: $0) + (account(of: $0).map { [$0] } ?? []) })
+    }
+
+    /// The cluster-scoped objects that refer to a named namespace, and the roles that they bind, with that namespace.
+    private var referrers: [EntryKey: String] {
+        let names = Set(selection.named.filter { $0.collection == EntryKey.namespaces }.map(\.name))
+        var found: [EntryKey: String] = [:]
+        for (key, object) in objects where object.saved?.exclusion == nil {
+            guard let namespace = object.saved?.namespaces?.intersection(names).min() else { continue }
+            found[key] = namespace
+            let role = object.saved?.clusterRole.map { EntryKey("rbac.authorization.k8s.io/clusterroles", name: $0) }
+            if let role, objects[role] != nil { found[role] = min(namespace, found[role] ?? namespace) }
+        }
+        return found
     }
 
     /// Objects beside the selected ones that cannot be read, so that their owners are not known.
@@ -80,6 +93,10 @@ struct UndeletePlan: Sendable {
         pending.formUnion(wanted.flatMap(requirements).filter { live[$0] == nil && objects[$0] != nil })
         for key in unreadable where live[key] == nil && !pending.contains(key) {
             record(UndeleteOutcome(.skipped, "it may be a dependent, but \(objects[key]?.problem ?? "")"), for: key)
+        }
+        for (key, namespace) in referrers where live[key] == nil && !pending.contains(key) {
+            let note = "it is missing too, and the namespace \(namespace) may need it: name it to undelete it"
+            record(UndeleteOutcome(.skipped, note), for: key)
         }
         for key in pending { if let outcome = ownObstacle(of: key) { record(outcome, for: key) } }
         settle()

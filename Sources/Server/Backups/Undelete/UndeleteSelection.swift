@@ -7,6 +7,7 @@ extension EntryKey {
     static let namespaces: String = "core/namespaces"
     static let definitions: String = "apiextensions.k8s.io/customresourcedefinitions"
     static let accounts: String = "core/serviceaccounts"
+    static let quotas: String = "core/resourcequotas"
     static let volumes: String = "core/persistentvolumes"
 
     package var text: String { "\(resource)/\(name)" }

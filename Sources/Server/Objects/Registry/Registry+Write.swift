@@ -94,7 +94,11 @@ extension Registry {
         }
         try Budget.chargeRequest()
         await recordOwners(of: &admitted, replacing: old, operation)
-        try await mutate(&admitted, replacing: old, operation)
+        if operation.write.isUndelete {
+            try await Admission.checkWithoutMutating(admissionRequest(admitted, replacing: old, operation))
+        } else {
+            try await mutate(&admitted, replacing: old, operation)
+        }
         removeRepeatedOwners(from: &admitted, operation)
         return admitted
     }
@@ -111,7 +115,13 @@ extension Registry {
         }
         prepare(&object, replacing: old, operation, context)
         try Budget.chargeRequest()
-        try validate(object, replacing: old, operation, context)
+        guard operation.write.isUndelete, object.type.isCustom else {
+            return try validate(object, replacing: old, operation, context)
+        }
+        // As in an update that changes nothing, the object may be older than its schema.
+        var stored = object
+        stored.metadata.resourceVersion = "1"
+        try validate(stored, replacing: stored, operation, context)
     }
 
     /// Has mutating admission change an object.

@@ -70,6 +70,14 @@ enum Admission {
         request.recordPhase(isMutating: true, isRejected: false, since: start)
     }
 
+    /// Runs only the checks of the mutating phase, for an object that has been mutated before. Calls no policy or webhook.
+    ///
+    /// - Throws: As ``mutate(_:)``.
+    static func checkWithoutMutating(_ request: AdmissionRequest) async throws(APIError) {
+        var discarded = request
+        try await run(request.plan.mutating.filter { !($0 is any DynamicPlugin) }, on: &discarded)
+    }
+
     private static func runMutating(_ request: inout AdmissionRequest) async throws(APIError) {
         let plugins = request.registry.rehearsal?.mutatingPlugins(for: request) ?? request.plan.mutating
         try await run(plugins, on: &request)

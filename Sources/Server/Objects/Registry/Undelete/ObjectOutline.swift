@@ -9,6 +9,13 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
     package var isTerminating: Bool = false
     package var exclusion: Exclusion?
     package var detail: Detail?
+    // Earlier versions omit the following fields.
+    /// The namespaces that a cluster-scoped object serves or was installed with.
+    package var namespaces: Set<String>?
+    /// The role of a ClusterRoleBinding.
+    package var clusterRole: String?
+    /// The resources whose usage a ResourceQuota knows.
+    package var counted: Set<String>?
 
     /// Why an object is never undeleted.
     package enum Exclusion: Codable, Sendable, Equatable {
@@ -62,6 +69,12 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
         case "core/persistentvolumeclaims":
             let claim: CoreV1.PersistentVolumeClaim = try Self.view(bytes)
             if !claim.spec.volumeName.isEmpty { detail = .claim(volume: claim.spec.volumeName) }
+        case "core/resourcequotas":
+            let quota: CoreV1.ResourceQuota = try Self.view(bytes)
+            counted = Set(quota.status.used.keys)
+        case "rbac.authorization.k8s.io/clusterrolebindings":
+            let binding: RbacV1.ClusterRoleBinding = try Self.view(bytes)
+            clusterRole = binding.roleRef.name
         case "batch/jobs":
             let job: BatchV1.Job = try Self.view(bytes)
             let reached = job.status.conditions.filter { $0.status == "True" }.map(\.type)
@@ -74,8 +87,40 @@ package struct ObjectOutline: Codable, Sendable, Equatable {
                 isEstablished: definition.status.isTrue("Established"))
         default: if Self.transientCollections.contains(key.collection) { exclusion = .transient }
         }
+        if key.namespace.isEmpty {
+            let releases = Self.releaseKeys.map { metadata.annotations[$0] ?? metadata.labels[$0] }
+            let found: [String?] = try Self.namespaces(in: bytes, at: key) + releases
+            namespaces = Set(found.compactMap { $0 })
+        }
         if isTerminating, exclusion == nil {
             exclusion = .lost(reason: "it was already being deleted: use an earlier snapshot")
+        }
+    }
+
+    /// The annotations and labels in which installers name the namespace of a release.
+    private static let releaseKeys: [String] = ["meta.helm.sh/release-namespace", "helm.toolkit.fluxcd.io/namespace"]
+
+    private static func namespaces(in bytes: [UInt8], at key: SnapshotEntry.Key) throws(ProtobufError) -> [String?] {
+        switch key.collection {
+        case "rbac.authorization.k8s.io/clusterrolebindings":
+            let binding: RbacV1.ClusterRoleBinding = try view(bytes)
+            return binding.subjects.map { $0.namespace }
+        case "admissionregistration.k8s.io/mutatingwebhookconfigurations":
+            let configuration: AdmissionregistrationV1.MutatingWebhookConfiguration = try view(bytes)
+            return configuration.webhooks.map { $0.clientConfig.service?.namespace }
+        case "admissionregistration.k8s.io/validatingwebhookconfigurations":
+            let configuration: AdmissionregistrationV1.ValidatingWebhookConfiguration = try view(bytes)
+            return configuration.webhooks.map { $0.clientConfig.service?.namespace }
+        case "apiregistration.k8s.io/apiservices":
+            let service: ApiregistrationV1.APIService = try view(bytes)
+            return [service.spec.service?.namespace]
+        case "apiextensions.k8s.io/customresourcedefinitions":
+            let definition: ApiextensionsV1.CustomResourceDefinition = try view(bytes)
+            return [definition.spec.conversion?.webhook?.clientConfig?.service?.namespace]
+        case "networking.k8s.io/ingressclasses":
+            let ingressClass: NetworkingV1.IngressClass = try view(bytes)
+            return [ingressClass.spec.parameters?.namespace]
+        default: return []
         }
     }
 

@@ -79,7 +79,7 @@ extension Registry {
 // MARK: Writing
 
 extension Registry {
-    /// Creates an object with the steps of every create, but keeps its UID, age, managed fields and part of its status.
+    /// Creates an object without mutating it again. It keeps its UID, age, managed fields and part of its status.
     func undelete(_ saved: Message, _ request: Operation) async throws(APIError) -> EncodedObject {
         try checkIsFree(saved.metadata.name, request)
         let isCredential = saved.type === CoreV1.ServiceAccount.messageType || CoreV1.Secret(saved)?.tokenAccount != nil
