@@ -1,3 +1,4 @@
+import Foundation
 import Store
 import StoreCore
 import Testing
@@ -117,6 +118,25 @@ struct RestorationTests {
         let restored = try Store.open(directory: directory)
         #expect(try restored.contents() == store.contents())
         restored.close()
+        store.close()
+    }
+
+    @Test("is whole or absent in a directory that stays, as a mount point must")
+    func inAnExistingDirectory() async throws {
+        for number in 0..<50 { try await store.put("k\(number)", "x") }
+        let backup = try OfflineLog.openBackup(try scratch.backup(of: store))
+        for call in 0... {
+            let path = directory + "\(call)"
+            try FileManager.default.createDirectory(atPath: path + "/lost+found", withIntermediateDirectories: true)
+            let isDone = (try? Restoration().run(from: backup, to: path, disk: CountingDisk(failingAt: call))) != nil
+            // It is refused if the first attempt has come far enough.
+            if !isDone { _ = try? Restoration().run(from: backup, to: path) }
+            let restored = try Store.open(directory: path)
+            #expect(try restored.contents() == store.contents())
+            restored.close()
+            #expect(FileManager.default.fileExists(atPath: path + "/lost+found"))
+            if isDone { break }
+        }
         store.close()
     }
 

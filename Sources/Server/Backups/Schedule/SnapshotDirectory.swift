@@ -43,6 +43,10 @@ final class SnapshotDirectory: Sendable {
         do {
             if Files.exists(catalogPath) {
                 var saved = try JSONDecoder().decode(SnapshotCatalog.self, from: Data(Files.read(catalogPath)))
+                // The files may have moved, for example with the data directory.
+                for (index, entry) in saved.entries.enumerated() {
+                    saved.entries[index].path = "\(schedule.directory)/\(entry.path.split(separator: "/").last ?? "")"
+                }
                 saved.entries.removeAll { !isPresent($0) || $0.objects < 0 }
                 current.withLock { $0 = saved }
             }
@@ -53,9 +57,7 @@ final class SnapshotDirectory: Sendable {
         return unsafe unlink(partialPath) == 0
     }
 
-    private func isPresent(_ entry: SnapshotCatalog.Entry) -> Bool {
-        entry.path.hasPrefix(schedule.directory + "/") && Files.isFile(entry.path)
-    }
+    private func isPresent(_ entry: SnapshotCatalog.Entry) -> Bool { Files.isFile(entry.path) }
 
     /// Writes, compresses and verifies a snapshot.
     func add(_ backup: BackupStream, takenAt: Int64) throws -> SnapshotCatalog.Entry {

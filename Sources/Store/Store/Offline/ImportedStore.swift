@@ -19,7 +19,7 @@ package struct ImportedStore {
         in directory: String, revision: Revision, liveBytes: Int, disk: any Disk = PosixDisk()
     ) throws(LogProblem) {
         try Restoration.checkIsFree(directory)
-        working = directory + Restoration.workingSuffix
+        working = Restoration.workingPath(for: directory)
         (self.directory, self.disk) = (directory, disk)
         let member = MemberID(.random(in: 1 ... .max))
         let identity = IdentityFile(

@@ -81,7 +81,7 @@ package struct Restoration: Sendable {
         let revision = try found.core.revision.skipping(
             isMarked ? Self.revisionsSkippedFixed : revisionsSkipped, in: backup.path)
         let identity = identity(of: backup.fingerprint, revision: revision)
-        let working = directory + Self.workingSuffix
+        let working = Self.workingPath(for: directory)
         let restoring: RestoredDirectory
         do throws(StoreError) {
             try Self.remove(working, disk)
@@ -96,8 +96,9 @@ package struct Restoration: Sendable {
         return made
     }
 
-    /// Gives a whole store the name of the directory that it is for.
+    /// Moves a whole store to the directory that it is for.
     static func show(_ working: String, as directory: String, _ disk: any Disk) throws(LogProblem) {
+        guard working != directory + "/" + workingName else { return try moveUp(working, into: directory, disk) }
         do throws(StoreError) {
             try OfflineFiles.removeEmptyDirectory(directory)
             try disk.rename(working, to: directory)
@@ -107,13 +108,29 @@ package struct Restoration: Sendable {
         }
     }
 
-    /// Of the name that the store has until all of it is on disk.
-    static let workingSuffix = ".restoring"
+    private static func moveUp(_ working: String, into directory: String, _ disk: any Disk) throws(LogProblem) {
+        let locked: Directory
+        do throws(StoreError) { locked = try Directory(directory) } catch { throw LogProblem(error, in: directory) }
+        defer { locked.unlock() }
+        // A server may have started meanwhile.
+        try checkIsFree(directory)
+        do throws(StoreError) { try SalvageFolders(directory: locked, disk: disk).adopt(working) } catch {
+            throw LogProblem(error, in: directory)
+        }
+    }
+
+    private static let workingName: String = "restoring"
+
+    /// Where a store is until all of it is on disk. An existing directory is not replaced, as it may be a mount point.
+    static func workingPath(for directory: String) -> String {
+        directory + (OfflineFiles.exists(directory) ? "/" : ".") + workingName
+    }
 
     static func checkIsFree(_ directory: String) throws(LogProblem) {
         guard OfflineFiles.exists(directory) else { return }
         do throws(StoreError) {
-            guard try !Directory.names(in: directory).isEmpty else { return }
+            let harmless = [workingName, "lock", "lost+found"]
+            guard try !Directory.names(in: directory).allSatisfy(harmless.contains) else { return }
         } catch {
             throw LogProblem(error, in: directory)
         }

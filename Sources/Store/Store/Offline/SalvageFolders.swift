@@ -73,6 +73,13 @@ struct SalvageFolders {
         try disk.syncDirectory(directory.path)
     }
 
+    /// Makes the store in a subdirectory the one of a directory that has none.
+    func adopt(_ path: String) throws(StoreError) {
+        try disk.rename(path, to: directory.file(Self.moving))
+        try disk.syncDirectory(directory.path)
+        try finish()
+    }
+
     /// Does the steps that are left. Begins again where it was interrupted.
     func finish() throws(StoreError) {
         let (whole, moving) = (directory.file(Self.whole), directory.file(Self.moving))
