@@ -251,7 +251,7 @@ struct EncryptionTests {
     }
 
     @Test(
-        "without the key for what the server itself needs, it does not start",
+        "without the key for what the server itself needs, it starts, is not ready, and rejects writes",
         arguments: [
             ("clusterroles", "rbac.authorization.k8s.io", "r"), ("services", "core", "r"),
             ("customresourcedefinitions", "apiextensions.k8s.io", "ponds.example.com"),
@@ -263,7 +263,12 @@ struct EncryptionTests {
         let key = world.key(resource, name, in: resource == "services" ? "a" : nil, group: group)
         try world.anotherServer().stop()
         _ = try await world.store.put(key, try encryption.encrypted([], of: key))
-        let error = #expect(throws: APIError.self) { try world.anotherServer().stop() }
-        #expect(error?.message.contains(#"encrypted with key "lost" of aesgcm"#) == true)
+        let server = try world.anotherServer()
+        defer { server.stop() }
+        #expect(server.registry.hub.problem != nil)
+        let error = #expect(throws: APIError.self) { try server.registry.checkCachesAreComplete() }
+        #expect(error?.message.contains(String(decoding: key, as: UTF8.self)) == true)
+        _ = try await world.store.delete(key)
+        #expect(server.registry.hub.uncachedKey == nil)
     }
 }

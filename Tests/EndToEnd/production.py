@@ -4,6 +4,7 @@ import base64
 import contextlib
 import http.server
 import json
+import re
 import ssl
 import threading
 
@@ -25,6 +26,18 @@ def write_encryption(folder):
     key = base64.b64encode(b"k" * 32).decode()
     (folder / "encryption.yaml").write_text((EXAMPLE / "encryption.template.yaml").read_text().replace("<KEY>", key))
     return folder / "encryption.yaml"
+
+
+def write_settings(folder):
+    """Installs the production settings, except for the address. Returns the flag that selects them."""
+    folder.mkdir(exist_ok=True)
+    for name in ("admission.yaml", "audit-policy.yaml"):
+        (folder / name).write_text((EXAMPLE / name).read_text())
+    write_encryption(folder)
+    settings = yaml.safe_load(re.sub(r"/(etc|var/\w+)/martlet", str(folder), (EXAMPLE / "config.yaml").read_text()))
+    del settings["listen"]
+    (folder / "config.yaml").write_text(yaml.safe_dump(settings))
+    return f"--config {folder}/config.yaml"
 
 
 class Reviewer(http.server.BaseHTTPRequestHandler):

@@ -14,6 +14,7 @@ from members import COLLECTION, Members, ask, connect
 from plane import BIN, ControlPlane
 from production import write_encryption
 from runbook import Runbook, Shell
+from test_hard_conditions import small_disk
 from test_store_commands import configmaps, fail, martlet, put, succeed, verified, watch_status
 from waiting import eventually
 
@@ -142,6 +143,34 @@ def test_retention_spares_foreign_files_and_the_last_snapshot_before_a_loss(tmp_
     assert len(configmaps(plane)) == 10
 
 
+def test_a_missing_hook_is_reported_like_a_failing_one(tmp_path):
+    plane = ControlPlane(tmp_path, QUIET, "--snapshot-interval=1h", f"--snapshot-hook={tmp_path}/absent").start()
+    eventually(lambda: metric(plane, "hook_failing"))
+    assert "is not an executable file" in (tmp_path / "stderr.txt").read_text()
+
+
+def test_snapshots_expire_after_the_data_directory_has_moved(tmp_path):
+    plane = ControlPlane(tmp_path, QUIET, "--snapshot-interval=1s", "--snapshot-retention=1").start()
+    eventually(lambda: snapshots(plane.data / "snapshots"))
+    assert plane.stop() == 0
+    plane.data = plane.data.rename(tmp_path / "moved")
+    earlier = snapshots(plane.data / "snapshots")
+    plane.start()
+    eventually(lambda: not any(file.exists() for file in earlier))
+
+
+def test_a_restore_into_a_mount_point(tmp_path):
+    plane = ControlPlane(tmp_path, QUIET).start()
+    put(plane, "kept", "x")
+    succeed("snapshot", tmp_path / "monday.snap", "--kubeconfig", plane.kubeconfig)
+    assert plane.stop() == 0
+    shutil.rmtree(plane.data / "log")
+    with small_disk(plane.data / "log", 64):
+        succeed("restore", tmp_path / "monday.snap", "--data-dir", plane.data)
+        assert plane.start().curl(f"{COLLECTION}/kept")[0] == 200
+        assert plane.stop() == 0
+
+
 def test_a_hanging_hook_is_killed_and_continued_after_a_restart(tmp_path):
     hook = script(tmp_path / "hook", f"#!/bin/sh\nsleep 1000 &\necho $! >> {tmp_path}/children\nwait\n")
     flags = (QUIET, "--snapshot-interval=1h", f"--snapshot-hook={hook}")
@@ -200,7 +229,7 @@ def test_pipes_links_and_compressed_files(plane, tmp_path):
         assert reason in fail("verify", tmp_path / "broken")
 
 
-@pytest.mark.parametrize("flag", ["interval=1ms", "retention=0", "hook=rsync -a", "hook-timeout=1m", "dir=d/log"])
+@pytest.mark.parametrize("flag", ["interval=1ms", "retention=0", "hook-timeout=1m", "dir=d/log"])
 def test_unusable_flags_are_rejected(flag, tmp_path):
     words = [BIN / "martlet", "serve", "--data-dir=d", "--listen=127.0.0.1:0", "--snapshot-interval=1h"]
     done = subprocess.run([*words, f"--snapshot-{flag}"], cwd=tmp_path, capture_output=True, text=True, check=False)

@@ -10,19 +10,20 @@ import tempfile
 import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
-from members import Members
+from members import Members, ask, connect
 from plane import BIN, ControlPlane
 
 WORD = "correct-horse-battery-staple"
+UNSAFE = "ignoreStoreReadErrorWithClusterBreakingPotential=true"
 
 
-def write(path, *keys, identity=False):
-    """Writes a configuration in which the first key encrypts secrets."""
+def write(path, *keys, identity=False, resources=("secrets",)):
+    """Writes a configuration in which the first key encrypts the resources."""
     names = [{"name": name, "secret": base64.b64encode(name[0].encode() * 32).decode()} for name in keys]
     providers = [{"aesgcm": {"keys": names}}] if keys else []
     path.write_text(json.dumps({
         "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration",
-        "resources": [{"resources": ["secrets"], "providers": providers + [{"identity": {}}] * identity}]}))
+        "resources": [{"resources": resources, "providers": providers + [{"identity": {}}] * identity}]}))
 
 
 def holds(folder, text):
@@ -79,6 +80,78 @@ def test_secrets_are_encrypted_and_keys_are_replaced(tmp_path):
     assert word() == WORD
     assert plane.stop() == 0
     assert not holds(plane.data, WORD)
+
+
+def reloading(tmp_path, *flags):
+    file = ("--encryption-provider-config", tmp_path / "keys.json")
+    reload = ("--encryption-provider-config-automatic-reload", "true")
+    return ControlPlane(tmp_path, *file, *reload, "--disable=controllers,scheduler", *flags)
+
+
+def test_a_key_that_is_removed_too_early_is_named_and_prevents_no_start(tmp_path):
+    keys, resources = tmp_path / "keys.json", ("secrets", "configmaps")
+    write(keys, "one", resources=resources)
+    plane = reloading(tmp_path).start()
+    configuration = "/api/v1/namespaces/kube-system/configmaps/kubeadm-config"
+    eventually(lambda: plane.curl(configuration)[0] == 200)
+
+    def doctor():
+        words = [BIN / "martlet", "doctor", "--kubeconfig", plane.kubeconfig]
+        return subprocess.run(words, capture_output=True, text=True, check=False).stdout
+
+    assert "aesgcm/one is current (configmaps: " in doctor()
+    write(keys, "two", "one", resources=resources)
+    eventually(lambda: "aesgcm/one is still in use (configmaps: " in doctor())
+    write(keys, "two", resources=resources)
+    eventually(lambda: "lacks aesgcm/one, which" in (tmp_path / "stderr.txt").read_text())
+    assert "but not in --encryption-provider-config" in doctor()
+
+    assert plane.stop() == 0
+    assert plane.start().curl("/readyz")[0] == 200 and plane.curl(configuration)[0] == 500
+    assert "aesgcm/one is in use" in doctor()
+    assert plane.curl(f"{configuration}?{UNSAFE}", "-XDELETE")[0] == 200
+    eventually(lambda: plane.curl(configuration)[0] == 200)
+
+
+def test_without_any_key_the_server_starts_and_rejects_writes_until_it_is_back(tmp_path):
+    keys, services = tmp_path / "keys.json", "/api/v1/namespaces/default/services"
+    write(keys, "one", resources=["*.*"])
+    plane = reloading(tmp_path, "--service-cluster-ip-range=10.7.0.0/24").start()
+    assert plane.stop() == 0
+    write(keys, "two", resources=["*.*"])
+    plane = reloading(tmp_path).start()
+
+    def create():
+        return ask(connect(plane), "POST", services, {"metadata": {"name": "web"}, "spec": {"ports": [{"port": 80}]}})
+
+    status, response = create()
+    assert status == 503 and "cannot decrypt" in response["message"]
+    assert plane.curl("/readyz")[0] == 500 and plane.curl("/apis/example.com/v1/ponds")[0] == 503
+    write(keys, "two", "one", resources=["*.*"])
+    assert plane.process.stdout.readline().startswith("ready "), "it restarts with the stored Service CIDR"
+    assert create()[1]["spec"]["clusterIP"].startswith("10.7.0.") and plane.curl("/readyz")[0] == 200
+
+
+def test_writes_go_on_when_an_unreadable_role_is_deleted_or_its_key_is_back(tmp_path):
+    keys, resources = tmp_path / "keys.json", ["roles.rbac.authorization.k8s.io"]
+    roles = "/apis/rbac.authorization.k8s.io/v1/namespaces/default/roles"
+    write(keys, "one", "two", resources=resources)
+    plane = reloading(tmp_path).start()
+
+    def create(name):
+        return ask(connect(plane), "POST", roles, {"metadata": {"name": name}})[0]
+
+    assert plane.stop() == 0
+    write(keys, "two", "one", resources=resources)
+    plane.start()
+    assert create("lost") == 201 and plane.stop() == 0
+    write(keys, "three", resources=resources)
+    plane.start()
+    assert create("new") == 503 and plane.curl(f"{roles}/lost?{UNSAFE}", "-XDELETE")[0] == 200
+    assert create("new") == 503, "the built-in roles are unreadable too"
+    write(keys, "three", "one", resources=resources)
+    eventually(lambda: create("new") == 201)
+    eventually(lambda: plane.curl("/readyz")[0] == 200)
 
 
 def test_a_member_without_the_file_says_so(tmp_path):

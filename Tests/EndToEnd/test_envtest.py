@@ -277,4 +277,4 @@ def test_a_store_that_cannot_be_used_is_told(programs, tmp_path, flags, said):
     done = subprocess.run([programs / "kube-apiserver", f"--cert-dir={tmp_path}",
                            *(flag.format(free=free) for flag in flags)],
                           capture_output=True, text=True, timeout=60)
-    assert (done.returncode, done.stderr.strip()) == (64, said.format(free=free))
+    assert (done.returncode, done.stderr.strip()) == (75 if "gave no answer" in said else 64, said.format(free=free))

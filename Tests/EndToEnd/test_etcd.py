@@ -274,21 +274,54 @@ def test_without_etcd_old_data_is_served_and_all_recovers(tmp_path, etcd):
     post(plane, CONFIGMAPS, configmap("c"))
 
 
+def watch_from(plane, version):
+    connection = connect(plane)
+    path = f"{CONFIGMAPS}?watch=1&resourceVersion={version}"
+    connection.request("GET", path, headers={"Authorization": "Bearer admin-token"})
+    return connection.getresponse()
+
+
+def test_a_watch_does_not_resume_within_a_batch(tmp_path, etcd):
+    plane = serve(tmp_path / "a", etcd(), "--disable=controllers,scheduler")
+    before = post(plane, CONFIGMAPS, configmap("before"))["metadata"]["resourceVersion"]
+    head = "---\napiVersion: v1\nkind: ConfigMap\nmetadata: "
+    batch = "".join(f"{head}{{name: {name}, namespace: default}}\n" for name in "ab")
+    words = [BIN / "martlet-wire", "submit", "--kubeconfig", plane.kubeconfig, "--atomic", "-f", "-"]
+    subprocess.run(words, input=batch, text=True, check=True)
+    listed = plane.get(CONFIGMAPS)["metadata"]["resourceVersion"]
+    within = json.loads(watch_from(plane, before).readline())["object"]["metadata"]["resourceVersion"]
+    assert json.loads(watch_from(plane, within).readline())["object"]["code"] == 410
+    post(plane, CONFIGMAPS, configmap("after"))
+    assert json.loads(watch_from(plane, listed).readline())["object"]["metadata"]["name"] == "after"
+
+
+def test_reads_write_nothing_to_a_shared_etcd(tmp_path, etcd):
+    etcd = etcd()
+    plane = serve(tmp_path / "a", etcd, "--disable=controllers,scheduler")
+    for _ in range(20):
+        etcd.put("/neighbor", b"x")
+        revision = etcd.revision
+        assert int(plane.get(CONFIGMAPS)["metadata"]["resourceVersion"]) >= revision
+    # A write is the last resort if a notification is late.
+    assert sum(mark["version"] for mark in etcd.get("/registry/martlet/position")) < 10
+
+
 def test_history_that_etcd_gives_up_is_made_up_for(tmp_path, etcd):
     etcd = etcd()
     plane = serve(tmp_path / "a", etcd)
     for name in "abc":
-        post(plane, CONFIGMAPS, configmap(name))
+        newest = post(plane, CONFIGMAPS, configmap(name))["metadata"]["resourceVersion"]
     value = base64.b64decode(etcd.get("/registry/configmaps/default/a")[0]["value"])
+    events = watch_from(plane, newest)
     plane.process.send_signal(signal.SIGSTOP)
+    # The changes must not be on their way when the connection ends.
+    etcd.kill()
+    etcd.start()
+    etcd.wait()
     etcd.ctl("del", "/registry/configmaps/default/a")
     etcd.ctl("put", "/registry/configmaps/default/a", stdin=value)
     etcd.ctl("del", "/registry/configmaps/default/b")
     etcd.ctl("put", "/registry/configmaps/default/d", stdin=value)
-    # The connection ends, so that the changes are not on their way.
-    etcd.kill()
-    etcd.start()
-    etcd.wait()
     revision = json.loads(etcd.ctl("get", "x", "-w", "json"))["header"]["revision"]
     etcd.ctl("compact", revision)
     plane.process.send_signal(signal.SIGCONT)
@@ -299,6 +332,8 @@ def test_history_that_etcd_gives_up_is_made_up_for(tmp_path, etcd):
 
     eventually(lambda: names() and "b" not in names())
     assert [name for name in names() if len(name) == 1] == ["a", "c", "a"]  # The name is in the value.
+    seen = [json.loads(line) for line in events]
+    assert seen[-1]["object"]["code"] == 410 and "DELETED" not in [event["type"] for event in seen]
 
 
 def test_a_full_etcd_accepts_deletions(tmp_path, etcd):

@@ -43,6 +43,8 @@ def test_a_full_etcd_serves_reads_after_a_revision_of_other_keys(tmp_path, etcd,
         etcd.ctl("del", "--prefix", prefix)
     assert eventually(lambda: plane.get(CONFIGMAPS))["metadata"]["resourceVersion"] == str(etcd.revision)
     assert plane.curl("/readyz")[0] == 200
+    eventually(lambda: "\nmartlet_store_full 1\n" in plane.curl("/metrics")[1])
+    assert "etcd is full" in plane.curl("/readyz/storage-space")[1]
     assert plane.curl(f"{CONFIGMAPS}/a", "-X", "DELETE")[0] == 200
     assert b"DELETED" in events.readline()
     assert plane.stop() == 0

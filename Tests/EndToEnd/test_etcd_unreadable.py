@@ -42,7 +42,10 @@ def keys_file(path, *names):
 
 def test_an_object_is_read_as_soon_as_its_key_is_there(tmp_path, etcd):
     etcd = etcd()
-    create_owner_and_dependent(serve(tmp_path / "a", etcd, FLAG, keys_file(tmp_path / "a.json", "new"), *API_ONLY))
+    writer = serve(tmp_path / "a", etcd, FLAG, keys_file(tmp_path / "a.json", "new"), *API_ONLY)
+    create_owner_and_dependent(writer)
+    # Beside a server with other keys, the next one would run no garbage collector.
+    assert writer.stop() == 0
     keys = keys_file(tmp_path / "b.json", "old")
     plane = serve(tmp_path / "b", etcd, FLAG, keys, f"{FLAG}-automatic-reload", "true")
     check_that_the_owner_exists(plane)

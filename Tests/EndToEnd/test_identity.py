@@ -15,7 +15,7 @@ from conftest import eventually
 from members import Members, is_leader
 from plane import BIN, ROOT, ControlPlane, make_key_and_certificate
 from test_encryption import write
-from test_etcd import post
+from test_etcd import post, serve
 
 API_ONLY = ("--disable", "controllers,scheduler")
 DEFAULT = "/api/v1/namespaces/default"
@@ -154,15 +154,39 @@ def test_members_know_each_other(tmp_path):
     assert status(second).count(martlet("--version")) == 3
 
 
+def test_an_initial_member_keeps_its_name_on_a_renamed_host(tmp_path):
+    [plane] = Members(tmp_path, 1, *API_ONLY).start().planes
+    assert plane.stop() == 0
+    plane.flags = plane.flags[2:]
+    assert "--name" not in plane.flags and "n1" in status(plane.start())
+
+
+def test_a_server_with_conflicting_keys_runs_no_controllers_on_etcd(tmp_path, etcd):
+    cluster = etcd()
+    first, second = serve(tmp_path / "a", cluster, *API_ONLY), serve(tmp_path / "b", cluster)
+    eventually(lambda: not is_ready(second))
+    lease = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager"
+
+    def renewals():
+        return sum(entry["version"] for entry in cluster.get("--prefix", "/registry/martlet/members/"))
+
+    # A candidate would have taken the Lease before it renews its record.
+    before = renewals()
+    eventually(lambda: renewals() > before + 2)
+    assert first.curl(lease)[0] == 404
+    assert first.stop() == 0
+    eventually(lambda: second.curl(lease)[0] == 200)
+
+
 def test_servers_on_etcd_know_each_other(tmp_path, etcd):
     cluster = etcd()
 
-    def serve(name, address):
+    def start(name, address):
         (tmp_path / name).mkdir()
         flags = ("--name", name, "--advertise-address", address, "--etcd-servers", cluster.urls)
         return ControlPlane(tmp_path / name, *API_ONLY, *flags).start()
 
-    first, second = serve("b", "192.0.2.1"), serve("a", "192.0.2.2")
+    first, second = start("b", "192.0.2.1"), start("a", "192.0.2.2")
     eventually(lambda: "a is not ready, because" in status(first) and is_ready(first) and not is_ready(second))
     eventually(lambda: endpoints(first) == {"192.0.2.1"})
     address = base64.b64decode(eventually(lambda: cluster.get("/registry/masterleases/192.0.2.1"))[0]["value"])

@@ -2,6 +2,7 @@
 
 import base64
 import contextlib
+import functools
 import re
 import shutil
 
@@ -11,6 +12,7 @@ from etcd import Etcd
 from machine import Machine
 from plane import ELECTION_TIMEOUT
 from ports import free_ports
+from production import EXAMPLE, write_settings
 from runbook import Runbook, Shell, replaced
 from waiting import PATIENCE_SECONDS, eventually
 
@@ -37,8 +39,9 @@ def voters(status):
 
 def test_add_and_remove_members(tmp_path):
     places = {"--peer-listen": f"{ELECTION_TIMEOUT} --peer-listen", **local("10.0.0.1:6443", "10.0.0.1:6480")}
+    serve = places["martlet serve"] = f"martlet serve {write_settings(tmp_path / 'settings')}"
     with Shell(tmp_path, places, KUBECONFIG="n1/admin.kubeconfig") as shell:
-        single = shell.serve("martlet serve --data-dir n1 --listen 127.0.0.1:0")
+        single = shell.serve(f"{serve} --data-dir n1 --listen 127.0.0.1:0")
         kept = shell.run(CREATE)
         single.stop()
         with Runbook(shell, OPERATIONS, "Add members") as book:
@@ -59,14 +62,14 @@ def test_add_and_remove_members(tmp_path):
 
 
 class Pair:
-    """Two members, so that every read needs both. Each has its own data directory and encryption configuration."""
+    """Two members, so that every read needs both. Each has its own copy of the production settings."""
 
     def __init__(self, shell, provider):
         self.shell, self.servers = shell, {}
         ports = local("n1", "n2")
         self.flags = {
             name: f"--data-dir {name} --name {name} --listen 127.0.0.1:0 --peer-listen {peer} {ELECTION_TIMEOUT} "
-            f"--disable controllers,scheduler --encryption-provider-config {name}.yaml"
+            f"--disable controllers,scheduler {write_settings(shell.folder / f'{name}-settings')}"
             for name, peer in ports.items()
         }
         self.start("n1", "martlet serve", provider)
@@ -75,10 +78,8 @@ class Pair:
         eventually(lambda: voters(shell.run("martlet store status")) == ["n1", "n2"])
 
     def start(self, name, script, provider):
-        (self.shell.folder / f"{name}.yaml").write_text(
-            "apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\n"
-            f"resources:\n- resources: [secrets]\n  providers:\n  {provider}"
-        )
+        resources = (EXAMPLE / "encryption.template.yaml").read_text().partition("  providers:")[0]
+        (self.shell.folder / f"{name}-settings/encryption.yaml").write_text(f"{resources}  providers:\n  {provider}")
         own = {"martlet-data": name, "martlet serve": f"martlet serve {self.flags[name]}"}
         self.servers[name] = self.shell.serve(replaced(script, own))
 
@@ -97,6 +98,7 @@ class Pair:
                 self.ask(f"kubectl get --raw /readyz {own} -s {server.url}")
                 assert self.ask(f"{READ} {own} -s {server.url}") == kept
                 assert accepts(self.shell, server, token)
+                self.ask(f"kubectl get configmaps -A {own} -s {server.url}")
 
 
 def test_rotate_all_keys(tmp_path):
@@ -116,7 +118,9 @@ def test_rotate_all_keys(tmp_path):
         for _ in range(2):
             pair.restart_in_turn(authority.take() + signing.take(), encryption.take(), kept)
             assert all(accepts(shell, server, token) for server in pair.servers.values())
-        encryption.run()
+        assert "aesgcm/key1 is still in use" in shell.run("martlet doctor || true")
+        eventually(functools.partial(shell.run, encryption.take()))
+        assert "aesgcm/key1" not in shell.run("martlet doctor || true")
         pair.restart_in_turn(authority.take() + "martlet serve", encryption.take(), kept)
         assert not any(accepts(shell, server, token) for server in pair.servers.values())
         authority.run()

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 
 from conftest import KUBECTLS, Kubectl
-from members import free_ports
+from members import ask, connect, free_ports
 from plane import BIN, ControlPlane, make_key_and_certificate
 from waiting import PATIENCE_SECONDS
 
@@ -40,7 +40,9 @@ def test_what_cannot_be_used_is_said_in_a_line_that_names_the_flag(tmp_path, fla
     place = [] if flag == "--data-dir" else ["--data-dir", tmp_path / "data"]
     port = [] if flag == "--listen" else ["--listen", "127.0.0.1:0"]
     done = serve(*place, *port, f"{flag}={str(junk) if value == 'JUNK' else value}")
-    assert (done.returncode, done.stdout) == (64, "")
+    # The package's service is started again unless the status is 64 or 65.
+    can_wait = "cannot be had" in said or "cannot make" in said or "cannot read" in said
+    assert (done.returncode, done.stdout) == (75 if can_wait else 64, "")
     *logged, line = done.stderr.splitlines()
     assert line.startswith(f"{flag} ") and said in line
     assert all("made a new CA" in other for other in logged)
@@ -57,12 +59,27 @@ def test_a_certificate_and_a_key_must_belong_together(tmp_path):
 def test_a_port_in_use_and_a_flag_that_is_none(plane, tmp_path):
     address = plane.url.removeprefix("https://")
     done = serve("--data-dir", tmp_path, "--listen", address)
-    assert done.returncode == 64
+    assert done.returncode == 75
     assert done.stderr.splitlines()[-1] == f"--listen {address} cannot be had: Address already in use"
     done = serve("--authorization-mode", "", "--data-dir", tmp_path, "--listen", "127.0.0.1:0")
     assert (done.returncode, done.stderr) == (64, "--authorization-mode takes at least one mode\n")
     done = serve("--nope")
     assert done.returncode == 64 and "Unknown option '--nope'" in done.stderr
+
+
+def test_a_peer_port_in_use_may_become_free(plane, tmp_path):
+    done = serve("--data-dir", tmp_path, "--listen", "127.0.0.1:0", "--peer-listen", plane.url.removeprefix("https://"))
+    assert done.returncode == 75 and done.stderr.splitlines()[-1].startswith("--peer-listen ")
+
+
+def test_a_certificate_that_cannot_be_saved_is_served(tmp_path):
+    plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler").start()
+    assert plane.stop() == 0
+    # The temporary file cannot be written, not even by root.
+    (plane.data / "pki/server.crt.new").mkdir()
+    plane.flags += ("--listen", "127.0.0.2:0")
+    assert ask(connect(plane.start()), "GET", "/api")[0] == 200
+    assert "kept in memory" in (tmp_path / "stderr.txt").read_text()
 
 
 def test_a_server_that_is_gone_is_told_in_plain_words(plane, tmp_path):

@@ -70,6 +70,37 @@ struct FollowerCoreTests {
         #expect(step(.tick(.waiters), now: .seconds(1)) == ["writeMark", "startTimer"])
     }
 
+    @Test("A read gets past a revision of other keys at once, and without a write")
+    mutating func progress() {
+        _ = step(.progressIsOrdered(connection: 1))
+        _ = step(.read(1))
+        #expect(step(.revisionRead(.success(11), connection: 1)) == ["requestProgress", "startTimer"])
+        #expect(step(.part(2, CopyPart(progress: 11))) == ["store", "proceed"])
+        #expect(step(.stored(through: 11, .success(()))) == ["proceed"])
+        // etcd ignores the next requests.
+        _ = step(.read(3))
+        _ = step(.revisionRead(.success(12), connection: 1))
+        _ = step(.tick(.waiters))
+        #expect(step(.tick(.waiters)) == ["requestProgress", "startTimer"])
+        #expect(step(.tick(.waiters), now: .seconds(1)) == ["requestProgress", "writeMark", "startTimer"])
+    }
+
+    @Test("Behind a proxy that ignores progress requests, a read waits no longer than without them")
+    mutating func ignoredProgress() {
+        let inputs: [FollowerCore.Input] = [
+            .progressIsOrdered(connection: 1), .read(1), .revisionRead(.success(11), connection: 1), .tick(.waiters),
+        ]
+        for input in inputs { _ = step(input) }
+        #expect(step(.tick(.waiters)).contains("writeMark"))
+    }
+
+    @Test("Progress is trusted from the releases that order it")
+    func versions() {
+        let all = ["3.3.27", "3.4.30", "3.4.31", "3.5.12", "3.5.13", "3.6.0-rc.1", "4.0.0", "3.5", "x"]
+        let trusted = all.filter { EtcdVersion($0)?.hasOrderedProgress == true }
+        #expect(trusted == ["3.4.31", "3.5.13", "3.6.0-rc.1", "4.0.0"])
+    }
+
     @Test("A stop fails the waiting requests")
     mutating func stop() {
         _ = step(.read(1))

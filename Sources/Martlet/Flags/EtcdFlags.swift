@@ -45,7 +45,7 @@ struct EtcdFlags: ParsableArguments {
                 privateKeyPEM: try Self.contents(etcdKeyfile))
         }
         do throws(FileError) { _ = try read() } catch {
-            throw SettingError("--etcd-cafile", "or another file: \(error)")
+            throw SettingError("--etcd-cafile", "or another file: ", cause: error)
         }
         return EtcdConfiguration(endpoints: endpoints, login: try login()) { () throws(HTTPClientError) in
             do throws(FileError) { return try read() } catch { throw .unreachable("\(error)") }
@@ -60,7 +60,7 @@ struct EtcdFlags: ParsableArguments {
         guard let etcdUserFile else { return nil }
         let text: String
         do throws(FileError) { text = String(decoding: try Files.read(etcdUserFile), as: UTF8.self) } catch {
-            throw SettingError("--etcd-user-file", "\(error)")
+            throw SettingError("--etcd-user-file", cause: error)
         }
         let line = text.lines.first ?? ""
         guard let colon = line.firstIndex(of: ":"), colon > line.startIndex else {

@@ -27,7 +27,7 @@ extension Settings {
         let issuers = named.isEmpty ? [ServerFlags.standardIssuer] : named
         let authentication = try AuthenticationFile(serve, ownIssuers: issuers)
         self.init(
-            dataDirectory: dataDirectory, cluster: try Self.cluster(serve, name: serve.name ?? Self.hostName),
+            dataDirectory: dataDirectory, cluster: try Self.cluster(serve, dataDirectory: dataDirectory),
             certificates: try CertificateFiles(
                 certificate: serve.tlsCertFile, key: serve.tlsPrivateKeyFile,
                 clientCAs: serve.clientCaFile, proxyCAs: serve.frontProxy.requestheaderClientCaFile),
@@ -151,6 +151,7 @@ extension Settings {
         encryption = try EncryptionFile(serve)
         disk = serve.unsafeNoFsync ? UnsyncedDisk() : PosixDisk()
         snapshots = try serve.snapshots.schedule(dataDirectory: dataDirectory)
+        if let warning = serve.snapshots.warning { warnings.append(("snapshots", warning)) }
         eventTTL = try Self.interval(serve.eventTtl, flag: "--event-ttl")
     }
 
@@ -183,9 +184,12 @@ extension Settings {
     }
 
     private static func cluster(
-        _ serve: Serve, name: String
-    ) throws(SettingError) -> ClusterPlan {
-        var flags = ClusterPlan.Flags(name: name)
+        _ serve: Serve, dataDirectory: String
+    ) throws -> ClusterPlan {
+        var flags = ClusterPlan.Flags(name: serve.name ?? hostName)
+        if serve.name == nil, serve.initialCluster != nil {
+            flags.earlierName = try ServedRecord.member(in: dataDirectory)
+        }
         (flags.peerListen, flags.initialCluster) = (serve.peerListen, serve.initialCluster)
         (flags.join, flags.joinToken) = (serve.join, serve.joinToken)
         flags.electionMilliseconds = serve.electionTimeout
@@ -201,7 +205,7 @@ extension Settings {
         if let path = serve.tokenAuthFile {
             do { tokens = try StaticTokens(csv: Files.read(path)) } catch {
                 let file = error is FileError ? "" : "\(path): "
-                throw SettingError("--token-auth-file", "\(file)\(error)")
+                throw SettingError("--token-auth-file", file, cause: error)
             }
         }
         for path in serve.serviceAccountKeyFile {
@@ -246,7 +250,7 @@ extension Settings {
             try Files.makeDirectory(path)
             return path
         } catch {
-            throw SettingError(flag, "\(error)")
+            throw SettingError(flag, cause: error)
         }
     }
 

@@ -41,6 +41,13 @@ struct SnapshotFlags: ParsableArguments {
         return SnapshotSchedule(interval: interval, directory: directory, retention: retention, hook: try hook())
     }
 
+    /// A hook that cannot be run is retried and reported like one that fails.
+    var warning: String? {
+        guard let program = snapshotHook.map(Files.absolute) else { return nil }
+        if Files.isFile(program), unsafe access(program, X_OK) == 0 { return nil }
+        return "--snapshot-hook \(program) is not an executable file: put the command into a script"
+    }
+
     private func hook() throws(SettingError) -> SnapshotHook? {
         let timeout = try Settings.duration(snapshotHookTimeout, flag: "--snapshot-hook-timeout")
         guard let program = snapshotHook.map(Files.absolute) else {
@@ -48,9 +55,6 @@ struct SnapshotFlags: ParsableArguments {
             return nil
         }
         guard timeout != .zero else { throw SettingError("--snapshot-hook-timeout", "takes a duration above 0") }
-        guard Files.isFile(program), unsafe access(program, X_OK) == 0 else {
-            throw SettingError("--snapshot-hook", "\(program) is not an executable file: put the command into a script")
-        }
         return SnapshotHook(program: program, timeout: timeout ?? .seconds(600))
     }
 }

@@ -36,8 +36,7 @@ struct APIListener: Sendable {
             handler: try RequestRouter(
                 server: server, frontProxies: settings.frontProxies, requestTimeout: settings.requestTimeout))
         do throws(ListenError) { address = try await http.start() } catch {
-            throw SettingError(
-                "--listen", "\(settings.host):\(settings.port) cannot be had: \(error.reason)")
+            throw SettingError("--listen", address: "\(settings.host):\(settings.port)", error)
         }
         if settings.port == 0 { Restart.keep(port: address.port) }
         defer { monitor.check(nowSeconds: time.now.seconds, listenerHasReloaded: true) }

@@ -87,7 +87,7 @@ extension AuditLog {
             do throws(FileError) {
                 let file = try AuditLogFile(log.path, log.rotation, now: { time.now })
                 backends.append(AuditLogWriter(file, log, report: report))
-            } catch { throw SettingError("--audit-log-path", "\(error)") }
+            } catch { throw SettingError("--audit-log-path", cause: error) }
         }
         if let webhook = settings.webhook {
             do throws(TLSError) { backends.append(try AuditWebhook(webhook, report: report)) } catch {
@@ -134,7 +134,8 @@ extension Store {
             Metrics.Gauge(
                 "martlet_store_full",
                 "Whether the store rejects writes that add data, because of its quota or a full disk.",
-                [.diskFull, .quotaExceeded].contains(writability) ? 1 : 0),
+                [.diskFull, .quotaExceeded].contains(writability) || isUpstreamFull ? 1 : 0),
+            Metrics.Gauge("martlet_store_etcd_full", "Whether etcd has reached its quota.", isUpstreamFull ? 1 : 0),
             Metrics.Gauge(
                 "martlet_store_keys_examined_total",
                 "Keys scanned by lists and other range reads.", Int64(keysExamined)),

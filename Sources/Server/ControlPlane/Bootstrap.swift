@@ -9,6 +9,7 @@ import InProcess
 import Joining
 import Kubernetes
 import Logging
+import Posix
 import Registry
 import SimulatedNodes
 
@@ -30,26 +31,45 @@ struct Bootstrap {
             settings: try Self.builtInSettings(settings, identity, outgoing))
     }
 
-    /// Returns the UID of the namespace kube-system, which cannot be deleted; nil if the cluster is empty.
-    func clusterUID() async throws -> String? {
-        try await untilWritable { () throws(APIError) -> String? in
+    /// Returns whether there is the namespace kube-system, which cannot be deleted, and its UID.
+    ///
+    /// - Parameter recorded: The UID from the last start, which is assumed if the namespace cannot be read.
+    func cluster(recorded: String?) async throws -> (exists: Bool, uid: String?) {
+        try await untilWritable { () throws(APIError) -> (exists: Bool, uid: String?) in
             do throws(APIError) {
-                return try await client.get(CoreV1.Namespace.self, name: "kube-system").metadata.uid
+                return (true, try await client.get(CoreV1.Namespace.self, name: "kube-system").metadata.uid)
             } catch {
+                if error.isUnreadableObject { return (true, recorded) }
                 guard error.isNotFound else { throw error }
-                return nil
+                return (false, nil)
             }
         }
     }
 
     /// Creates the objects that don't depend on the server's address. Returns the Service CIDR, which the registry uses
-    /// from now on.
-    func createObjects(_ registry: Registry) async throws -> ServiceRange {
-        try await untilWritable { () throws(APIError) in
-            let range = try await builtIn.serviceRange(asked: settings.services)
-            registry.addresses.use(range)
+    /// from now on, and whether it is assumed because the stored one cannot be read.
+    func createObjects(_ registry: Registry) async throws -> (range: ServiceRange, isAssumed: Bool) {
+        try await untilWritable { () throws(APIError) -> (range: ServiceRange, isAssumed: Bool) in
+            let found: (range: ServiceRange, isAssumed: Bool)
+            do throws(APIError) { found = (try await builtIn.serviceRange(asked: settings.services), false) } catch {
+                guard error.isUnreadableObject else { throw error }
+                found = (try await builtIn.assumedServiceRange(asked: settings.services), true)
+            }
+            registry.addresses.use(found.range)
             try await builtIn.create()
-            return range
+            return found
+        }
+    }
+
+    /// Waits until the Service CIDR can be read, and restarts the process if it is not the assumed one.
+    func confirm(_ assumed: ServiceRange, _ time: SystemTime) async {
+        while true {
+            do { try await time.sleep(for: .milliseconds(200)) } catch { return }
+            let range: ServiceRange
+            // The registry reports unreadable objects.
+            do throws(APIError) { range = try await builtIn.serviceRange(asked: settings.services) } catch { continue }
+            guard range.description != assumed.description else { return }
+            Restart.now(because: "the Service CIDR can be read now, and is \(range)")
         }
     }
 

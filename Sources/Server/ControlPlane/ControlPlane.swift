@@ -73,9 +73,11 @@ package struct ControlPlane {
         measurements.crashGuard.withLock { $0 = crashGuard }
 
         let bootstrap = try Bootstrap(server, settings, identity, outgoing, time)
-        try directory.rules.check(cluster: await bootstrap.clusterUID())
-        let range = try await bootstrap.createObjects(registry)
-        try directory.record(cluster: await bootstrap.clusterUID(), keys, backend.store)
+        let recorded = directory.rules.record.cluster
+        let found = try await bootstrap.cluster(recorded: recorded)
+        if found.uid != nil || !found.exists { try directory.rules.check(cluster: found.uid) }
+        let (range, isRangeAssumed) = try await bootstrap.createObjects(registry)
+        try directory.record(cluster: await bootstrap.cluster(recorded: recorded).uid, keys, backend.store)
         // The certificate must contain the address of the service `kubernetes` in this cluster.
         let listener = try await APIListener(
             server, settings, identity?.serving(extraNames: settings.servingNames(range)), monitor, time)
@@ -96,7 +98,7 @@ package struct ControlPlane {
             Service.probingReads(of: registry),
             Service(on: .everyMember) { await settings.authentication?.follow(time) },
             Service(on: .everyMember) { await settings.authorization.follow(time) },
-            Service(on: .everyMember) { await settings.encryption?.follow(time) },
+            Service(on: .everyMember) { await settings.encryption?.follow(time, registry) },
             Service(on: .everyMember) { await members.run() },
             Service(on: .everyMember) { await snapshots.run() },
             Service(on: .agreeingMember) { await lease?.keepAlive() },
@@ -104,6 +106,7 @@ package struct ControlPlane {
             Service(on: .leader) { await bootstrap.builtIn.maintain(publication) }.guarded(as: "built-in-objects"),
             Service(on: .everyMember) { await FreeMemory.keepReturning(time) },
         ]
+        if isRangeAssumed { services.append(Service(on: .everyMember) { await bootstrap.confirm(range, time) }) }
         services += backend.services(settings, address: publication.address, time)
         let work = Task { [services] in
             await crashGuard.protect {

@@ -11,7 +11,8 @@ package struct ExitReason: Error {
     package init(_ error: any Error) {
         switch error {
         case let setting as SettingError:
-            (status, message) = (64, "\(setting)")
+            status = setting.isTemporary ? 75 : 64
+            message = "\(setting)"
         case StartRefusal.flag(let text):
             (status, message) = (64, text)
         case StartRefusal.file(let text):

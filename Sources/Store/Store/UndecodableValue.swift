@@ -14,6 +14,12 @@ public enum UndecodableValue {
     }
 }
 
+/// What the copy of an etcd stores for a value that could not be read when it arrived.
+package enum UntranslatedValue {
+    /// Precedes etcd's bytes. No object and no encrypted value begins with a zero byte.
+    package static let prefix: [UInt8] = [0] + Array("etcd:".utf8)
+}
+
 extension RawSpan {
     package func starts(with prefix: [UInt8]) -> Bool {
         guard byteCount >= prefix.count else { return false }

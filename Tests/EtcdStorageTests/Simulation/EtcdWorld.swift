@@ -19,6 +19,8 @@ final class EtcdWorld {
     private static let keys = ["/a", "/b", "/c", "/d"].map { Array($0.utf8) }
 
     let defect: PlantedDefect?
+    /// False for an older release of etcd.
+    let hasOrderedProgress: Bool
     let observations = Observations()
     var random: SeededRandom
     var trace: ((String) -> Void)?
@@ -37,6 +39,7 @@ final class EtcdWorld {
 
     init(seed: UInt64, defect: PlantedDefect? = nil) {
         self.defect = defect
+        hasOrderedProgress = seed % 2 == 0
         random = SeededRandom(seed: seed)
         // Some faults hide others, so each world has only a few kinds.
         faults =

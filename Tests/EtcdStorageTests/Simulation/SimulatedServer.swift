@@ -98,6 +98,7 @@ final class SimulatedServer {
             guard let connection = client.inUse(number) else { return send(.watchEnded) }
             source = (connection.etcd, true)
             connection.isSilent = false
+            if world.hasOrderedProgress { world.soon { self.send(.progressIsOrdered(connection: number)) } }
             watch(connection, after: first - 1)
         }
     }
@@ -175,6 +176,7 @@ final class SimulatedServer {
                     world.observations.watched(events, after: revision, through: newest, source.etcd)
                 } else {
                     hasIncompleteHistory = true
+                    if core.incompleteThrough < newest { world.fail("open watches miss changes silently") }
                 }
                 revision = newest
                 if entries != source.etcd[revision] { world.fail("the copy differs from etcd at revision \(revision)") }

@@ -113,7 +113,7 @@ final class Component: Sendable {
             ServerConfiguration(host: flags.bindAddress, port: port, tls: try identity(), threadCount: 1),
             handler: endpoints)
         do throws(ListenError) { _ = try await server.start() } catch {
-            throw SettingError("--secure-port", "\(flags.bindAddress):\(port) cannot be had: \(error.reason)")
+            throw SettingError("--secure-port", address: "\(flags.bindAddress):\(port)", error)
         }
         return server
     }

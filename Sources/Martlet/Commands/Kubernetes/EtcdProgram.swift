@@ -34,7 +34,7 @@ struct EtcdProgram: AsyncParsableCommand {
                 handler: Handler(location: StoreLocation(directory: Files.absolute(dataDir), isDurable: !unsafeNoFsync))
             )
             do throws(ListenError) { _ = try await server.start() } catch {
-                throw SettingError("--listen-client-urls", "\(listenClientUrls) cannot be had: \(error.reason)")
+                throw SettingError("--listen-client-urls", address: listenClientUrls, error)
             }
             GoCommandLine.logIgnored()
             await signals.wait()

@@ -36,7 +36,7 @@ struct StoreLocation {
                 return nil
             }
             answer = try Value(json: body)
-        } catch { throw SettingError(flag, "\(text) gave no answer that can be used: \(error)") }
+        } catch { throw SettingError(flag, "\(text) gave no answer that can be used: \(error)", isTemporary: true) }
         client.retire()
         guard case .map(let map) = answer,
             case .string(let directory)? = map["directory"], case .bool(let isDurable)? = map["durable"]

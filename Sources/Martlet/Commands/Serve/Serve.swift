@@ -21,7 +21,7 @@ struct Serve: AsyncParsableCommand, ServingCommand {
 
             Replaced certificates are reloaded within a minute, or at once on SIGHUP. Exit status: 0 after SIGTERM
             or SIGINT, 64 for invalid flags, 65 for damaged data, 69 if the cluster rejects this member, 74 for a
-            disk error, 75 if the data directory is in use.
+            disk error, 75 if the data directory is in use, or an address or a key file is not available yet.
             """)
 
     @Option(help: ArgumentHelp("Data directory, created if missing: log/, pki/, admin.kubeconfig.", valueName: "dir"))

@@ -181,7 +181,7 @@ extension APIServer {
         case .document where context.target.path == PodResourceMetrics.path && context.target.verb == "get":
             return try await longRequests.run(for: context.caller) { [registry] () throws(APIError) in
                 var page = PodResourceMetrics()
-                try registry.load(CoreV1.Pod.messageType) { page.add(CoreV1.Pod(unchecked: $0)) }
+                try registry.forEachReadable(CoreV1.Pod.messageType) { page.add(CoreV1.Pod(unchecked: $0)) }
                 return NonResourceEndpoints.text(page.text, type: "text/plain; version=0.0.4; charset=utf-8")
             }
         case .document:

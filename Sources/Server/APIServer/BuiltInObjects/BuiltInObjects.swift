@@ -97,9 +97,8 @@ public struct BuiltInObjects: Sendable {
             // As in Kubernetes, a cluster can get a second family later.
             range = if let asked, asked.extends(stored) { asked } else { stored }
         } else {
-            let services = try await client.list(CoreV1.Service.self)
-            let found = ServiceRange.ofCluster(asked: asked, services: services)
-            _ = try await ensure([.serviceCIDR(found, now: { [time] in time.now })])
+            let found = ServiceRange.ofCluster(asked: asked, services: try await client.list(CoreV1.Service.self))
+            try await ensure([.serviceCIDR(found, now: { [time] in time.now })])
             range = try await storedServiceRange() ?? found
         }
         if let asked, asked.description != range.description {
@@ -111,6 +110,13 @@ public struct BuiltInObjects: Sendable {
         return range
     }
 
+    /// Returns the most likely range while the stored one cannot be read.
+    public func assumedServiceRange(asked: ServiceRange?) async throws(APIError) -> ServiceRange {
+        do throws(APIError) {
+            return ServiceRange.ofCluster(asked: asked, services: try await client.list(CoreV1.Service.self))
+        } catch  where error.isUnreadableObject { return asked ?? .standard }
+    }
+
     private func storedServiceRange() async throws(APIError) -> ServiceRange? {
         do throws(APIError) {
             let stored = try await client.get(
@@ -120,11 +126,30 @@ public struct BuiltInObjects: Sendable {
         } catch  where error.isNotFound { return nil }
     }
 
-    /// Creates the initial objects of a cluster. Objects that a full store rejects are created later.
+    /// Creates the initial objects of a cluster. Those that are rejected or unreadable are left to ``maintain(_:)``.
+    ///
+    /// - Throws: If the store does not respond, or if a new cluster does not get the namespace that identifies it.
     public func create() async throws(APIError) {
-        _ = try await ensure(BuiltInObject.namespaces)
-        _ = try await ensure(atStart + joinRoles() + always)
-        for name in BuiltInObject.namesOfOtherAPIServices(settings.optionalAPIs) { try await removeAPIService(name) }
+        if let failure = await errors(ensuring: BuiltInObject.namespaces).first(where: { !$0.isOutOfSpace }) {
+            try tolerate([failure])
+            do throws(APIError) { _ = try await client.get(CoreV1.Namespace.self, name: "kube-system") } catch {
+                guard error.isUnreadableObject else { throw failure }
+            }
+        }
+        _ = try await ensureInitial(with: always)
+    }
+
+    /// Returns whether the objects of a start are as they should be.
+    private func ensureInitial(with others: [BuiltInObject] = []) async throws(APIError) -> Bool {
+        var errors: [APIError] = []
+        var objects = atStart + others
+        do throws(APIError) { objects += try await joinRoles() } catch { errors.append(error) }
+        errors += await self.errors(ensuring: objects)
+        for name in BuiltInObject.namesOfOtherAPIServices(settings.optionalAPIs) {
+            do throws(APIError) { try await removeAPIService(name) } catch { errors.append(error) }
+        }
+        try tolerate(errors)
+        return errors.isEmpty
     }
 
     /// Deletes an APIService, unless another client manages it.
@@ -136,9 +161,23 @@ public struct BuiltInObjects: Sendable {
         } catch  where error.isNotFound { return }
     }
 
-    /// Returns whether all objects exist. The writes are concurrent, so that they share syncs of the log.
-    private func ensure(_ objects: [BuiltInObject]) async throws(APIError) -> Bool {
-        let failures = await withTaskGroup(of: APIError?.self) { group in
+    private func ensure(_ objects: [BuiltInObject]) async throws(APIError) {
+        try tolerate(await errors(ensuring: objects))
+    }
+
+    /// Logs the errors of single objects, so that none of them delays the others or the start.
+    ///
+    /// - Throws: If the store does not respond.
+    private func tolerate(_ errors: [APIError]) throws(APIError) {
+        if let outage = errors.first(where: \.isOutage) { throw outage }
+        // The same one each time, so that the log recognizes it.
+        let shown = errors.filter { !$0.isOutOfSpace }.min { $0.message.precedes($1.message) }
+        if let shown, !Task.isCancelled { failures.warn("a built-in object is tried again later", shown, logger) }
+    }
+
+    /// The writes are concurrent, so that they share syncs of the log.
+    private func errors(ensuring objects: [BuiltInObject]) async -> [APIError] {
+        await withTaskGroup(of: APIError?.self) { group in
             for object in objects {
                 group.addTask {
                     do throws(APIError) {
@@ -151,8 +190,6 @@ public struct BuiltInObjects: Sendable {
                 if let failure { failures.append(failure) }
             }
         }
-        if let failure = failures.first(where: { !$0.isOutOfSpace }) { throw failure }
-        return failures.isEmpty
     }
 
     // MARK: While the server runs
@@ -189,7 +226,7 @@ public struct BuiltInObjects: Sendable {
 
     /// Creates the service that pods use to reach the API.
     public func createService(_ publication: Publication) async throws(APIError) {
-        _ = try await ensure([KubernetesService.service(publication.range, port: publication.port)])
+        try await ensure([KubernetesService.service(publication.range, port: publication.port)])
     }
 
     /// Maintains the objects until the task is cancelled. Only the leader calls this.
@@ -202,15 +239,15 @@ public struct BuiltInObjects: Sendable {
             var isComplete = false
             while !Task.isCancelled {
                 do throws(APIError) {
-                    _ = try await ensure(BuiltInObject.namespaces)
-                    if !isComplete { isComplete = try await ensure(atStart + joinRoles()) }
+                    try await ensure(BuiltInObject.namespaces)
+                    if !isComplete { isComplete = try await ensureInitial() }
                     let network: [BuiltInObject] = [
                         .serviceCIDR(publication.range, now: { [time] in time.now }),
                         KubernetesService.service(publication.range, port: publication.port),
                     ]
-                    _ = try await ensure(network + always)
+                    try await ensure(network + always)
                     if publication.hostsOfAll == nil {
-                        _ = try await ensure(try await kubeadmConfiguration(publication).objects)
+                        try await ensure(try await kubeadmConfiguration(publication).objects)
                     }
                     try await publish(publication, &members)
                 } catch {
@@ -262,7 +299,7 @@ public struct BuiltInObjects: Sendable {
         // Without a CA of its own, the server does not know what its clients trust.
         guard !settings.servingAuthority.isEmpty else { return try await publish(addresses, publication) }
         let others = addresses.subtracting([publication.address].compactMap { $0 }).sorted().map(\.url)
-        _ = try await ensure([
+        try await ensure([
             ClusterInfo.object(
                 servers: publication.endpointURL.map { [$0] } ?? [publication.nodeURL] + others,
                 authority: settings.servingAuthority)
@@ -274,7 +311,7 @@ public struct BuiltInObjects: Sendable {
     private func publish(_ addresses: Set<APIAddress>, _ publication: Publication) async throws(APIError) {
         guard publication.hasEndpoints, !addresses.isEmpty else { return }
         let slices = KubernetesService.slices(addresses)
-        _ = try await ensure(
+        try await ensure(
             [KubernetesService.endpoints(addresses)] + slices.map(KubernetesService.object))
         let stored = try await client.list(
             DiscoveryV1.EndpointSlice.self, namespace: KubernetesService.namespace,
@@ -288,4 +325,12 @@ public struct BuiltInObjects: Sendable {
 extension APIError {
     /// Whether the store rejects writes because its disk or the store itself is full.
     fileprivate var isOutOfSpace: Bool { message.contains("database space exceeded") }
+
+    /// Whether the store cannot serve any request at the moment, for example without a leader.
+    fileprivate var isOutage: Bool { code == 429 || code == 504 || message.contains("etcdserver: ") && !isOutOfSpace }
+
+    /// Whether a stored object cannot be decrypted or decoded. As in Kubernetes, only the message says so.
+    package var isUnreadableObject: Bool {
+        message.contains("unable to transform key") || message.contains("StorageError: corrupt object")
+    }
 }

@@ -74,17 +74,27 @@ struct EtcdBackend: Sendable {
 
     private static let addressInterval = Duration.seconds(10)
 
-    /// Gives up history that is older than an interval, in etcd and in the copy, until the task is cancelled.
-    private func compactHistory(every interval: Duration, _ time: SystemTime) async {
-        let logger = Logger(label: "etcd")
-        var (there, here) = (EtcdCompaction(of: follower), HistoryCompaction(of: store))
+    /// The copy is a cache, so its history is bounded whoever compacts etcd.
+    private static let copyCompactionIntervalMax: Duration = .seconds(300)
+
+    /// Gives up etcd's history that is older than an interval, until the task is cancelled.
+    private func compactEtcd(every interval: Duration, _ time: SystemTime) async {
+        var compaction = EtcdCompaction(of: follower)
         while true {
             do { try await time.sleep(for: interval) } catch { return }
-            do throws(EtcdError) { try await there.intervalPassed() } catch {
-                logger.warning("history cannot be given up: \(error)")
+            do throws(EtcdError) { try await compaction.intervalPassed() } catch {
+                Logger(label: "etcd").warning("history cannot be given up: \(error)")
             }
-            do throws(StoreError) { try await here.intervalPassed() } catch {
-                logger.warning("the copy's history cannot be given up: \(error.text)")
+        }
+    }
+
+    /// The same for the copy.
+    private func compactCopy(every interval: Duration, _ time: SystemTime) async {
+        var compaction = HistoryCompaction(of: store)
+        while true {
+            do { try await time.sleep(for: interval) } catch { return }
+            do throws(StoreError) { try await compaction.intervalPassed() } catch {
+                Logger(label: "etcd").warning("the copy's history cannot be given up: \(error.text)")
             }
         }
     }
@@ -97,9 +107,11 @@ extension EtcdBackend: StorageBackend {
 
     /// etcd removes old events itself.
     func services(_ settings: Settings, address: APIAddress?, _ time: SystemTime) -> [Service] {
-        var services: [Service] = []
+        let longest = Self.copyCompactionIntervalMax
+        let copyInterval = min(settings.compactionInterval ?? longest, longest)
+        var services = [Service(on: .everyMember) { await compactCopy(every: copyInterval, time) }]
         if let interval = settings.compactionInterval {
-            services.append(Service(on: .everyMember) { await compactHistory(every: interval, time) })
+            services.append(Service(on: .everyMember) { await compactEtcd(every: interval, time) })
         }
         if let address { services.append(Service(on: .agreeingMember) { await keepAddress(address.host, time) }) }
         return services
@@ -107,7 +119,8 @@ extension EtcdBackend: StorageBackend {
 
     func makeMemberRecords() -> (any MemberRecords)? { EtcdMemberRecords(records: ServerRecords(of: follower)) }
 
-    func exclusive(_ work: LeasedTask) -> Service { Service(on: .leader) { await work.run() } }
+    /// With conflicting keys, the controllers would issue tokens that the ready servers reject.
+    func exclusive(_ work: LeasedTask) -> Service { Service(on: .agreeingMember) { await work.run() } }
 
     func transferLeadership() async {}
 

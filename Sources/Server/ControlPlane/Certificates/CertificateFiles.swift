@@ -117,7 +117,7 @@ package enum SettingFile {
     ) throws(SettingError) -> [UInt8] {
         let bytes: [UInt8]
         do throws(FileError) { bytes = try Files.read(path) } catch {
-            throw SettingError(flag, "\(error)")
+            throw SettingError(flag, cause: error)
         }
         do throws(PKIError) {
             try check(bytes)

@@ -6,6 +6,7 @@ import Logging
 import PKI
 import Posix
 import Store
+import Synchronization
 import Transport
 import Wire
 
@@ -21,6 +22,12 @@ struct ClusterIdentity: Sendable {
     private var servingNames: [String]
     private let files: KeyFiles
     private let logger: Logger
+    private let unsaved: UnsavedCertificate = UnsavedCertificate()
+
+    /// A serving certificate that could not be written.
+    private final class UnsavedCertificate: Sendable {
+        let pem: Mutex<[UInt8]?> = Mutex(nil)
+    }
 
     private static let daySeconds: Int64 = 24 * 3600
     private static let yearSeconds = 365 * daySeconds
@@ -100,18 +107,26 @@ struct ClusterIdentity: Sendable {
         let name = "server.crt"
         let path = files.path(name)
         let keyPEM = try servingKey.pem()
+        var reason: String?
         if Files.exists(path) {
             let (pem, certificate) = try files.certificate(name)
             guard let flaw = try flaw(of: certificate, nowSeconds: nowSeconds),
                 authority != nil || !flaw.isBearable
             else { return (pem, keyPEM) }
-            logger.notice("\(path) \(flaw.reason): it is made anew")
+            reason = flaw.reason
         }
+        if let pem = unsaved.pem.withLock({ $0 }), try flaw(of: Certificate(pem: pem), nowSeconds: nowSeconds) == nil {
+            return (pem, keyPEM)
+        }
+        if let reason { logger.notice("\(path) \(reason): it is made anew") }
         let made = try signer(of: path).issueServer(
             commonName: "martlet", names: servingNames, key: servingKey.publicKey,
             nowSeconds: nowSeconds, validSeconds: Self.authorityYears * Self.yearSeconds
         ).pem()
-        try Files.write(made, to: path, disk: files.disk)
+        do throws(FileError) { try Files.write(made, to: path, disk: files.disk) } catch {
+            logger.warning("\(error): the new certificate is kept in memory")
+            unsaved.pem.withLock { $0 = made }
+        }
         return (made, keyPEM)
     }
 

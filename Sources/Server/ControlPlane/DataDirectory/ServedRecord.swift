@@ -41,6 +41,9 @@ package struct ServedRecord: Codable, Equatable, Sendable {
         }
     }
 
+    /// Returns the name under which a directory has served as a member; nil if it has not.
+    package static func member(in directory: String) throws -> String? { try read(in: directory)?.member }
+
     func write(in directory: String, disk: some Disk = PosixDisk()) throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys]

@@ -51,9 +51,7 @@ struct ClusterNetwork: Sendable {
     /// Listens for other members.
     func start() async throws {
         do throws(ListenError) { _ = try await network.start() } catch {
-            throw SettingError(
-                "--peer-listen",
-                "\(plan.listenHost):\(plan.listenPort) cannot be had: \(error.reason)")
+            throw SettingError("--peer-listen", address: "\(plan.listenHost):\(plan.listenPort)", error)
         }
     }
 

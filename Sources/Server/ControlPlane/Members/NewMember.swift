@@ -48,7 +48,7 @@ struct NewMember {
     private func reserving(_ flag: String, host: String, port: Int, _ body: () async throws -> Void) async throws {
         let reservation: PortReservation
         do throws(ListenError) { reservation = try await PortReservation(host: host, port: port) } catch {
-            throw SettingError(flag, "\(host):\(port) cannot be had: \(error.reason)")
+            throw SettingError(flag, address: "\(host):\(port)", error)
         }
         do { try await body() } catch {
             try await reservation.release()

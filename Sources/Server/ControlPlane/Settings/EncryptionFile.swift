@@ -36,7 +36,7 @@ package struct EncryptionFile: Sendable {
                 report: { logger.notice("\($0)") })
             (self.plugins, keyServices) = (plugins, configuration.keyServices)
             encryption = EncryptionAtRest(configuration) { plugins.plugin($0) }
-        } catch { throw SettingError(Self.flag, "\(error)") }
+        } catch { throw SettingError(Self.flag, cause: error) }
     }
 
     /// - Throws: One sentence that names the file, and has none of its secrets.
@@ -71,13 +71,13 @@ package struct EncryptionFile: Sendable {
 
     /// Keeps the keys of key management services current, and uses changes of the file if that is wanted. Ends when it is
     /// cancelled.
-    func follow(_ time: SystemTime) async {
+    func follow(_ time: SystemTime, _ registry: Registry) async {
         async let running: Void = plugins.run()
-        await followFile(time)
+        await followFile(time, registry)
         await running
     }
 
-    private func followFile(_ time: SystemTime) async {
+    private func followFile(_ time: SystemTime, _ registry: Registry) async {
         guard isFollowed else { return }
         await file.follow(time, Logger(label: "encryption")) { contents in
             let configuration = try Self.configuration(contents, in: file.path)
@@ -87,6 +87,21 @@ package struct EncryptionFile: Sendable {
             guard encryption.use(configuration) else {
                 throw ConfigurationError("\(file.path) has lost keys too often: restart the server to use it")
             }
+            reportMissingKeys(registry)
         }
+    }
+
+    /// The server keeps removed keys in memory, so nothing else fails before the next start.
+    private func reportMissingKeys(_ registry: Registry) {
+        let logger = Logger(label: "encryption")
+        do {
+            for use in try registry.keyUses() where use.state == .missing {
+                logger.error(
+                    """
+                    \(file.path) lacks \(use.key), which \(use.count) \(use.resource) need: put it back, and rewrite \
+                    them before you remove it
+                    """)
+            }
+        } catch { logger.warning("the keys in use are not known: \(error)") }
     }
 }

@@ -1,11 +1,27 @@
-/// An invalid setting. The text is one sentence that names the flag.
+import Posix
+import Transport
+
+/// A setting that cannot be used. The text is one sentence that names the flag.
 package struct SettingError: Error, CustomStringConvertible {
     package let flag: String
     package let problem: String
+    /// Whether the same setting may work later, so that a service manager should start the server again.
+    let isTemporary: Bool
 
-    package init(_ flag: String, _ problem: String) {
+    package init(_ flag: String, _ problem: String, isTemporary: Bool = false) {
         self.flag = flag
         self.problem = problem
+        self.isTemporary = isTemporary
+    }
+
+    /// A file that cannot be read or written may be on a full disk, or another service may be about to deliver it.
+    package init(_ flag: String, _ prefix: String = "", cause: any Error) {
+        self.init(flag, "\(prefix)\(cause)", isTemporary: cause is FileError)
+    }
+
+    /// An address or a name may come with the network, and another process may release a port.
+    package init(_ flag: String, address: String, _ error: ListenError) {
+        self.init(flag, "\(address) cannot be had: \(error.reason)", isTemporary: true)
     }
 
     package var description: String { "\(flag) \(problem)" }

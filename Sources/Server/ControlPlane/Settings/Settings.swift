@@ -176,7 +176,7 @@ package struct Settings: Sendable {
     /// Names and addresses for the serving certificate, in addition to the default ones.
     func servingNames(_ services: ServiceRange) -> [String] {
         let isEverywhere = ["0.0.0.0", "::"].contains(host)
-        return [name, services.kubernetesService]
+        return [isNameGiven ? name : Self.hostName, services.kubernetesService]
             + (isEverywhere ? Files.hostAddresses : [host]) + [endpoint?.host].compactMap { $0 } + extraServingNames
     }
 

@@ -61,6 +61,15 @@ extension ClusterObservation {
     private func diskFindings(at member: String, _ metrics: MetricsPage) -> [Finding] {
         let remedy = "Free space on the data directory's disk, or enlarge it."
         let used = metrics[Self.used] ?? 0
+        if metrics.isPositive("martlet_store_etcd_full") {
+            return [
+                Finding(
+                    .problem, at: member, "etcd is full, and accepts only deletions",
+                    remedy:
+                        "Delete objects or raise etcd's quota. Then compact, defragment, and run etcdctl alarm disarm."
+                )
+            ]
+        }
         if metrics.isPositive("martlet_store_full"), used <= metrics[Self.quota] ?? .max {
             return [Finding(.problem, at: member, "the disk is full", remedy: remedy)]
         }

@@ -57,7 +57,7 @@ extension Registry {
 }
 
 extension Operation.Verb {
-    fileprivate var isChange: Bool {
+    var isChange: Bool {
         switch self {
         case .get, .list, .watch: false
         case .create, .update, .patch, .delete, .deletecollection: true

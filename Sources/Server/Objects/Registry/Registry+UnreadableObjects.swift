@@ -41,23 +41,41 @@ extension Registry {
 
     /// Calls `body` with the objects of a type, to fill a cache that observes the type.
     ///
-    /// Skips undecodable objects, so that the server starts and an operator can delete them.
-    ///
-    /// - Throws: 500 if an object cannot be decrypted.
-    package func load(_ type: MessageType, _ body: (Message) -> Void) throws(APIError) {
-        var failure: APIError?
+    /// Skips unreadable objects, so that the server starts. The cache gets an encrypted one when its key is there, and
+    /// writes are rejected until then.
+    func load(_ type: MessageType, _ body: (Message) -> Void) throws(APIError) {
+        for (key, revision) in try forEachReadable(type, body) {
+            do throws(StoreError) { try hub.recordUncached(key, revision) } catch { throw APIError(store: error) }
+        }
+    }
+
+    /// Calls `body` with the readable objects of a type, and returns those that cannot be decrypted.
+    @discardableResult
+    package func forEachReadable(
+        _ type: MessageType, _ body: (Message) -> Void
+    ) throws(APIError) -> [(key: [UInt8], revision: Revision)] {
+        var encrypted: [(key: [UInt8], revision: Revision)] = []
         do throws(StoreError) {
             try storage.page(of: hub.range(of: type, namespace: nil)) { key, value, revision in
-                if let problem = ReadProblem(markedIn: value), problem.isEncrypted {
-                    failure = problem.error(key: key.array, revision: revision)
-                    return false
+                if EncryptedValue.isEncrypted(value) {
+                    encrypted.append((key.array, revision))
+                    return true
                 }
                 let object = EncodedObject(type: type, bytes: value.array, revision: revision)
                 do throws(APIError) { body(try object.tree()) } catch {}  // The hub reports it.
                 return true
             }
         } catch { throw APIError(store: error) }
-        if let failure { throw failure }
+        return encrypted
+    }
+
+    /// - Throws: 503 while the caches lack an object. It may be a webhook or a quota that a write would bypass, or a
+    ///   definition whose objects would seem to be gone.
+    func checkCachesAreComplete() throws(APIError) {
+        guard let key = hub.uncachedKey else { return }
+        throw .serviceUnavailable(
+            "the server needs \(String(decoding: key, as: UTF8.self)), which it cannot decrypt: restore its key, or "
+                + "delete it with the option \(DeletionParameters.ignoresStoreReadErrorName)=true")
     }
 
     /// Removes an object that cannot be decoded, if the client requests it. Finalizers and preconditions are ignored,

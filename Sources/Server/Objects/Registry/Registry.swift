@@ -166,6 +166,9 @@ public final class Registry: Sendable {
 
     /// Executes an operation on the objects as this member has them.
     func executeHere(_ action: Action, _ operation: Operation) async throws(APIError) -> Outcome {
+        if operation.verb.isChange, operation.verb != .delete || !operation.write.delete.ignoresStoreReadError {
+            try checkCachesAreComplete()
+        }
         switch action {
         case .objects: break
         case .scale: return try await scale(operation)

@@ -10,9 +10,6 @@ struct CopiedValues: ValueEncryption {
     let objects: EtcdObjects
     let encryption: (any ValueEncryption)?
 
-    /// Precedes etcd's bytes. No object and no encrypted value begins with a zero byte.
-    private static let untranslated: [UInt8] = [0] + Array("etcd:".utf8)
-
     /// Returns what the copy stores for an entry of etcd.
     static func stored(
         _ translation: EtcdObjects.Translation, of entry: EtcdObjects.Entry, _ objects: EtcdObjects
@@ -20,7 +17,7 @@ struct CopiedValues: ValueEncryption {
         switch translation.problem {
         case nil: objects.copiedValue(translation.entry, like: entry)
         case .unknownKind: entry.value
-        case .foreign, .encrypted, .undecodable: Self.untranslated + entry.value
+        case .foreign, .encrypted, .undecodable: UntranslatedValue.prefix + entry.value
         }
     }
 
@@ -34,8 +31,8 @@ struct CopiedValues: ValueEncryption {
     }
 
     func decrypted(_ stored: RawSpan, of key: RawSpan) -> [UInt8]? {
-        guard stored.starts(with: Self.untranslated) else { return encryption?.decrypted(stored, of: key) }
-        let value = Array([UInt8](stored).dropFirst(Self.untranslated.count))
+        guard stored.starts(with: UntranslatedValue.prefix) else { return encryption?.decrypted(stored, of: key) }
+        let value = Array([UInt8](stored).dropFirst(UntranslatedValue.prefix.count))
         guard let key = objects.key([UInt8](key)) else { return nil }
         return objects.stored(EtcdObjects.Entry(key: key, value: value)).map(Self.shown)
     }
@@ -45,11 +42,11 @@ struct CopiedValues: ValueEncryption {
     }
 
     func isOutdated(_ stored: RawSpan, of key: RawSpan) -> Bool {
-        stored.starts(with: Self.untranslated) || encryption?.isOutdated(stored, of: key) == true
+        stored.starts(with: UntranslatedValue.prefix) || encryption?.isOutdated(stored, of: key) == true
     }
 
     func isMissing(in stored: RawSpan, of key: RawSpan) -> Bool {
-        !stored.starts(with: Self.untranslated) && encryption?.isMissing(in: stored, of: key) == true
+        !stored.starts(with: UntranslatedValue.prefix) && encryption?.isMissing(in: stored, of: key) == true
     }
 
     var keyServiceState: KeyServiceState { encryption?.keyServiceState ?? .notNeeded }

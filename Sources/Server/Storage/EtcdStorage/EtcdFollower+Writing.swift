@@ -9,15 +9,18 @@ extension EtcdFollower {
 
     public func execute(_ write: Transaction) async throws(StoreError) -> (revision: Revision, succeeded: Bool) {
         var conflicts = 0
+        var connection = 0
         var next = await reply { .write($0) }
         while true {
             switch next {
             case .send(let attempt):
                 let translated = try translation(of: write)
                 if translated.isRefused { return (copy.revision, false) }
-                let result = await execute(translated, on: attempt.connection)
+                connection = attempt.connection
+                let result = await execute(translated, on: connection)
                 next = await reply { .written($0, attempt, result) }
             case .finished(let outcome):
+                if outcome.succeeded, write.separatesRevisions { await passBatch(on: connection) }
                 // If the object is as expected, somebody has changed a quota or a port at the same time.
                 guard !outcome.succeeded, try holds(write.compares) else {
                     return (Revision(outcome.revision), outcome.succeeded)
@@ -29,6 +32,12 @@ extension EtcdFollower {
             case .proceed: preconditionFailure("only reads and watches proceed")
             }
         }
+    }
+
+    /// No watch can begin at the revision of a batch, so the next list needs a later one.
+    private func passBatch(on connection: Int) async {
+        guard case .failure(let error) = await writeMark(on: connection) else { return }
+        settings.report("new watches may have to list again until the next write: \(error)")
     }
 
     private func translation(of write: Transaction) throws(StoreError) -> EtcdWrite {

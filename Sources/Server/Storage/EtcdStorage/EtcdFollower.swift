@@ -42,6 +42,7 @@ public final class EtcdFollower: UpstreamStore {
         var lastRequest: FollowerCore.RequestID = 0
         /// Whether a key management service is being asked for keys.
         var isLearningKeys = false
+        var isFull = false
         /// Folders of etcd with entries that are not served.
         var foldersReported: Set<String> = []
         /// Those who wait for a reply of the core.
@@ -77,6 +78,12 @@ public final class EtcdFollower: UpstreamStore {
     }
 
     public var problem: String? { state.withLock { $0.core.problem } }
+
+    public var isFull: Bool { state.withLock { $0.isFull } }
+
+    func record(isFull: Bool) { state.withLock { $0.isFull = isFull } }
+
+    public var incompleteThrough: Revision { Revision(state.withLock { $0.core.incompleteThrough }) }
 
     public func confirmNewest() async throws(StoreError) {
         if case .failed(let error) = await reply(to: { .read($0) }) { throw error }
@@ -139,7 +146,7 @@ public final class EtcdFollower: UpstreamStore {
         }
     }
 
-    private func writeMark(on connection: Int) async -> Result<Int64, EtcdError> {
+    func writeMark(on connection: Int) async -> Result<Int64, EtcdError> {
         var mark = EtcdTransaction()
         mark.operations = [.put(key: objects.keys.markKey, value: Array("\(UInt64.random(in: 0 ... .max))".utf8))]
         do { return .success(try await client.execute(mark, onConnection: connection).revision) } catch {
@@ -179,6 +186,11 @@ public final class EtcdFollower: UpstreamStore {
             }
             return .copyCompacted
         case .watch(let revision, let connection):
+            Task {
+                if await client.version(onConnection: connection)?.hasOrderedProgress == true {
+                    send(.progressIsOrdered(connection: connection))
+                }
+            }
             do {
                 try await client.watch(.prefix(objects.keys.prefix), from: revision, onConnection: connection) {
                     await self.receive($0) && !Task.isCancelled

@@ -14,7 +14,16 @@ public struct ServerRecords: Sendable {
 
     public init(of follower: EtcdFollower) { self.follower = follower }
 
+    /// Records are written every few seconds, so they also show whether etcd is full.
     public func write(_ record: [UInt8], id: String) async throws(EtcdError) {
+        do throws(EtcdError) { try await put(record, id: id) } catch {
+            if error == .noSpace { follower.record(isFull: true) }
+            throw error
+        }
+        follower.record(isFull: false)
+    }
+
+    private func put(_ record: [UInt8], id: String) async throws(EtcdError) {
         let key: [UInt8] = follower.objects.keys.prefix + Self.folder + Array(id.utf8)
         let lease = try await follower.client.grantLease(seconds: Self.leaseSeconds)
         var transaction = EtcdTransaction()

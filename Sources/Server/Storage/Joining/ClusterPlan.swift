@@ -14,6 +14,8 @@ public struct ClusterPlan: Equatable, Sendable {
     /// The flags as given.
     public struct Flags: Sendable {
         public var name: String
+        /// Replaces a name that `initialCluster` lacks, such as a host name that has changed.
+        public var earlierName: String?
         public var peerListen: String?
         public var initialCluster: String?
         public var join: String?
@@ -43,8 +45,12 @@ public struct ClusterPlan: Equatable, Sendable {
 
     /// - Throws: ``ClusterPlanError``, which names the flag.
     public init(_ flags: Flags) throws(ClusterPlanError) {
-        name = flags.name
         start = try Self.start(flags)
+        if case .new(let cluster) = start, cluster[flags.name] == nil, let earlier = flags.earlierName {
+            name = earlier
+        } else {
+            name = flags.name
+        }
         electionTimeout = try Self.electionTimeout(flags)
         let isAlone = start == .alone
         opensPeerPort = !isAlone || flags.peerListen != nil

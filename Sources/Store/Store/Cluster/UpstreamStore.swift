@@ -16,11 +16,23 @@ public protocol UpstreamStore: Sendable {
 
     /// Why nothing can be written, and what is read may be old; nil if the store answers.
     var problem: String? { get }
+
+    /// Whether it has reached its quota, and accepts only deletions.
+    var isFull: Bool { get }
+
+    /// The copy lacks some of the changes up to this revision. It is raised before the copy gets the others.
+    var incompleteThrough: Revision { get }
 }
 
 extension Store {
     /// Whether this store is a copy of another one.
     public var isCopy: Bool { upstream != nil }
+
+    /// Whether this store is a copy of one that has reached its quota.
+    package var isUpstreamFull: Bool { upstream?.isFull ?? false }
+
+    /// See ``UpstreamStore/incompleteThrough``.
+    package var incompleteThrough: Revision { upstream?.incompleteThrough ?? .none }
 
     /// Returns whether another process has the store in `directory` open.
     package static func isInUse(directory: String) throws(StoreError) -> Bool {

@@ -128,6 +128,18 @@ extension Store {
             revision: found.revision)
     }
 
+    /// Passes the newest values of a range as they are in the log, without decrypting them.
+    package func forEachStoredValue(in range: KeyRange, _ visit: (RawSpan) -> Void) throws(StoreError) {
+        let found = try find(range, at: nil, limit: .max)
+        let (_, bytesRead) = try reportingDamage { () throws(StoreError) in
+            try found.segments.visit(found.matches.places) { (_, stored, _) throws(StoreError) in
+                visit(stored)
+                return true
+            }
+        }
+        countRead(bytesRead, found.segments)
+    }
+
     /// Reports damage that a read finds.
     @inline(__always)
     func reportingDamage<Result>(_ read: () throws(StoreError) -> Result) throws(StoreError) -> Result {

@@ -13,10 +13,11 @@ extension Registry {
     package func catalog(
         for target: RequestTarget, _ catalog: ResourceCatalog
     ) async throws(APIError) -> ResourceCatalog {
-        guard storage.mayBeBehind,
+        guard storage.mayBeBehind || hub.uncachedKey != nil,
             catalog.definition(
                 group: target.group, version: target.version, resource: target.resource) == nil
         else { return catalog }
+        try checkCachesAreComplete()
         try await confirmNewest()
         return resources.current
     }

@@ -24,26 +24,28 @@ package final class ServedResources: Sendable {
 
     /// Loads the existing definitions.
     ///
-    /// - Throws: 500 if a definition cannot be decrypted. Without it, the objects of its kind would seem to be gone.
+    /// - Returns: The definitions that cannot be decrypted.
     /// - Complexity: About 50 us for a definition of 20 KB, whose schemas are not decoded.
-    func load(_ storage: ObjectStorage, _ layout: KeyLayout, at revision: Revision) throws {
-        guard let resource = Self.definitionType.resource else { return }
+    func load(
+        _ storage: ObjectStorage, _ layout: KeyLayout, at revision: Revision
+    ) throws -> [(key: [UInt8], revision: Revision)] {
+        guard let resource = Self.definitionType.resource else { return [] }
+        var encrypted: [(key: [UInt8], revision: Revision)] = []
         var next: KeyRange? = .prefix(layout.collection(Self.definitionType, resource, namespace: nil))
         while let range = next {
             var last: [UInt8] = []
-            var undecryptable: APIError?
             let hasMore = try storage.page(of: range, at: revision, limit: 256) { key, value, revision in
                 last = key.array
-                if let encrypted = EncryptedValue(value) {
-                    undecryptable = ReadProblem.encrypted(encrypted).error(key: last, revision: revision)
+                if EncryptedValue.isEncrypted(value) {
+                    encrypted.append((last, revision))
                 } else {
                     _ = setDefinition(value.array, name: layout.objectName(of: last).name)
                 }
                 return true
             }
-            if let undecryptable { throw undecryptable }
             next = hasMore ? KeyRange(from: last + [0], to: range.end) : nil
         }
+        return encrypted
     }
 
     /// Serves the kind of a definition that is not stored. Its status must have accepted names.

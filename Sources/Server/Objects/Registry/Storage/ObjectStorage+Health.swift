@@ -28,7 +28,8 @@ extension ObjectStorage {
 
     package var spaceProblem: String? {
         switch self {
-        case .store(let store): store.writability.spaceProblem
+        case .store(let store):
+            store.isUpstreamFull ? "etcd is full: only reads and deletes go on" : store.writability.spaceProblem
         case .batch(let batch): batch.base.spaceProblem
         }
     }

@@ -75,6 +75,8 @@ struct UnreadableObjects {
     private(set) var present: [[UInt8]: Object] = [:]
     /// The collections that have, or had, such objects.
     private(set) var collections: Set<[UInt8]> = []
+    /// The keys of objects that caches have lacked since the start, because they cannot be decrypted.
+    private(set) var uncached: Set<[UInt8]> = []
     /// Whether a task reads the present ones again.
     var isRetrying = false
     /// Messages that have not been reported yet.
@@ -113,6 +115,15 @@ struct UnreadableObjects {
         if known.unreadable.count > 2 * present.count + Self.linesMax {
             known.unreadable = known.unreadable.filter { $0 >= compacted }.union(present.values.map(\.revision))
         }
+    }
+
+    mutating func record(uncached key: [UInt8]) { uncached.insert(key) }
+
+    /// Records that the caches have received the newest change of a key, unless that is unreadable too.
+    mutating func record(delivered key: @autoclosure () -> [UInt8]) {
+        guard !uncached.isEmpty else { return }
+        let key = key()
+        if present[key] == nil { uncached.remove(key) }
     }
 
     /// Tells operators about a present object, once.

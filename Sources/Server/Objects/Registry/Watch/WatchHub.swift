@@ -82,7 +82,9 @@ package final class WatchHub: Sendable {
         let start = store.revision
         state = Mutex(State(position: start, offered: start, lastChanges: LastChanges(since: start)))
         unreadable = Mutex(UnreadableObjects(Readability(start: start, types: types.values)))
-        try resources.load(.store(store), layout, at: start)
+        for (key, revision) in try resources.load(.store(store), layout, at: start) {
+            try recordUncached(key, revision)
+        }
         let watch = try store.watch(layout.all, from: start.next, previousValues: true) { [weak self] result in
             guard let self else { return }
             delivery.withLock { _ in self.receive(result) }
@@ -94,7 +96,8 @@ package final class WatchHub: Sendable {
 
     /// Why sessions and observers do not receive all changes; nil if they do.
     package var problem: String? {
-        state.withLock { $0.problem ?? ($0.areCachesBehind ? Self.cachesBehind : nil) }
+        let isIncomplete = uncachedKey != nil
+        return state.withLock { $0.problem ?? ($0.areCachesBehind || isIncomplete ? Self.cachesBehind : nil) }
     }
 
     private static let cachesBehind =
@@ -158,6 +161,7 @@ package final class WatchHub: Sendable {
             state.withLock { $0.problem = "the caches no longer follow the store" }
             return endAll()
         }
+        if store.isCopy { expireSessions(before: store.incompleteThrough) }
         var events: [ObjectEvent] = []
         var changedKinds: [CustomKind] = []
         // Kinds with a change from or to an unreadable version, which sessions cannot show.
@@ -193,10 +197,21 @@ package final class WatchHub: Sendable {
         if !hidden.isEmpty || bySubject.values.contains(where: ConfigurationGeneration.isEnded) {
             configurationChanges.add(1, ordering: .releasing)
         }
+        unreadable.withLock { for change in batch.events { $0.record(delivered: change.entry.key) } }
         // The clients start a new watch with the changed definition.
         for session in outdated { session.end() }
         state.withLock { $0.offered = batch.through }
         report()
+    }
+
+    /// Fails all sessions if the changes that come next are not all that there have been up to `start`.
+    private func expireSessions(before start: Revision) {
+        let (position, sessions) = state.withLock { state in
+            (state.position, state.position < start ? state.sessions.values.flatMap(\.all) : [])
+        }
+        for session in sessions {
+            session.fail(.tooOldResourceVersion(requested: position.number, oldest: start.number))
+        }
     }
 
     /// Applies the change of a CustomResourceDefinition. Returns the kind whose watches must end.
@@ -330,6 +345,20 @@ extension WatchHub {
 
     var unreadableKeys: [[UInt8]] { unreadable.withLock { Array($0.present.keys) } }
 
+    /// The key of one of the objects that caches have lacked since the start; nil if they are complete.
+    var uncachedKey: [UInt8]? { unreadable.withLock { $0.uncached.first } }
+
+    /// Records that a cache has skipped an encrypted version. Its observer gets it when it can be decrypted.
+    func recordUncached(_ key: [UInt8], _ revision: Revision) throws(StoreError) {
+        guard let name = layout.collectionName(of: key) else { return }
+        try unreadable.withLock { unreadable throws(StoreError) in
+            // The observer gets a later version like any change.
+            guard try store.modRevision(of: key) == revision else { return }
+            add(.init(revision: revision), at: key, in: name, to: &unreadable)
+            unreadable.record(uncached: key)
+        }
+    }
+
     /// Calls `report` for each object that cannot be decoded, including those already found.
     func onUnreadable(_ report: @escaping @Sendable (String) -> Void) {
         reporter.withLock { $0 = Reporter(report: report) }
@@ -441,7 +470,9 @@ extension WatchHub {
                 guard unreadable.present[key]?.revision == object.revision else { return }
                 report(problem, at: key, subject?.type, to: &unreadable)
                 // A read of the own log waits for a key management service, so only caches are worth a retry.
-                if problem.isEncrypted, !isCached, !store.isCopy { unreadable.remove(key) }
+                if problem.isEncrypted, !isCached, !store.isCopy, !unreadable.uncached.contains(key) {
+                    unreadable.remove(key)
+                }
             }
         }
         state.withLock { [areCachesBehind] in $0.areCachesBehind = areCachesBehind }
@@ -469,6 +500,7 @@ extension WatchHub {
         }
         for observer in state.withLock({ $0.observers[subject.id] ?? [] }) { observer(event) }
         configurationChanges.add(1, ordering: .releasing)
+        unreadable.withLock { $0.record(delivered: key) }
     }
 
     /// Checks the objects from before the first change that the hub receives.

@@ -1,4 +1,5 @@
 public import APIErrors
+import Kubernetes
 import Store
 import StoreCore
 import Synchronization
@@ -112,9 +113,12 @@ public final class WatchSession: Sendable {
         let (lastChange, liveAfter) = hub.add(self)
         if let after {
             slot?.release()
-            let oldest = hub.store.compactedRevision
+            let oldest = max(hub.store.compactedRevision, hub.store.incompleteThrough)
+            let isResumed = !options.resourceVersion.isEmpty && options.resourceVersion != "0"
             if after < oldest {
                 fail(.tooOldResourceVersion(requested: after.number, oldest: oldest.number))
+            } else if isResumed, after <= lastChange || after > liveAfter, let error = resumeError(at: after) {
+                fail(error)
             } else if after < min(lastChange, liveAfter) {
                 state.withLock { $0.phase = .history(WatchHistory(through: liveAfter)) }
             }
@@ -124,6 +128,20 @@ public final class WatchSession: Sendable {
             let bookmarks = options.sendsInitialEvents == true && options.allowsBookmarks
             state.withLock { $0.phase = .initial(pages, endsWithBookmark: bookmarks) }
         }
+    }
+
+    /// On etcd, several changes can have one revision, and a client that names it may have received only the first.
+    ///
+    /// Events are exempt, as in Kubernetes: they expire together, and no write follows that a new list could name.
+    private func resumeError(at revision: Revision) -> APIError? {
+        let store = hub.store
+        guard store.isCopy, type !== CoreV1.Event.messageType, revision <= store.revision else { return nil }
+        do throws(StoreError) {
+            let changes = try store.events(
+                in: hub.range(of: type, namespace: namespace), after: Revision(revision.number - 1), through: revision)
+            guard changes.events.count > 1 else { return nil }
+            return .expired("several changes have the resource version \(revision): list again")
+        } catch { return APIError(store: error) }
     }
 
     /// Whether the session needs ``tick(_:)`` every second.

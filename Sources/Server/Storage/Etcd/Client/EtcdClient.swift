@@ -132,6 +132,22 @@ public final class EtcdClient: Sendable {
         do throws(GRPCStatus) { try await watch.send(EtcdChanges.progressRequest) } catch {}  // The watch fails too.
     }
 
+    /// Returns the version of a connection's member; nil if it does not tell, as to a user without that permission.
+    public func version(onConnection number: Int) async -> EtcdVersion? {
+        guard let connection = connections.inUse(number) else { return nil }
+        // Unlike with other calls, a failure is no reason to give up the connection.
+        do {
+            var reader = FieldReader(
+                try await connection.client.call(
+                    "/etcdserverpb.Maintenance/Status", [], metadata: connection.metadata,
+                    timeout: configuration.requestTimeout))
+            while let field = try reader.next() {
+                if field.number == 2 { return EtcdVersion(try reader.text(field)) }
+            }
+            return nil
+        } catch { return nil }
+    }
+
     // MARK: Calls
 
     /// Logins that one call may need. etcd's users can change again between a login and the call.

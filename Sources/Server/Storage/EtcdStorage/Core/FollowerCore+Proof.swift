@@ -79,6 +79,7 @@ extension FollowerCore {
         case .success((let comparison, let listing))
         where listing.sample.revision > revision && !comparison.hasConflict:
             phase = .catchingUp(listing)
+            incompleteThrough = listing.sample.revision
             // In one part, since the copy has etcd's state only with the last change.
             store(comparison.changes, after: revision, through: listing.sample.revision)
         case .success, .failure(.future): abandon(because: Self.otherHistory)

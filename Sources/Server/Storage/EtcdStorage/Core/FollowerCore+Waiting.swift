@@ -25,12 +25,21 @@ extension FollowerCore {
         var result: Result<Int64, EtcdError>?
     }
 
+    struct Progress: Sendable {
+        /// The newest revision for which a notification was requested.
+        var requested: Int64 = 0
+        /// A proxy may ignore all requests.
+        var hasArrived: Bool = false
+    }
+
     struct WaitState: Sendable {
         var waiters: [Waiter] = []
         var hasTimer: Bool = false
         var revisionAtLastTick: Int64?
         /// The last mark of this watch.
         var mark: Mark?
+        /// Nil unless the progress notifications of this watch can be trusted.
+        var progress: Progress?
     }
 
     /// For the copy to get a revision that etcd has. Reads and writes fail after it.
@@ -46,6 +55,10 @@ extension FollowerCore {
         let waiter = Waiter(purpose: purpose, revision: revision, connection: connection, since: now)
         guard !wake(waiter) else { return }
         waiting.waiters.append(waiter)
+        if isBehindOtherKeys(waiter), let progress = waiting.progress, revision > progress.requested {
+            waiting.progress?.requested = revision
+            requestProgress()
+        }
         guard !waiting.hasTimer else { return }
         waiting.hasTimer = true
         waiting.revisionAtLastTick = nil
@@ -95,8 +108,12 @@ extension FollowerCore {
         }
         waiting.hasTimer = !waiting.waiters.isEmpty
         guard waiting.hasTimer else { return }
-        if revision == waiting.revisionAtLastTick, !watch.isBusy, waiting.waiters.contains(where: needsMark) {
-            writeMark()
+        if revision == waiting.revisionAtLastTick, !watch.isBusy {
+            // etcd ignores a request while the watch is behind.
+            if waiting.progress != nil, waiting.waiters.contains(where: { $0.revision > revision }) {
+                requestProgress()
+            }
+            if waiting.waiters.contains(where: needsMark) { writeMark() }
         }
         waiting.revisionAtLastTick = revision
         perform(.startTimer(.waiters, Self.waitersTick))
@@ -104,11 +121,24 @@ extension FollowerCore {
 
     // MARK: Revisions of keys that are not watched
 
-    private func needsMark(_ waiter: Waiter) -> Bool {
-        guard waiter.revision > revision else { return false }
+    /// Whether the waiter's revision may be one that the watch does not deliver.
+    private func isBehindOtherKeys(_ waiter: Waiter) -> Bool {
         // A successful write has its own revision, unless it has changed nothing.
-        guard case .finish(_, let outcome) = waiter.purpose, outcome.succeeded else { return true }
-        return now - waiter.since >= Self.markTimeout
+        if case .finish(_, let outcome) = waiter.purpose, outcome.succeeded { return false }
+        return waiter.revision > revision
+    }
+
+    mutating func trustProgress(on connection: Int) {
+        if connection == provenConnection, waiting.progress == nil { waiting.progress = Progress() }
+    }
+
+    private mutating func requestProgress() {
+        if let connection = provenConnection { perform(.requestProgress(connection: connection)) }
+    }
+
+    private func needsMark(_ waiter: Waiter) -> Bool {
+        if isBehindOtherKeys(waiter), waiting.progress?.hasArrived != true { return true }
+        return waiter.revision > revision && now - waiter.since >= Self.markTimeout
     }
 
     private mutating func writeMark() {

@@ -26,6 +26,7 @@ extension FollowerCore {
         phase = .watching(connection: connection)
         watch.lastProgress = now
         waiting.mark = nil
+        waiting.progress = nil
         perform(.follow(.watch(from: revision + 1, connection: connection)))
         wakeWaiters()
     }
@@ -35,6 +36,7 @@ extension FollowerCore {
         watch.silentCount = 0
         watch.paused = id
         guard case .watching = phase else { return resumeWatch(.failed(.closed)) }
+        if part.events.isEmpty { waiting.progress?.hasArrived = true }
         let position = watch.storing.last?.through ?? revision
         guard part.follows(position) else {
             return abandon(because: "etcd has sent changes out of order after revision \(position)")

@@ -20,6 +20,8 @@ struct FollowerCore: Sendable {
         /// A watch response has arrived, and its parts follow.
         case receiving
         case part(RequestID, CopyPart)
+        /// The connection's etcd never sends a progress notification ahead of changes.
+        case progressIsOrdered(connection: Int)
         case watchEnded
         case stored(through: Int64, Result<Void, StoreError>)
         /// The copy cannot be continued, for this reason.
@@ -116,6 +118,8 @@ struct FollowerCore: Sendable {
     private(set) var etcdProblem: String?
     /// Why the copy has refused changes, until it accepts them.
     var refusal: String?
+    /// The revision of the last catch-up by comparison, which has skipped changes.
+    var incompleteThrough: Int64 = 0
 
     init(sendsMax: Int) { self.sendsMax = sendsMax }
 
@@ -150,6 +154,7 @@ struct FollowerCore: Sendable {
         case .copyCompacted: copyCompacted()
         case .receiving: watch.isReceiving = true
         case .part(let id, let part): receive(part, id)
+        case .progressIsOrdered(let connection): trustProgress(on: connection)
         case .watchEnded: reconnectLater()
         case .stored(let revision, let result): stored(through: revision, result)
         case .unusable(let reason): abandon(because: reason)

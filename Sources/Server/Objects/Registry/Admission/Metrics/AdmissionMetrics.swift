@@ -138,7 +138,7 @@ extension Registry {
             "martlet_one_pass_creates_total", .counter, "Deprecated, and always 0.",
             [.init([], .integer(0))])
         return admission.metrics.families + resources.current.remote.families + storageFamilies + [
-            followed, passed, unreadableFamily,
+            followed, passed, unreadableFamily, keyUseFamily,
         ]
     }
 }

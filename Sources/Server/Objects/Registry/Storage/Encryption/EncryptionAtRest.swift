@@ -120,6 +120,17 @@ public final class EncryptionAtRest: ValueEncryption {
         }
     }
 
+    /// Returns the names of the current keys of an object, the encrypting one first; nil if it has never had any.
+    func keyNames(of key: [UInt8]) -> [String]? {
+        guard !key.withRawSpan(ciphers).readers.isEmpty else { return nil }
+        let table = CipherTable([state.withLock { $0.current }])
+        let entry = key.withRawSpan { table.entry(of: $0) }
+        func name(_ cipher: ValueCipher?) -> String {
+            cipher?.prefix.withRawSpan { EncryptedValue($0) }?.qualifiedKeyName ?? KeyUse.identity
+        }
+        return [name(entry.writer)] + entry.readers.map(name) + (entry.readsPlainObjects ? [KeyUse.identity] : [])
+    }
+
     public var keyServiceState: KeyServiceState {
         let services = state.withLock { $0.current }.keyServices
         guard !services.isEmpty else { return .notNeeded }
