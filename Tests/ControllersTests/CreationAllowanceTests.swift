@@ -30,7 +30,8 @@ struct CreationAllowanceTests {
         return .create(map.tree)
     }
 
-    @Test("creations past a limit, and the writes that need them, are postponed", arguments: [(0, 2000), (1 << 20, 16)])
+    @Test(
+        "creations past a limit, and the writes that need them, are postponed", arguments: [(0, 2000), (1 << 20, 16)])
     func postpones(bytes: Int, created: Int) async throws {
         let allowance = CreationAllowance()
         try await writer.perform([creation(-1)])

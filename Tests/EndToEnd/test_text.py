@@ -23,7 +23,8 @@ FORMS = [("\xe9", "e\u0301"), ("K", "\u212a"), ("\uac00", "\u1100\u1161")]
 @pytest.fixture(scope="module")
 def tenant(tmp_path_factory):
     tenant = start_tenant(tmp_path_factory.mktemp("text"))
-    pair = {"type": "array", "items": {"type": "string", "maxLength": 9}, "maxItems": 2, "x-kubernetes-list-type": "set"}
+    item = {"type": "string", "maxLength": 9}
+    pair = {"type": "array", "items": item, "maxItems": 2, "x-kubernetes-list-type": "set"}
     pair["x-kubernetes-validations"] = [{"rule": "self[0] != self[1] && !(self[0] in {self[1]: 1})"}]
     tenant.define({"type": "object", "properties": {"pair": pair}, "x-kubernetes-preserve-unknown-fields": True})
     return tenant

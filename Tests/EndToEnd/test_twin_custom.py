@@ -150,10 +150,12 @@ class Sequence:
             fields = node.get("properties", {})
             is_emptied = not applied and all("default" in fields.get(key, {}) for key in our)
             return (is_emptied and bool(node.get("default")) and node["default"].keys() <= their.keys()) or any(
-                is_default(inner, (applied or {}).get(key), their.get(key), our.get(key)) for key, inner in fields.items()
+                is_default(inner, (applied or {}).get(key), their.get(key), our.get(key))
+                for key, inner in fields.items()
             )
 
-        return is_default({"properties": self.schemas[request.body["apiVersion"][-2:]]}, request.body, theirs.body, ours.body)
+        root = {"properties": self.schemas[request.body["apiVersion"][-2:]]}
+        return is_default(root, request.body, theirs.body, ours.body)
 
     def outcome(self, server, request, response):
         """A response's object, and whether the request has stored anything."""

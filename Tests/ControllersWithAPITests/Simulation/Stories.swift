@@ -35,7 +35,7 @@ extension Story {
     private static let volume = object(
         "v1", "PersistentVolume", "disk",
         """
-        spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi},
+        spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, storageClassName: manual,
                csi: {driver: driver.example.com, volumeHandle: one}}
         """)
 
@@ -43,7 +43,10 @@ extension Story {
     private static let replacedVolume = Story(
         namespace: "replaced-volume",
         objects: [
-            volume, object("v1", "PersistentVolumeClaim", "data", "spec: {volumeName: disk, \(claimSpec)}"),
+            volume,
+            object(
+                "v1", "PersistentVolumeClaim", "data",
+                "spec: {volumeName: disk, storageClassName: manual, \(claimSpec)}"),
             object(
                 "v1", "Pod", "db, labels: {disk: one}",
                 "spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}], \(containers)}"),

@@ -40,7 +40,9 @@ extension ObservedService {
             var plan = set.plan(groups(family), family)
             decision.zoneHints[family] = setHints(&plan.drafts)
             // The garbage collector deletes the slices of a service that is being deleted. New ones would outlive it.
-            decision.writes += plan.writes(creates: !service.metadata.isBeingDeleted) { timed($0, plan.isNew, changeTimes) }
+            decision.writes += plan.writes(creates: !service.metadata.isBeingDeleted) {
+                timed($0, plan.isNew, changeTimes)
+            }
             decision.writes += note(of: decision.zoneHints[family], family).map { [.announce($0)] } ?? []
         }
         decision.writes += slices.filter { !families.contains($0.addressType) }.map {

@@ -65,7 +65,8 @@ public struct ResourceQuotaController: Controller {
             ResourceV1.ResourceClaim.messageType,
         ]
         for type in types {
-            loop.watches(context.informers.informer(type), after: .milliseconds(200)) { [quotas, time = context.time] change in
+            loop.watches(context.informers.informer(type), after: .milliseconds(200)) {
+                [quotas, time = context.time] change in
                 guard let old = change.old, case let keys = quotas.keys(in: change.key.namespace), !keys.isEmpty else {
                     return []
                 }
@@ -172,7 +173,9 @@ extension CoreV1.ResourceQuota {
     /// Whether objects have used up one of its limits.
     fileprivate var isExhausted: Bool {
         let hard = status.hard
-        return status.used.contains { name, amount in !amount.isZero && hard[name].map { amount.compare($0) >= 0 } == true }
+        return status.used.contains { name, amount in
+            !amount.isZero && hard[name].map { amount.compare($0) >= 0 } == true
+        }
     }
 
     /// Returns the quota with a status that fits its spec and `used`; nil if it has that. Resources that could not be

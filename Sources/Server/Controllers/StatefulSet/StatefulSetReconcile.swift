@@ -51,7 +51,8 @@ struct ObservedStatefulSet: Sendable {
             return [deletion(of: pod)].after((names ?? []).compactMap { plan.correctedClaims.removeValue(forKey: $0) })
         }
         let claims = plan.correctedClaims.sorted { $0.key < $1.key }.map(\.value)
-        return plan.corrections + claims + [plan.pods, plan.claims, deletions].filter { !$0.isEmpty }.map(Write.together)
+        return plan.corrections + claims
+            + [plan.pods, plan.claims, deletions].filter { !$0.isEmpty }.map(Write.together)
     }
 
     /// Lets claims outlive the set or their pod as soon as the policy says so, whatever the pods wait for.
