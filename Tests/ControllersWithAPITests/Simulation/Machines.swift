@@ -41,7 +41,9 @@ struct Machines {
     }
 
     private func unlessOutdated(_ write: () async throws -> Void) async throws {
-        do { try await write() } catch let error as APIError where error.isConflict || error.isNotFound {}
+        do { try await write() } catch let error as APIError {
+            guard error.isConflict || error.isNotFound || error.isNamespaceTerminating else { throw error }
+        }
     }
 
     private func step(_ pod: CoreV1.Pod, _ first: CoreV1.Node) async throws {

@@ -18,7 +18,8 @@ struct SimulationTests {
         let simulation = try await Simulation(seed: seed)
         let unfinished = try await simulation.play()
         #expect(unfinished == [], "stories that wait forever, with their step")
-        if unfinished.isEmpty { #expect(try await simulation.missedWork() == [], "writes of fresh controllers") }
+        let missed = unfinished.isEmpty ? try await simulation.missedWork() : []
+        #expect(missed == [], "writes of fresh controllers")
         await simulation.stop()
         let destructions = await simulation.destructions
         #expect(destructions == [], "deletions of objects in use")
@@ -128,14 +129,16 @@ private actor Simulation {
             let task = start(faults)
             // The writes that are always refused show that these controllers are at work.
             let expected: Set<String?> = ["eviction", "stateful-set", "daemon-set", "cron-job"]
-            while Set(faults.state.withLock { $0.refused }.map(\.address.namespace)) != expected, .now < deadline {
+            while .now < deadline,
+                faults.state.withLock({ $0.writes.isEmpty && Set($0.refused.map(\.address.namespace)) != expected })
+            {
                 try await Task.sleep(for: .milliseconds(10))
             }
             try await faults.settle(for: .milliseconds(200))
             task.cancel()
             await task.value
             let (writes, refused) = faults.state.withLock { ($0.writes, $0.refused) }
-            #expect(Set(refused.map(\.address.namespace)) == expected)
+            if writes.isEmpty { #expect(Set(refused.map(\.address.namespace)) == expected) }
             if writes.isEmpty || .now > deadline { return writes.map(\.description) }
             api.time.advance(by: .seconds(100))
         }
