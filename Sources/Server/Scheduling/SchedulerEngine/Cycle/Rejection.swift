@@ -101,15 +101,18 @@ extension SchedulerEngine {
         rejection.message = "\(intro) \(cache.rejection?.reasons ?? "")."
         let profile = entry.podClass.profile
         if profile.deallocatesClaims { rejection.idleClaim = idleClaim(of: pod, cache) }
-        var separator = " "
+        // After a successful preemption, the message says no more.
+        var claims: String = ""
         if profile.deallocatesClaims, !pod.demand.profile.unusedFilters.contains(.dynamicResources) {
             let others = pod.devices == nil ? RejectionText.noClaims : RejectionText.noIdleClaims
-            rejection.message += " \(rejection.idleClaim == nil ? others : RejectionText.idleClaim)"
-            separator = ", "
+            claims = " \(rejection.idleClaim == nil ? others : RejectionText.idleClaim),"
         }
-        guard profile.preempts else { return (rejection, nil) }
+        guard profile.preempts else {
+            rejection.message += claims.dropLast()
+            return (rejection, nil)
+        }
         if let obstacle = preemptionObstacle(entry, cache) {
-            rejection.message += "\(separator)preemption: \(obstacle)"
+            rejection.message += "\(claims) preemption: \(obstacle)"
             return (rejection, nil)
         }
         var reasons = cache.rejection?.preemption
@@ -123,7 +126,7 @@ extension SchedulerEngine {
             reasons = counts.text
             if entry.nominatedNode == nil { cache.rejection?.preemption = reasons }
         }
-        rejection.message += "\(separator)preemption: \(intro) \(reasons ?? "")."
+        rejection.message += "\(claims) preemption: \(intro) \(reasons ?? "")."
         if entry.nominatedNode != nil {
             nominate(entry, to: nil)
             rejection.nominatedNode = ""
