@@ -150,7 +150,7 @@ def inputs(tmp_path_factory):
 
 
 def names(output):
-    return sorted(set(re.findall(r"pod-[a-z]+-[ab]", output.decode(errors="replace"))))
+    return sorted(set(re.findall(r"pod-[a-z0-9]+-[ab]", output.decode(errors="replace"))))
 
 
 @pytest.mark.parametrize(
