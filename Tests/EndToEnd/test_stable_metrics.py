@@ -81,3 +81,10 @@ def test_evictions(plane):
     create(plane, "/api/v1/nodes", named(status={"conditions": [{"type": "Ready", "status": "False"}]}))
     eventually(lambda: "NoExecute" in str(plane.get("/api/v1/nodes/x")["spec"]))
     eventually(lambda: total(plane, "node_collector_evictions_total") == 1)
+
+
+def test_the_page_is_plain_text(plane):
+    labels = {"topology.kubernetes.io/region": "r", "topology.kubernetes.io/zone": "z"}
+    create(plane, "/api/v1/nodes", {"metadata": {"name": "in-zone", "labels": labels}})
+    eventually(lambda: 'node_collector_evictions_total{zone="r/z"}' in plane.curl("/metrics")[1])
+    assert "\0" not in plane.curl("/metrics")[1]

@@ -24,7 +24,7 @@ public final class ControllerMetrics: Sendable {
         Buckets(seconds: "0.004 0.008 0.016 0.032 0.064 0.128 0.256 0.512 1.024 2.048 4.096 8.192 16.384 32.768 65.536")
     )
     let cronJobDelays: HistogramRecorder = HistogramRecorder(Buckets(seconds: "1 2 4 8 16 32 64 128 256 512"))
-    /// By `REGION/ZONE`. The label has Kubernetes' separator.
+    /// By `REGION/ZONE`. Kubernetes separates them with a zero byte, which makes tools take the page for binary.
     let nodeEvictions: CounterTable<String> = CounterTable()
     private let finishedJobs: CounterTable<JobResult> = CounterTable()
     private let finishedPods: CounterTable<JobResult> = CounterTable()
@@ -63,7 +63,7 @@ public final class ControllerMetrics: Sendable {
                 [.init([], .histogram(cronJobDelays.current))]),
             MetricFamily(
                 "node_collector_evictions_total", .counter, "Nodes that were tainted to evict their pods.",
-                nodeEvictions.samples { [(name: "zone", value: $0 == "/" ? "" : $0.replacing("/", with: ":\0:"))] }),
+                nodeEvictions.samples { [(name: "zone", value: $0 == "/" ? "" : $0)] }),
         ]
     }
 
