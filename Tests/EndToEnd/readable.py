@@ -36,6 +36,9 @@ def write_back(connection, path):
         status, body = send(connection, "GET", path)
         if status == 200:
             status, body = send(connection, "PUT", path, body)
+    if status == 422 and b"status.storedVersions" in body and not path.endswith("/status"):
+        # As in Kubernetes, only a CRD's status accepts stored versions that its spec lacks.
+        return write_back(connection, path + "/status")
     assert status in (200, 201, 404), (path, body[:500])
 
 
