@@ -1,6 +1,7 @@
 """What a client sees of connections: how many there may be, how long requests take, who is believed."""
 import json
 import resource
+import select
 import socket
 import ssl
 import subprocess
@@ -22,10 +23,13 @@ def test_more_clients_than_files_leave_the_log_what_it_needs(tmp_path):
     plane.start()
     host, port = plane.url.removeprefix("https://").split(":")
     client = connect(plane)
-    client.connect()
+    # A connection without a user may be closed for a newer one.
+    assert ask(client, "GET", COLLECTION)[0] == 200
     crowd = [socket.create_connection((host, int(port))) for _ in range(FILES)]
-    said = tmp_path / "stderr.txt"
-    eventually(lambda: f"new connections are refused, as {CLIENTS_MAX} are open" in said.read_text())
+    closed = select.poll()
+    for one in crowd:
+        closed.register(one, select.POLLIN)
+    eventually(lambda: len(crowd) - len(closed.poll(0)) < CLIENTS_MAX)
     # Enough for new segments of the log.
     for number in range(20):
         status, answer = ask(client, "POST", COLLECTION, {
