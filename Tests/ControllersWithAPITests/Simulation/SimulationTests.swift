@@ -29,7 +29,8 @@ struct SimulationTests {
 private actor Simulation {
     private static let roundsWithFaults = 60
     private static let round = Duration.seconds(5)
-    private static let patience = Duration.seconds(300)
+    /// Limits count turns and not time, since other tests can keep all threads busy for minutes.
+    private static let (roundsMax, probesMax, pollsMax) = (3000, 30, 30_000)
     private static let laggingResources = [
         "pods", "pods", "nodes", "persistentvolumes", "persistentvolumeclaims", "volumeattachments", "replicasets",
         "deployments", "jobs", "statefulsets", "services", "endpointslices", "storageclasses", "resourceclaims",
@@ -78,9 +79,8 @@ private actor Simulation {
     /// Returns the stories that do not end.
     func play() async throws -> [String] {
         var scripts = stories.map { script(of: $0)[...] }
-        let deadline = ContinuousClock.now + Self.patience
         var round = 0
-        while scripts.contains(where: { !$0.isEmpty }), round < 3 * Self.roundsWithFaults || .now < deadline {
+        while scripts.contains(where: { !$0.isEmpty }), round < Self.roundsMax {
             try await runControllers(hasFaults: round < Self.roundsWithFaults)
             for (index, story) in stories.enumerated() {
                 let scene = Scene(api: api, namespace: story.namespace) { await self.stop() }
@@ -122,16 +122,17 @@ private actor Simulation {
 
     /// Returns what fresh controllers would write, although the running ones have had time for everything.
     func missedWork() async throws -> [String] {
-        let deadline = ContinuousClock.now + Self.patience
+        var probes = 0
         while true {
+            probes += 1
             for _ in 0..<8 { try await runControllers(hasFaults: false) }
             let faults = Faults(stories, random: random.split(), isDryRun: true)
             let task = start(faults)
             // The writes that are always refused show that these controllers are at work.
             let expected: Set<String?> = ["eviction", "stateful-set", "daemon-set", "cron-job"]
-            while .now < deadline,
-                faults.state.withLock({ $0.writes.isEmpty && Set($0.refused.map(\.address.namespace)) != expected })
-            {
+            for _ in 0..<Self.pollsMax {
+                let (isQuiet, refused) = faults.state.withLock { ($0.writes.isEmpty, $0.refused) }
+                guard isQuiet, Set(refused.map(\.address.namespace)) != expected else { break }
                 try await Task.sleep(for: .milliseconds(10))
             }
             try await faults.settle(for: .milliseconds(200))
@@ -139,7 +140,7 @@ private actor Simulation {
             await task.value
             let (writes, refused) = faults.state.withLock { ($0.writes, $0.refused) }
             if writes.isEmpty { #expect(Set(refused.map(\.address.namespace)) == expected) }
-            if writes.isEmpty || .now > deadline { return writes.map(\.description) }
+            if writes.isEmpty || probes == Self.probesMax { return writes.map(\.description) }
             api.time.advance(by: .seconds(100))
         }
     }
