@@ -11,7 +11,7 @@ import subprocess
 
 from members import COLLECTION
 from plane import BIN, ControlPlane
-from test_clocks import DAY_SECONDS, Clocks
+from test_clocks import DAY_SECONDS, Clocks, library
 from test_hard_conditions import create, said
 from test_settings import make_key_and_certificate
 from waiting import PATIENCE_SECONDS, eventually
