@@ -14,3 +14,17 @@ def test_a_deployment_keeps_its_replica_set(plane):
         assert ask(connect(plane), method, f"{APPS}deployments{path}", named(spec=spec))[0] < 300
         eventually(lambda count=generation: plane.get(APPS + "deployments/x")["status"].get("updatedReplicas") == count)
     assert len(plane.get(APPS + "replicasets")["items"]) == 1
+
+
+def test_a_default_with_a_fraction_of_zero_is_no_change(plane):
+    schema = {"type": "object", "properties": {"ratio": {"type": "number", "default": 1.0}}}
+    version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
+    names = {"kind": "Dial", "plural": "dials"}
+    spec = {"group": "example.com", "scope": "Cluster", "names": names, "versions": [version]}
+    definition = {"metadata": {"name": "dials.example.com"}, "spec": spec}
+    assert ask(connect(plane), "POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", definition)[0] == 201
+    path, dial = "/apis/example.com/v1/dials", named(apiVersion="example.com/v1", kind="Dial")
+    eventually(lambda: ask(connect(plane), "POST", path, dial)[0] == 201)
+    created = plane.get(path + "/x")
+    status, replaced = ask(connect(plane), "PUT", path + "/x", dial | {"metadata": created["metadata"]})
+    assert (status, replaced["ratio"], replaced["metadata"]["generation"]) == (200, 1, 1)
