@@ -157,6 +157,13 @@ struct KubeletMetricsTests {
         #expect(try await !isDiscovered(world))
     }
 
+    @Test("are in the API before the server's simulated nodes have registered")
+    func simulated() async throws {
+        let world = try await World()
+        _ = try await world.server.readKubeletMetrics(simulatesNodes: true)
+        #expect(try await isDiscovered(world))
+    }
+
     @Test("are refused if they are too large")
     func tooLarge() async throws {
         let servers = FakeServers { _ in .text(String(repeating: "#", count: 9 << 20)) }

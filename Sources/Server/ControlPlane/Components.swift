@@ -50,7 +50,9 @@ struct Components: Sendable {
         if settings.runsControllers, settings.readsKubeletMetrics {
             services.append(
                 Service(on: .everyMember) {
-                    await server.followKubeletMetrics { Logger(label: "metrics").info("\($0)") }
+                    await server.followKubeletMetrics(simulatesNodes: settings.simulatedNodes > 0) {
+                        Logger(label: "metrics").info("\($0)")
+                    }
                 })
         }
         // Without controllers, objects stay as they are.

@@ -18,13 +18,15 @@ extension APIServer {
     ///
     /// Each member does so, as each answers for metrics.k8s.io.
     ///
-    /// - Parameter report: Receives why a node has no metrics, once until it has some again.
-    public func followKubeletMetrics(report: @escaping @Sendable (String) -> Void) async {
+    /// - Parameters:
+    ///   - simulatesNodes: Whether this server has simulated nodes, which may not have registered yet.
+    ///   - report: Receives why a node has no metrics, once until it has some again.
+    public func followKubeletMetrics(simulatesNodes: Bool, report: @escaping @Sendable (String) -> Void) async {
         var silent: Set<String> = []
         while !Task.isCancelled {
             var interval = MeasuredUsage.interval
             do throws(APIError) {
-                let failures = try await readKubeletMetrics()
+                let failures = try await readKubeletMetrics(simulatesNodes: simulatesNodes)
                 for (node, reason) in failures.sorted(by: { $0.key < $1.key }) where !silent.contains(node) {
                     report("node \(node) has no metrics: \(reason)")
                 }
@@ -36,13 +38,13 @@ extension APIServer {
     }
 
     /// Asks each kubelet once. Returns why nodes did not answer, by their names.
-    func readKubeletMetrics() async throws(APIError) -> [String: String] {
+    func readKubeletMetrics(simulatesNodes: Bool = false) async throws(APIError) -> [String: String] {
         let type = MetricsV1beta1.NodeMetrics.messageType
         guard registry.resources.current.remote[apiVersion: type.apiVersion] == nil else {
             record([:], hasSimulated: true)
             return [:]
         }
-        var (servers, failures, hasSimulated) = ([String: RemoteServer](), [String: String](), false)
+        var (servers, failures, hasSimulated) = ([String: RemoteServer](), [String: String](), simulatesNodes)
         let hasKubelet = { (node: EncodedObject) in
             // There may be very many of the others, and this happens all the time.
             let isSimulated = node.isSimulatedNode
