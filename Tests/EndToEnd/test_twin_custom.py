@@ -140,22 +140,29 @@ class Sequence:
         return send(self.twins.clusters[0], Request("PATCH", request.path.partition("?")[0], {}, MERGE)).status == 422
 
     def is_pruned_to_default(self, request, theirs, ours):
-        """Whether the null of `is_pruned_to_null` has been replaced by the default of the emptied object."""
-        if request.content_type != APPLY or (theirs.status, ours.status) != (200, 200):
+        """Whether the null of `is_pruned_to_null` has been dropped, or replaced by the emptied object's default."""
+        if request.content_type != APPLY or theirs.status != 200 or ours.status not in (200, 422):
             return False
 
-        def is_default(node, applied, their, our):
-            if not isinstance(their, dict) or not isinstance(our, dict) or their == our:
+        def is_default(path, node, applied, their, our):
+            fields, default = node.get("properties", {}), node.get("default")
+            # Only a field without a type can be null until it is stored.
+            if their is None:
+                return "type" not in node and not applied and our in ({}, [])
+            if not isinstance(their, dict) or their == our:
                 return False
-            fields = node.get("properties", {})
-            is_emptied = not applied and all("default" in fields.get(key, {}) for key in our)
-            return (is_emptied and bool(node.get("default")) and node["default"].keys() <= their.keys()) or any(
-                is_default(inner, (applied or {}).get(key), their.get(key), our.get(key))
+            if ours.status == 422:
+                is_emptied = re.search(rf'[ \["]{re.escape(path)}\b', ours.body["message"])
+            else:
+                is_emptied = isinstance(our, dict) and all("default" in fields.get(key, {}) for key in our)
+            applied, our = applied or {}, our if isinstance(our, dict) else {}
+            return (is_emptied and not applied and bool(default) and default.keys() <= their.keys()) or any(
+                is_default(f"{path}.{key}".lstrip("."), inner, applied.get(key), their.get(key), our.get(key))
                 for key, inner in fields.items()
             )
 
         root = {"properties": self.schemas[request.body["apiVersion"][-2:]]}
-        return is_default(root, request.body, theirs.body, ours.body)
+        return is_default("", root, request.body, theirs.body, ours.body if ours.status == 200 else {})
 
     def outcome(self, server, request, response):
         """A response's object, and whether the request has stored anything."""
@@ -180,6 +187,17 @@ def nulls(value, path=""):
     if isinstance(value, list):
         return [found for index, inner in enumerate(value) for found in nulls(inner, f"{path}[{index}]")]
     return [path] if value is None else []
+
+
+def has_duplicates(node, value):
+    if isinstance(value, dict):
+        fields, other = node.get("properties", {}), node.get("additionalProperties", {})
+        return any(has_duplicates(fields.get(key, other), inner) for key, inner in value.items())
+    if not isinstance(value, list):
+        return False
+    kind = node.get(random_schemas.LIST_TYPE)
+    keys = [item.get("k") if kind == "map" else item for item in value] if kind else []
+    return len(set(keys)) < len(keys) or any(has_duplicates(node.get("items", {}), item) for item in value)
 
 
 def brief(body):
@@ -228,7 +246,10 @@ def test_an_update_is_valid_exactly_if_its_create_is(sequences):
                 continue
             # As in Kubernetes, 2.0 is a multiple of 0.5, but the stored 2 is not. The rule is about valid objects.
             again = {**document, "spec": stored.get("spec")}
-            if "spec" in stored and send(martlet, Request("POST", path + "?dryRun=All", again, JSON)).status != 201:
+            # A default can give the status duplicates, which a create does not check.
+            if has_duplicates(sequence.schemas[version]["status"], stored.get("status")) or (
+                "spec" in stored and send(martlet, Request("POST", path + "?dryRun=All", again, JSON)).status != 201
+            ):
                 assert send(martlet, Request("DELETE", f"{path}/old")).status == 200
                 stored = None
                 continue

@@ -18,6 +18,9 @@ def test_a_deployment_keeps_its_replica_set(plane):
 
 def test_a_default_with_a_fraction_of_zero_is_no_change(plane):
     schema = {"type": "object", "properties": {"ratio": {"type": "number", "default": 1.0}}}
+    # Kubernetes takes no integer for a multiple of a fraction, so the default must be validated as it is written.
+    step = {"type": "number", "multipleOf": 0.5, "default": 2.0}
+    schema["properties"]["fine"] = {"type": "object", "properties": {"step": step}}
     version = {"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}
     names = {"kind": "Dial", "plural": "dials"}
     spec = {"group": "example.com", "scope": "Cluster", "names": names, "versions": [version]}

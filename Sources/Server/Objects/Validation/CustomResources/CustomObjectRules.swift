@@ -98,7 +98,8 @@ enum CustomObjectRules {
             if !isStatus {
                 check.check(value, schema.root, old: oldValue)
             } else if let status = new.content["status"], let node = schema.root.property("status") {
-                check.check(status, node, old: old?.content["status"])
+                // As in Kubernetes, null in place of no status is no change.
+                check.check(status, node, old: old.map { $0.content["status"] ?? .null })
             }
             return check.report.errors
         }

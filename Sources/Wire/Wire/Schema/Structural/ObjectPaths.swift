@@ -34,7 +34,7 @@ extension StructuralSchema {
             schema[SchemaField.preserveUnknownFields.rawValue] = .bool(true)
         }
         var tables = try SchemaCompiler.compile(schema)
-        tables.pruneDefaults()
+        try tables.pruneDefaults()
         var paths = ObjectPaths()
         if case .message(let subresources)? = version["subresources"],
             case .message(let scale)? = subresources["scale"]

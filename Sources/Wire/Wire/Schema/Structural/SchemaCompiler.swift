@@ -156,7 +156,7 @@ extension StructuralSchema {
             throw SchemaError(description: "\(schema.type.name) is no schema")
         }
         var tables = try SchemaCompiler.compile(schema)
-        if prunesDefaults { tables.pruneDefaults() }
+        if prunesDefaults { try tables.pruneDefaults() }
         self.init(source: Value.message(schema).json, tables)
     }
 
@@ -231,8 +231,7 @@ extension Value {
             self = .null
             return
         }
-        // `1.0` is stored as `1`, so a default must be that too, or it would count as a change.
-        do { self = try Value(json: Value(json: bytes).json) } catch {
+        do { self = try Value(json: bytes) } catch {
             throw SchemaError(description: "OpenAPIV3Schema has a value that is not JSON: \(error)")
         }
     }

@@ -32,14 +32,16 @@ extension SchemaNode {
 }
 
 extension SchemaTables {
-    /// Removes unknown fields from the defaults.
-    mutating func pruneDefaults() {
+    /// Makes the defaults what an object stores: without unknown fields, and `1` in place of `1.0`.
+    mutating func pruneDefaults() throws(SchemaError) {
         for index in nodes.indices where nodes[index].flags.contains(.hasDefault) {
             for place in nodes[index].keywordRange {
                 guard case .defaultValue(var value) = keywords[place] else { continue }
                 var pruner = SchemaPruner(tables: self, reportsUnknown: false, dropsNulls: false)
                 pruner.prune(&value, Int32(index))
-                keywords[place] = .defaultValue(value)
+                do { keywords[place] = .defaultValue(try Value(json: value.json)) } catch {
+                    throw SchemaError(description: "OpenAPIV3Schema has a default that is not JSON: \(error)")
+                }
             }
         }
     }
