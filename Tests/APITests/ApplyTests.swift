@@ -199,7 +199,7 @@ struct ApplyTests {
         }
         try await world.must(apply("\(maps)/m", body(10_000), by: "one"))
         let refused = try await world.ask(apply("\(maps)/m", body(60_000), by: "two"))
-        #expect(refused["message"] == "etcdserver: request is too large")
+        #expect(refused.status == 413 && refused["message"] == "etcdserver: request is too large")
         #expect(try await world.must(.get("\(maps)/m"))["data.key-10000-x"] == "")
     }
 }

@@ -301,6 +301,5 @@ related:
 
 # Kubernetes responds to these with status 500 too.
 errors with status 500:
-- request is too large
 - failed to create typed patch object
 - resourceVersion should not be set on objects to be created

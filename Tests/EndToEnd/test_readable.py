@@ -72,8 +72,7 @@ def store_extremes(plane, rounds):
             name = body.setdefault("metadata", {}).setdefault("name", f"x{number}-{index}")
             text = json.dumps(body).replace('"LITERAL"', chance.choice(LITERALS))
             status, response = send(connection, "POST", collection + "?fieldManager=test", text)
-            # Kubernetes' response to an object that is too large for the store has the status 500.
-            assert status < 500 or b"etcdserver: request is too large" in response, (text[:300], response[:500])
+            assert status < 500, (text[:300], response[:500])
             statuses.add(status)
             paths += [f"{collection}/{name}"] * (status == 201)
     assert {201, 400} <= statuses

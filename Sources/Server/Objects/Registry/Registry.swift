@@ -302,7 +302,8 @@ extension APIError {
             self = .futureResourceVersion(requested.number, current: current.number)
         case .overloaded: self = .tooManyRequests("the store is busy, please try again later", retryAfterSeconds: 1)
         case .notEncrypted(let reason), .upstream(let reason): self = .failure(reason)
-        case .tooLarge: self = .failure("etcdserver: request is too large")
+        case .tooLarge:
+            self = APIError(code: 413, reason: .requestEntityTooLarge, message: "etcdserver: request is too large")
         case .noSpace: self = .failure("etcdserver: mvcc: database space exceeded")
         case .noLeader: self = .failure("etcdserver: no leader")
         // Unlike without a leader, the write may have succeeded.
