@@ -70,6 +70,17 @@ final class ReadsTests: Sendable {
         #expect(try await put("c", on: "n1") == [])
     }
 
+    @Test("wake it for each of several selectors, and forget a selector that it no longer uses")
+    func selectors() async throws {
+        let (twice, later) = (reads(of: "twice"), reads(of: "later"))
+        await twice.recording {
+            for name in ["a", "b"] { _ = informer.objects(.node, "n0") { $0.objectMeta.name == name } }
+        }
+        await later.recording { _ = informer.objects(.node, "n0") { $0.objectMeta.name == "b" } }
+        await later.recording { _ = informer.objects(.node, "n0") }
+        #expect(try await put("a", on: "n0") == ["twice", "later"])
+    }
+
     @Test("leave out its own object, what a selector rejects, and updates that make no difference")
     func skip() async throws {
         await reads(of: "there").recording { _ = informer.object(Self.key("there")) }

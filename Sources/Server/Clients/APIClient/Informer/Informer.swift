@@ -245,8 +245,10 @@ extension Informer {
             let found: Found = find(state.cache)
             guard let reads else { return found }
             let subject: Reads.Subject = subject(state.cache)
-            if reads.record(subject, of: self, objectCount: count(found), isSelective: selects != nil) {
-                state.readers.add(reads, to: subject, where: selects)
+            switch reads.record(subject, of: self, objectCount: count(found), isSelective: selects != nil) {
+            case .unchanged: break
+            case .toAll: state.readers.add(reads, to: subject, where: nil)
+            case .toSelected: state.readers.add(reads, to: subject, where: selects)
             }
             return found
         }

@@ -51,8 +51,8 @@ package final class Reads: Sendable {
     }
 
     private struct State {
-        /// With the last round that has made each.
-        var reads: [Read: Int] = [:]
+        /// With the last round that has made each, and whether the informer has a selector for it.
+        var reads: [Read: (round: Int, isSelective: Bool)] = [:]
         var round: Int = 0
         var expiry: Duration?
     }
@@ -91,22 +91,28 @@ package final class Reads: Sendable {
 
     package func forget(all: Bool = true) {
         let outdated: [Read] = state.withLock { state in
-            let outdated: [Read] = state.reads.compactMap { all || $0.value != state.round ? $0.key : nil }
+            let outdated: [Read] = state.reads.compactMap { all || $0.value.round != state.round ? $0.key : nil }
             for read in outdated { state.reads[read] = nil }
             return outdated
         }
         for read in outdated { read.informer.remove(self, from: read.subject) }
     }
 
-    /// Returns whether the informer has to add this reader.
-    ///
-    /// - Parameter isSelective: Whether the read has a selector, which replaces that of an earlier read.
-    func record(_ subject: Subject, of informer: Informer, objectCount count: Int, isSelective: Bool) -> Bool {
+    /// What an informer has to do about a read.
+    enum Subscription { case unchanged, toAll, toSelected }
+
+    /// A selector replaces that of an earlier round. A subject that one round reads twice keeps no selector.
+    func record(_ subject: Subject, of informer: Informer, objectCount count: Int, isSelective: Bool) -> Subscription {
         objectCount.max(count, ordering: .relaxed)
-        if rules.ignored.contains(where: { $0 === informer.type }) { return false }
-        if subject == .object(key), rules.own.contains(where: { $0 === informer.type }) { return false }
+        if rules.ignored.contains(where: { $0 === informer.type }) { return .unchanged }
+        if subject == .object(key), rules.own.contains(where: { $0 === informer.type }) { return .unchanged }
         let read = Read(informer: informer, subject: subject)
-        return state.withLock { $0.reads.updateValue($0.round, forKey: read) == nil } || isSelective
+        return state.withLock { state in
+            let isSelective = isSelective && state.reads[read]?.round != state.round
+            let before = state.reads.updateValue((state.round, isSelective), forKey: read)
+            if isSelective { return .toSelected }
+            return before?.isSelective == false ? .unchanged : .toAll
+        }
     }
 
     static func wake(_ readers: [Readers.Entry], for change: ObjectChange) {
