@@ -51,8 +51,8 @@ final class World: Sendable {
     }
 
     /// Another server over the same store, as another member has one. To be stopped.
-    func anotherServer() throws -> APIServer {
-        try Self.server(over: store, services, counter, time, .seconds(34), hasBuiltInObjects: false)
+    func anotherServer(among members: (any OtherMembers)? = nil) throws -> APIServer {
+        try Self.server(over: store, services, counter, time, .seconds(34), hasBuiltInObjects: false, members: members)
     }
 
     private static func server(
@@ -62,7 +62,7 @@ final class World: Sendable {
         _ longRequests: (any ThreadPool)? = nil,
         _ limits: RequestLimits = RequestLimits(), _ tokenLifetime: TokenLifetime = TokenLifetime(),
         _ optionalAPIs: OptionalAPIs = OptionalAPIs(), _ flags: [String: String] = [:], _ keysURL: String? = nil,
-        _ recipeUse: RecipeUse = .repeated, hasBuiltInObjects: Bool = true
+        _ recipeUse: RecipeUse = .repeated, hasBuiltInObjects: Bool = true, members: (any OtherMembers)? = nil
     ) throws -> APIServer {
         guard let range = ServiceRange(services) else { throw WorldError(what: services) }
         var environment = Registry.Environment(
@@ -70,6 +70,7 @@ final class World: Sendable {
             isTimeZone: { $0 == "UTC" }, sleep: { try await time.pause(for: $0) })
         environment.collectionDeletionMax = collectionDeletionMax
         environment.recipeUse = recipeUse
+        environment.otherMembers = members
         let registry = try Registry(
             store: store, environment: environment,
             serviceRange: range, authorizer: Authorizer(),

@@ -59,6 +59,8 @@ final class MemberDirectory: OtherMembers {
 
     var keyConflict: String? { state.withLock { state in state.id.flatMap { state.comparison.keyConflicts[$0] } } }
 
+    var haveOtherBuilds: Bool { state.withLock { $0.comparison.buildCount > 1 } }
+
     func names(lacking field: String) -> [String] { current().comparison.names(lacking: field) }
 
     /// Compares the members as the local store shows them now. Needs no quorum.

@@ -32,6 +32,7 @@ extension Registry {
         while true {
             guard let stored = try find(operation, name: name) else { throw .notFound(operation.qualified, name) }
             let current = CurrentObject(stored: stored, tree: try await requestedForm(of: stored, operation))
+            try checkFieldsAreKnown(in: current)
             var operation = operation
             operation.write.isOverOtherSchema = stored.original != nil
             let wanted = try await propose(current.tree)

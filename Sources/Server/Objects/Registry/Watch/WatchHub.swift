@@ -365,6 +365,8 @@ extension WatchHub {
         self.report()
     }
 
+    func report(_ line: String) { reporter.withLock { $0 }?.report(line) }
+
     private func report() {
         guard let report = reporter.withLock({ $0 })?.report else { return }
         for line in unreadable.withLock({ $0.drainLines() }) { report(line) }

@@ -66,7 +66,7 @@ extension Registry {
                     [("key", $0.key), ("resource", $0.resource), ("state", $0.state.rawValue)],
                     .integer(Int64($0.count)))
             }
-        } catch {}  // The store is closed, or reports its damage itself.
+        } catch { hub.report("the encryption keys in use cannot be counted: \(error)") }
         return MetricFamily(
             "martlet_encryption_key_objects", .gauge,
             "Objects of encrypted resources, by their key and its state: current, old or missing.", samples)
