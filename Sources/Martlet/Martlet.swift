@@ -79,7 +79,8 @@ struct Martlet: AsyncParsableCommand {
             ProcessEnd.now(status: end.status)
         } catch let error as SettingError {
             LogOutput.writeLines("\(error)")
-            ProcessEnd.now(status: 64)
+            let servers = ["serve", APIServerProgram.name, ControllerManagerProgram.name, SchedulerProgram.name]
+            ProcessEnd.now(status: servers.contains(words.first ?? "") ? ExitReason(error).status : 64)
         } catch let error as KubeconfigError {
             LogOutput.writeLine("\(error)")
             ProcessEnd.now(status: 64)

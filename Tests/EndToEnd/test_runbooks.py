@@ -133,11 +133,14 @@ def test_rotate_all_keys(tmp_path):
 
 @pytest.fixture
 def migrating(tmp_path):
-    """A shell in kubeadm's directory. The cluster has run on its etcd, and is stopped."""
+    """A shell in kubeadm's directory. The cluster has run on its etcd with the production settings, and is stopped."""
     machine = Machine(tmp_path)
     for suffix in ("crt", "key"):
         shutil.copy(tmp_path / f"pki/etcd/client.{suffix}", tmp_path / f"pki/apiserver-etcd-client.{suffix}")
+    keys = f"--encryption-provider-config {tmp_path}/settings/encryption.yaml"
     places = {
+        "martlet serve": f"martlet serve {write_settings(tmp_path / 'settings')}",
+        **{f"martlet store {verb}": f"martlet store {verb} {keys}" for verb in ("import", "export")},
         "/var/lib/martlet": tmp_path / "data",
         "0.0.0.0:6443": f"127.0.0.1:{machine.port}",
         "https://127.0.0.1:2379": machine.etcd.urls,

@@ -48,6 +48,19 @@ def test_what_cannot_be_used_is_said_in_a_line_that_names_the_flag(tmp_path, fla
     assert all("made a new CA" in other for other in logged)
 
 
+@pytest.mark.parametrize("flags", [
+    "--config", "--audit-policy-file", "--audit-webhook-config-file", "--authorization-config",
+    "--authentication-config", "--authentication-token-webhook-config-file", "--admission-control-config-file",
+    "--egress-selector-config-file", "--encryption-provider-config", "--client-ca-file",
+    "--authorization-mode=ABAC --authorization-policy-file",
+    "--authorization-mode=Webhook --authorization-webhook-config-file",
+    "--oidc-issuer-url=https://example.com --oidc-client-id=a --oidc-ca-file",
+])
+def test_a_file_may_be_delivered_later(tmp_path, flags):
+    done = serve("--data-dir", tmp_path / "data", "--listen", "127.0.0.1:0", *flags.split(), tmp_path / "later")
+    assert done.returncode == 75 and f"{tmp_path}/later" in done.stderr
+
+
 def test_a_certificate_and_a_key_must_belong_together(tmp_path):
     (_, one), (other, _) = make_key_and_certificate(tmp_path, "one"), make_key_and_certificate(tmp_path, "other")
     done = serve("--data-dir", tmp_path / "data", "--listen", "127.0.0.1:0", "--tls-cert-file", one,

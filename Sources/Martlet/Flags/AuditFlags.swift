@@ -45,7 +45,7 @@ struct AuditFlags: ParsableArguments {
         guard let path = auditPolicyFile else { return nil }
         let policy: AuditPolicy
         do { policy = try AuditPolicy(Value(yaml: Files.read(path))) } catch {
-            throw SettingError("--audit-policy-file", error is FileError ? "\(error)" : "\(path): \(error)")
+            throw SettingError("--audit-policy-file", error is FileError ? "\(error)" : "\(path): \(error)", file: path)
         }
         return log == nil && webhook == nil ? nil : AuditSettings(policy: policy, log: log, webhook: webhook)
     }

@@ -33,7 +33,7 @@ struct AuditWebhookFlags: ParsableArguments {
         guard auditWebhookMode == "batch" else { throw SettingError("--audit-webhook-mode", "takes only batch") }
         let server: Kubeconfig
         do throws(KubeconfigError) { server = try Kubeconfig(path: path) } catch {
-            throw SettingError("--audit-webhook-config-file", "\(path): \(error)")
+            throw SettingError("--audit-webhook-config-file", "\(path): \(error)", file: path)
         }
         try AuditFlags.positive(auditWebhookBatchBufferSize, "--audit-webhook-batch-buffer-size")
         try AuditFlags.positive(auditWebhookBatchMaxSize, "--audit-webhook-batch-max-size")

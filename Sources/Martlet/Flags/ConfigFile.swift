@@ -8,7 +8,7 @@ enum ConfigFile {
     /// Returns the scheduler's configuration in a file, or the default one.
     static func scheduler(path: String) throws(SettingError) -> SchedulerConfiguration {
         let bytes: [UInt8]
-        do { bytes = try Files.read(path) } catch { throw SettingError("--config", "\(error)") }
+        do { bytes = try Files.read(path) } catch { throw SettingError("--config", cause: error) }
         return try scheduler(of: bytes, path: path)
     }
 
@@ -43,7 +43,7 @@ enum ConfigFile {
     /// - Throws: ``SettingError`` that describes the problem of the file, or names the invalid setting.
     static func words(path: String) throws(SettingError) -> [String] {
         let bytes: [UInt8]
-        do { bytes = try Files.read(path) } catch { throw SettingError("--config", "\(error)") }
+        do { bytes = try Files.read(path) } catch { throw SettingError("--config", cause: error) }
         return try words(of: bytes, path: path)
     }
 

@@ -75,13 +75,13 @@ struct InstallerFlags: ParsableArguments {
             return try TokenWebhook(
                 Kubeconfig(path: path), version: authenticationTokenWebhookVersion, audiences: audiences,
                 cacheLifetime: lifetime ?? .zero)
-        } catch { throw SettingError("--authentication-token-webhook-config-file", "\(path): \(error)") }
+        } catch { throw SettingError("--authentication-token-webhook-config-file", "\(path): \(error)", file: path) }
     }
 
     func clusterEgress() throws(SettingError) -> (any TunnelProxy)? {
         guard let path = egressSelectorConfigFile else { return nil }
         do { return try EgressFile.clusterProxy(in: try Value(yaml: Files.read(path))) } catch {
-            throw SettingError("--egress-selector-config-file", "\(path): \(error)")
+            throw SettingError("--egress-selector-config-file", "\(path): \(error)", file: path)
         }
     }
 }

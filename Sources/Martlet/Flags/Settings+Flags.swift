@@ -180,7 +180,7 @@ extension Settings {
             }
             try settings.checkConfigured()
             admission = settings
-        } catch { throw SettingError("--\(error.flag)", error.problem) }
+        } catch { throw SettingError("--\(error.flag)", error.problem, file: serve.admissionControlConfigFile) }
     }
 
     private static func cluster(

@@ -51,7 +51,7 @@ final class Component: Sendable {
             else { throw KubeconfigError("is needed outside of a pod") }
             kubeconfig = found
             client = HTTPAPIClient(try ClusterConnection(found, userAgent: userAgent, loops: loops))
-        } catch { throw SettingError("--kubeconfig", "\(error)") }
+        } catch { throw SettingError("--kubeconfig", "\(error)", file: flags.kubeconfig) }
         LoggingSystem.bootstrap { label in LineLogHandler(label: label, settings: log) }
         if let warning = gates.warning { Logger(label: name).warning("\(warning)") }
         GoCommandLine.logIgnored()
@@ -123,7 +123,7 @@ final class Component: Sendable {
         do {
             return HTTPAPIClient(try ClusterConnection(try Kubeconfig(path: path), userAgent: userAgent, loops: loops))
         } catch {
-            throw SettingError(flag, "\(error)")
+            throw SettingError(flag, "\(error)", file: path)
         }
     }
 

@@ -22,7 +22,7 @@ package struct AuthenticationFile: Sendable {
             file = FollowedFile(Files.absolute(path), contents: contents)
             let configuration = try Self.configuration(contents, in: path, ownIssuers)
             (issuers, anonymous) = (try ForeignIssuers(configuration.issuers), configuration.anonymous)
-        } catch { throw SettingError(Self.flag, "\(error)") }
+        } catch { throw SettingError(Self.flag, cause: error) }
     }
 
     private static func configuration(

@@ -36,7 +36,7 @@ package struct AuthorizationSettings: Sendable {
                     throw ConfigurationError("\(path): \(error)")
                 }
             }
-        } catch { throw SettingError("--authorization-policy-file", "\(error)") }
+        } catch { throw SettingError("--authorization-policy-file", "\(error)", file: policyFile) }
         let configuration: AuthorizationConfiguration
         switch source {
         case .file(let path):
@@ -47,7 +47,7 @@ package struct AuthorizationSettings: Sendable {
                 guard policies != nil || !configuration.types.contains("ABAC") else {
                     throw ConfigurationError("\(path): the authorizer ABAC needs --authorization-policy-file")
                 }
-            } catch { throw SettingError(Self.flag, "\(error)") }
+            } catch { throw SettingError(Self.flag, cause: error) }
         case .flags(let named):
             (configuration, file) = (named, nil)
         }
@@ -56,7 +56,11 @@ package struct AuthorizationSettings: Sendable {
             chain = AuthorizerChain(
                 try Self.entries(configuration, policies, environment), canChange: file != nil)
         } catch {
-            throw SettingError(file == nil ? "--authorization-webhook-config-file" : Self.flag, "\(error)")
+            let flag = file == nil ? "--authorization-webhook-config-file" : Self.flag
+            let lacksKubeconfig = configuration.entries.contains { entry in
+                if case .webhook(let webhook) = entry.kind { !Files.exists(webhook.kubeconfig) } else { false }
+            }
+            throw SettingError(flag, "\(error)", isTemporary: lacksKubeconfig)
         }
     }
 

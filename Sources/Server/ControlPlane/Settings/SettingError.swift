@@ -19,6 +19,11 @@ package struct SettingError: Error, CustomStringConvertible {
         self.init(flag, "\(prefix)\(cause)", isTemporary: cause is FileError)
     }
 
+    /// A problem with the file of a flag, which is temporary if the file is not there yet.
+    package init(_ flag: String, _ problem: String, file path: String?) {
+        self.init(flag, problem, isTemporary: path.map { !Files.exists($0) } ?? false)
+    }
+
     /// An address or a name may come with the network, and another process may release a port.
     package init(_ flag: String, address: String, _ error: ListenError) {
         self.init(flag, "\(address) cannot be had: \(error.reason)", isTemporary: true)
