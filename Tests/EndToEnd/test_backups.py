@@ -12,7 +12,7 @@ import pytest
 
 from members import COLLECTION, Members, ask, connect
 from plane import BIN, ControlPlane
-from production import write_encryption
+from production import write_encryption, write_settings
 from runbook import Runbook, Shell
 from test_hard_conditions import small_disk
 from test_store_commands import configmaps, fail, martlet, put, succeed, verified, watch_status
@@ -37,13 +37,13 @@ def script(path, text):
 
 
 def test_the_runbook_from_backup_to_restore(tmp_path):
-    write_encryption(tmp_path)
-    replace = {"martlet serve": f"martlet serve --listen 127.0.0.1:0 {QUIET}", "/var/backups/martlet": "scheduled"}
+    serve = f"martlet serve {write_settings(tmp_path)} --listen 127.0.0.1:0 {QUIET}"
+    replace = {"martlet serve": serve, "/var/backups/martlet": "scheduled"}
     with Shell(tmp_path, replace, KUBECONFIG="martlet-data/admin.kubeconfig") as shell:
         with Runbook(shell, PAGE, "Off-site copies") as book:
             script(tmp_path / "upload", book.take({"rsync": "cp", "vault.example.com:martlet/": "uploaded"}))
         with Runbook(shell, PAGE, "Scheduled snapshots") as book:
-            server = book.serve({" 48": " 48 --snapshot-hook upload --encryption-provider-config encryption.yaml"})
+            server = book.serve({" 48": " 48 --snapshot-hook upload"})
         eventually((tmp_path / "uploaded").exists)
         eventually(lambda: verified(tmp_path / "uploaded"))
         shell.run("kubectl create secret generic db --from-literal password=x")
@@ -67,7 +67,7 @@ def test_the_runbook_from_backup_to_restore(tmp_path):
 
 
 def test_a_second_restore_with_the_package_has_other_revisions(tmp_path):
-    plane = ControlPlane(tmp_path, QUIET).start()
+    plane = ControlPlane(tmp_path, QUIET, *write_settings(tmp_path / "settings").split()).start()
     succeed("snapshot", tmp_path / "monday.snap.gz", "--kubeconfig", plane.kubeconfig)
     for _ in range(2):
         seen = put(plane, "lost", "x")
@@ -89,20 +89,24 @@ def test_three_members_are_restored_twice_and_save_nothing_stale(tmp_path):
     source.stop()
     flags = ("--snapshot-interval=2s", f"--snapshot-dir={shared}", "--snapshot-retention=1")
     members = Members(tmp_path, 3, QUIET, *flags)
-    initial = ",".join(f"n{number}=https://10.0.0.{number}:6480" for number in (1, 2, 3))
 
     def restore():
         for member in members.planes:
-            name = f"--name {member.folder.name}"
-            with Runbook(Shell(tmp_path), PAGE, "Several members") as book:
-                book.run({"restored-n1": member.data, "--name n1": name, initial: members.initial})
+            succeed("restore", file, "--data-dir", member.data, "--name", member.folder.name,
+                    "--initial-cluster", members.initial)
         return int(put(members.start().planes[0], "new", "x"))
 
+    alone = ControlPlane(tmp_path, QUIET)
+    shutil.rmtree(alone.data / "log")
+    succeed("restore", file, "--data-dir", alone.data)
+    earlier = int(put(alone.start(), "new", "x"))
+    alone.stop()
     first = restore()
+    assert first > earlier
     members.stop()
     for member in members.planes:
         shutil.rmtree(member.data / "log")
-    assert abs(restore() - first) > 1000
+    assert restore() > first + 1000
     assert [watch_status(member, first) for member in members.planes] == [410] * 3
     eventually(lambda: [len(snapshots(shared, name)) for name in ("n1", "n2", "n3")] == [1, 1, 1])
 

@@ -21,7 +21,6 @@ struct Cluster {
         var snapshots = 0
         var memberships = 0
         var reads = 0
-        var losses = 0
 
         mutating func add(_ other: Counts) {
             leaders += other.leaders
@@ -29,7 +28,6 @@ struct Cluster {
             snapshots += other.snapshots
             memberships += other.memberships
             reads += other.reads
-            losses += other.losses
         }
     }
 
@@ -51,10 +49,6 @@ struct Cluster {
     struct Disk {
         var hardState = HardState()
         var log = RaftLog(membership: .none)
-        /// Some of the log before here was lost.
-        var wholeFrom = LogIndex.zero
-
-        mutating func noteRepair() { if log.lastIndex >= wholeFrom { wholeFrom = .zero } }
     }
 
     struct Write {
@@ -151,7 +145,6 @@ struct Cluster {
             if appended.first <= nodes[position].disk.log.lastIndex { counts.truncations += 1 }
             nodes[position].disk.log.truncate(from: appended.first)
             for entry in appended.entries { nodes[position].disk.log.append(entry) }
-            nodes[position].disk.noteRepair()
         }
         network += write.messages
         guard let appended = write.appended else { return }
@@ -184,9 +177,7 @@ struct Cluster {
         guard nodes[position].member == nil, index < last else { return }
         nodes[position].disk.log.truncate(
             from: max(index, nodes[position].disk.log.base.index).next)
-        nodes[position].disk.wholeFrom = max(nodes[position].disk.wholeFrom, last)
         invariants.excuse(id, through: last)
-        counts.losses += 1
     }
 
     mutating func start(_ id: MemberID) {
@@ -195,7 +186,7 @@ struct Cluster {
         nodes[position].seed += 1000
         nodes[position].member = RaftMember(
             configuration: node.configuration, hardState: node.disk.hardState, log: node.disk.log,
-            committed: node.disk.log.base.index, votesFrom: node.disk.wholeFrom, seed: node.seed)
+            committed: node.disk.log.base.index, seed: node.seed)
     }
 
     // MARK: Compaction and snapshots
@@ -229,7 +220,6 @@ struct Cluster {
             counts.snapshots += 1
             nodes[position].disk.log = RaftLog(
                 base: snapshot.last, membership: snapshot.membership)
-            nodes[position].disk.noteRepair()
         }
         act(id) { member, actions in member.snapshotInstalled(snapshot, &actions) }
     }

@@ -36,7 +36,6 @@ import Testing
         #expect(counts.snapshots > 10)
         #expect(counts.memberships > 80)
         #expect(counts.reads > 200)
-        #expect(counts.losses > 5)
     }
 
     /// Returns the cluster as it is when the faults end.
@@ -125,7 +124,7 @@ struct RandomCluster {
     private enum Event: CaseIterable {
         case delivery, write, tick, proposal, read
         case compaction, snapshot, crash, crashOfLeader, restart, cut, cutOfLeader, heal
-        case change, transfer, pause, unreachable, shuffle, loss
+        case change, transfer, pause, unreachable, shuffle
 
         /// How often it happens, more or less.
         var weight: Int {
@@ -140,7 +139,7 @@ struct RandomCluster {
             case .heal: 30
             case .crashOfLeader, .cutOfLeader: 15
             case .transfer, .unreachable, .shuffle: 10
-            case .crash, .cut, .loss: 5
+            case .crash, .cut: 5
             case .pause: 2
             }
         }
@@ -186,7 +185,6 @@ struct RandomCluster {
         case .transfer: return transfer()
         case .pause: cluster.act(id) { member, actions in member.recordPause(&actions) }
         case .unreachable: return noteUnreachable(id)
-        case .loss: lose(id)
         case .shuffle: cluster.network.shuffle(using: &generator)
         }
         return id
@@ -271,24 +269,6 @@ struct RandomCluster {
 
     private mutating func crash(_ id: MemberID) { cluster.crash(id) }
 
-    /// Somebody's vote is missing.
-    private var isDamaged: Bool { cluster.nodes.contains { $0.disk.wholeFrom > .zero } }
-
-    /// One disk at a time, and only where the others suffice to elect a leader.
-    private mutating func lose(_ id: MemberID) {
-        let members = cluster.nodes.compactMap(\.member)
-        let canSpareOne =
-            members.count == cluster.nodes.count
-            && members.allSatisfy {
-                $0.membership == .none || !$0.membership.isJoint && $0.membership.voters.count > 2
-            }
-        guard cluster.invariants.isNobodyExcused, !isDamaged, canSpareOne else { return }
-        cluster.crash(id)
-        let last = cluster.nodes[cluster.position(id)].disk.log.lastIndex.number
-        let lost = UInt64(generator.roll(1...4))
-        cluster.loseDisk(id, after: LogIndex(last > lost ? last - lost : 0))
-    }
-
     private mutating func cut(_ id: MemberID) {
         let isOneWay = generator.roll(0...1) == 0
         for node in cluster.nodes where node.id != id && generator.roll(0...2) > 0 {
@@ -308,7 +288,6 @@ struct RandomCluster {
             } else {
                 .addLearner(other)
             }
-        guard !isDamaged else { return nil }
         let isSmaller = change == .remove(other) || change == .demote(other)
         guard leader.membership.voters.count > 1 || !isSmaller else { return nil }
         cluster.act(id) { member, actions in try member.propose([change], &actions) }

@@ -8,11 +8,14 @@ private struct InitialMember {
     let id: MemberID
     var bootstrap: ClusterBootstrap
 
-    init(_ number: UInt64, of count: Int = 3, incarnation: UInt64? = nil, hasBegun: Bool = false) {
+    init(
+        _ number: UInt64, of count: Int = 3, incarnation: UInt64? = nil, hasBegun: Bool = false, needsAll: Bool = false
+    ) {
         id = MemberID(number)
         let all = (1...UInt64(count)).map { MemberID($0) }
         bootstrap = ClusterBootstrap(
-            of: id, in: Membership(voters: all), incarnation: incarnation ?? 100 + number, hasBegun: hasBegun)
+            of: id, in: Membership(voters: all), incarnation: incarnation ?? 100 + number, hasBegun: hasBegun,
+            needsAll: needsAll)
     }
 
     var hasBegun: Bool { bootstrap.hasBegun }
@@ -64,6 +67,17 @@ struct ClusterBootstrapTests {
         #expect(a.wait() == .begin)
         #expect(b.hear(a) == .wait, "it waits as long itself")
         #expect(b.wait() == .begin)
+    }
+
+    @Test func aMajorityIsNotEnoughIfOneOfItWasGivenKeys() {
+        var a = InitialMember(1, needsAll: true)
+        var b = InitialMember(2)
+        var c = InitialMember(3)
+        for _ in 0..<2 { _ = (a.hear(b), b.hear(a)) }
+        #expect(a.wait() != .begin && b.wait() != .begin)
+        _ = c.hear(b)
+        #expect(b.hear(c) == .begin)
+        #expect(a.hear(b) == .begin, "the cluster is founded, and counts on it")
     }
 
     @Test func noMajorityNeverBegins() {
@@ -167,7 +181,7 @@ struct ClusterBootstrapTests {
     @Test func aStatementIsReadAsItWasWritten() throws {
         let envelope = MemberFrame.Envelope(cluster: 5, from: MemberID(1), to: .anyMember)
         let statement = BootstrapStatement(
-            incarnation: 3, hasBegun: true, counted: 4, address: "n1:1", number: MemberID(6))
+            incarnation: 3, hasBegun: true, counted: 4, address: "n1:1", number: MemberID(6), needsAll: true)
         let frame = MemberFrame.bootstrap(envelope, statement)
         let bytes = frame.encoded()
         #expect(try MemberFrame(bytes.raw) == frame)

@@ -33,6 +33,19 @@ private struct LoopOfOne: ~Copyable {
         _ = loop.receive(frame, &member.replica, &member.core, &member.effects)
     }
 
+    mutating func receive(from other: UInt64, term: UInt64, _ body: RaftMessage.Body) {
+        let message = RaftMessage(from: MemberID(other), to: MemberID(1), term: Term(term), body: body)
+        var frame = PeerFrame(cluster: 1, message: message)
+        if case .append(_, let entries, _) = body {
+            frame.payloads = entries.map { _ in EntryPayload(kind: .noop, bytes: []) }
+        }
+        receive(.raft(frame))
+    }
+
+    mutating func halts() -> [MemberLoop.HaltReason] {
+        loop.removeActions().compactMap { if case .halt(let reason) = $0 { reason } else { nil } }
+    }
+
     /// Receives the response to a heartbeat, as it comes from the network.
     mutating func hear(from other: UInt64, isDiskFull: Bool) throws {
         let response = RaftMessage(
@@ -120,6 +133,79 @@ struct MemberLoopTests {
             one.tick()
         }
         #expect(one.member.effects.handsOver)
+    }
+
+    @Test func keepsLeadingIfTheOthersAreAsSlow() throws {
+        var one = LoopOfOne()
+        try one.member.lead()
+        try one.member.propose("a")
+        let write = one.member.replica.beginWrite()
+        #expect(write != nil)
+        for tick in 1...60 {
+            #expect(!one.member.effects.handsOver, "after \(tick - 1) ticks")
+            for other: UInt64 in [2, 3] { try one.hear(from: other, isDiskFull: false) }
+            one.tick()
+            if tick == 28 { one.receive(from: 2, term: 1, .accepted(through: one.member.replica.last.index)) }
+        }
+        #expect(one.member.effects.handsOver, "by now, member 2 is twice as fast")
+    }
+
+    @Test func winsAnElectionThatOutlastsItsTimeout() throws {
+        var one = LoopOfOne()
+        while one.member.replica.raft.role != .preCandidate { one.tick() }
+        one.receive(from: 2, term: 0, .preVoteResponse(candidacy: Term(1), isGranted: true))
+        for _ in 0..<30 { one.tick() }
+        one.receive(from: 3, term: 1, .preVote(last: .zero))
+        #expect(one.member.effects.messages.last?.body == .preVoteResponse(candidacy: Term(2), isGranted: false))
+        try one.member.write()
+        for _ in 0..<60 { one.tick() }
+        #expect(one.member.replica.raft.role == .candidate, "a voter may need two such syncs")
+        for _ in 0..<20 { one.tick() }
+        #expect(one.member.replica.raft.role == .preCandidate)
+        one.receive(from: 2, term: 1, .voteResponse(isGranted: true))
+        #expect(one.member.replica.raft.isLeader)
+        one.member.replica.recordPause(&one.member.core, &one.member.effects)
+        one.receive(from: 3, term: 1, .voteResponse(isGranted: true))
+        #expect(!one.member.replica.raft.isLeader, "a term is won once")
+    }
+
+    @Test(arguments: [true, false])
+    func haltsIfTheLeaderHasAnotherEntryForACommittedOne(isCommitted: Bool) throws {
+        var one = LoopOfOne()
+        let entries = [1, 1, 2].map { EntryHeader(term: Term($0), kind: .noop, bytes: 0) }
+        let committed = LogIndex(isCommitted ? 2 : 1)
+        one.receive(from: 2, term: 1, .append(previous: .zero, entries: Array(entries[..<2]), committed: committed))
+        try one.member.write()
+        let first = EntryID(index: LogIndex(1), term: Term(1))
+        one.receive(from: 3, term: 2, .append(previous: first, entries: [entries[2]], committed: .zero))
+        #expect(one.halts() == (isCommitted ? [.otherHistory(leader: MemberID(3), LogIndex(2))] : []))
+        #expect(one.member.replica.last.term == Term(isCommitted ? 1 : 2))
+    }
+
+    @Test func reportsAFollowerThatHasLostAcknowledgedEntries() throws {
+        var one = LoopOfOne()
+        try one.member.lead()
+        for _ in 1...2 { one.receive(from: 2, term: 1, .rejected(previous: LogIndex(1), hint: .zero)) }
+        let reported = one.loop.removeActions().compactMap { action in
+            if case .reportLostEntries(let member) = action { member } else { nil }
+        }
+        #expect(reported == [MemberID(2)])
+    }
+
+    @Test(arguments: [true, false])
+    func foundsNoClusterBesideOneThatHasStarted(hasStarted: Bool) throws {
+        var founder = LoopOfOne(waitingAs: 100)
+        var started = LoopOfOne()
+        let envelope = MemberFrame.Envelope(cluster: 9, from: MemberID(7), to: .anyMember)
+        let statement = BootstrapStatement(incarnation: 7, hasBegun: hasStarted, counted: 0, address: "x:1")
+        founder.receive(.bootstrap(envelope, statement))
+        #expect(founder.halts() == (hasStarted ? [.clusterExists] : []))
+        started.receive(.bootstrap(envelope, statement))
+        let answered = started.loop.removeActions().compactMap { action in
+            if case .send(.bootstrap(_, let own), _, let address) = action, own.hasBegun { address } else { nil }
+        }
+        #expect(answered == (hasStarted ? [] : ["x:1"]))
+        #expect(!started.loop.isEnding)
     }
 
     @Test func stopsWhenTheClusterHasRemovedTheMember() throws {

@@ -34,10 +34,11 @@ private struct Process: ~Copyable {
 
     @discardableResult
     mutating func receive(
-        _ kind: MoveMessage.Kind, _ address: String, from other: UInt64, last: EntryID? = nil
+        _ kind: MoveMessage.Kind, _ address: String, from other: UInt64, last: EntryID? = nil, needsProbe: Bool = false
     ) throws -> [String] {
         let envelope = MemberFrame.Envelope(cluster: 1, from: MemberID(other), to: MemberID(1))
-        return try receive(.move(envelope, MoveMessage(kind, address: address, last: last ?? member.replica.last)))
+        let message = MoveMessage(kind, address: address, last: last ?? member.replica.last, needsProbe: needsProbe)
+        return try receive(.move(envelope, message))
     }
 
     @discardableResult
@@ -47,7 +48,7 @@ private struct Process: ~Copyable {
         return try receive(.raft(frame))
     }
 
-    private mutating func receive(_ frame: MemberFrame) throws -> [String] {
+    mutating func receive(_ frame: MemberFrame) throws -> [String] {
         let bytes = frame.encoded()
         _ = loop.receive(try MemberFrame(bytes.raw), &member.replica, &member.core, &member.effects)
         return sent()
@@ -96,6 +97,38 @@ struct MoveTests {
         #expect(one.member.replica.members.addresses[MemberID(3)] == .init(name: "c", peer: "new:3"))
         #expect(try one.receiveFromThird(.preVote(last: .zero), at: "c:1") == ["refused c:1"])
         #expect(one.addressOfThird == "new:3")
+    }
+
+    @Test func isRecordedOnlyAfterAProbeHasArrived() throws {
+        var leader = Process()
+        try leader.member.lead()
+        leader.tick(50, hearing: [2])
+        #expect(try leader.receive(.request, "new:3", from: 3, needsProbe: true) == ["probe new:3"])
+        #expect(leader.addressOfThird == "c:1")
+
+        var moved = Process(at: "new:1")
+        for isReached in [false, true] {
+            if isReached { try moved.receive(.probe, "new:1", from: 2) }
+            moved.tick(10)
+            let requests = moved.loop.removeActions().compactMap { action in
+                if case .send(.move(_, let message), _, _) = action { message.needsProbe } else { nil }
+            }
+            #expect(Set(requests) == [!isReached])
+        }
+    }
+
+    @Test func isToldThatItWasRemovedWhileItWasDown() throws {
+        var leader = Process()
+        try leader.member.lead()
+        for (term, told): (UInt64, [String]) in [(1, ["removed d:1"]), (2, [])] {
+            let message = RaftMessage(from: MemberID(4), to: MemberID(1), term: Term(term), body: .preVote(last: .zero))
+            var frame = PeerFrame(cluster: 1, message: message)
+            frame.address = "d:1"
+            #expect(try leader.receive(.raft(frame)) == told, "a later leader may have added it")
+        }
+        var removed = Process()
+        try removed.receive(.removed, "a:1", from: 2)
+        #expect(removed.loop.identity.log == .removed)
     }
 
     @Test func isRefusedByTheFollowersOfItsCopy() throws {

@@ -30,6 +30,15 @@ struct WorldsOfReplicasTests {
         #expect(report.faults[.diskFull] > 0)
     }
 
+    @Test(arguments: [3, 5], Seeds.of(1...2))
+    func acceptsWritesAndElectsALeaderWhileAllDisksAreSlow(members: Int, seed: UInt64) {
+        var settings = SimulationSettings(members: members)
+        settings.makeSlowDisks()
+        let report = World(of: SimulatedReplica.self, seed: seed, settings: settings).run()
+        #expect(report.violations.map { $0.text(report.history) } == [])
+        #expect(report.faults[.slowDisk] > 0 && report.faults[.crash] == 1)
+    }
+
     @Test(arguments: Seeds.of(1...3))
     func growsAndShrinksWhileNewMembersDie(seed: UInt64) {
         var settings = SimulationSettings()

@@ -2,10 +2,10 @@ import Logging
 import Store
 import StoreCore
 
-/// Completes a restore for several members, so that it has other revisions than an earlier one of the same snapshot.
+/// Completes a restore for several members, so that its revisions are above those of every earlier cluster and restore.
 package enum FirstRevision {
     private static let pause: Duration = .milliseconds(50)
-    /// A leader of an earlier version never skips. Time without quorum does not count.
+    /// A leader of an earlier version never skips. Time without quorum does not count, nor does time in which it skips.
     private static let attemptsMax: Int = 600
 
     /// Returns when the leader has skipped revisions; at once for any other store.
@@ -20,11 +20,11 @@ package enum FirstRevision {
                 return logger.warning("no revisions were skipped (\(problem)): restart clients of any earlier restore")
             }
             do throws(StoreError) {
+                let before = store.revision
                 try await store.confirmNewest()
-                attempts += 1
+                if store.revision == before { attempts += 1 }
                 if store.isDeciding, try store.awaitsFirstRevision {
-                    // 100,000 per second, in a cycle of a month.
-                    try await store.skipRevisions(1 + Restoration.microsecondsNow / 10 % (1 << 38))
+                    try await store.skipRevisions(Restoration.revisionsSkipped(after: store.revision))
                 }
             } catch { problem = "\(error)" }
             try await Task.sleep(for: pause)

@@ -76,6 +76,7 @@ package struct ControlPlane {
         let recorded = directory.rules.record.cluster
         let found = try await bootstrap.cluster(recorded: recorded)
         if found.uid != nil || !found.exists { try directory.rules.check(cluster: found.uid) }
+        try newMember.recordFounded()
         let (range, isRangeAssumed) = try await bootstrap.createObjects(registry)
         try directory.record(cluster: await bootstrap.cluster(recorded: recorded).uid, keys, backend.store)
         // The certificate must contain the address of the service `kubernetes` in this cluster.
@@ -110,7 +111,8 @@ package struct ControlPlane {
         services += backend.services(settings, address: publication.address, time)
         let work = Task { [services] in
             await crashGuard.protect {
-                await (services + components.services).run(leads: backend.leads, agrees: members.agreement)
+                await (services + components.services).run(
+                    leads: backend.leads, agrees: members.agreement, store: backend.store)
             }
         }
         return ControlPlane(

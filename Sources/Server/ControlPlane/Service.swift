@@ -1,10 +1,11 @@
 import APIClient
+import Store
 
 /// Work that runs in the background of a control plane until its task is cancelled.
 struct Service: Sendable {
     enum Scope {
         case everyMember
-        /// Begins again each time that this member becomes the leader.
+        /// Begins again each time that this member becomes the leader. Its writes commit only in that term.
         case leader
         /// Runs on every member, except while its keys conflict with those of the others.
         case agreeingMember
@@ -30,9 +31,9 @@ extension [Service] {
     /// - Parameters:
     ///   - leads: Whether this member is the leader. Has an element for each change.
     ///   - agrees: Likewise, whether its keys agree with those of the others.
-    func run(leads: AsyncStream<Bool>, agrees: AsyncStream<Bool>) async {
+    func run(leads: AsyncStream<Bool>, agrees: AsyncStream<Bool>, store: Store) async {
         async let agreeing: Void = LeaderTask(leads: agrees) { await run(in: .agreeingMember) }.run()
-        async let leading: Void = LeaderTask(leads: leads) { await run(in: .leader) }.run()
+        async let leading: Void = LeaderTask(leads: leads) { await store.fenced { await run(in: .leader) } }.run()
         await run(in: .everyMember)
         await leading
         await agreeing

@@ -24,6 +24,7 @@ struct FollowerProgress: Sendable {
     var isUnreachable = false
     /// What it last said about its disk.
     var isDiskFull = false
+    var latency: AppendLatency = AppendLatency()
     /// Ticks until a probe without a response may be repeated, and the delay after the next repetition.
     private var ticksUntilRepetition = 0
     private var repetitionDelay = 1
@@ -32,6 +33,7 @@ struct FollowerProgress: Sendable {
 
     mutating func tick() {
         ticksSilent += 1
+        latency.tick()
         ticksUntilRepetition = max(0, ticksUntilRepetition - 1)
     }
 
@@ -60,6 +62,7 @@ struct FollowerProgress: Sendable {
             repetitionDelay = 1
         }
         matched = max(matched, index)
+        latency.recordAccepted(through: index)
         switch phase {
         case .probe, .snapshot:
             phase = .replicate
@@ -68,6 +71,30 @@ struct FollowerProgress: Sendable {
             inFlight.free(through: index)
             next = max(next, matched.next)
         }
+    }
+}
+
+/// How long a follower takes to acknowledge entries. Measures one message at a time, and none that repeats entries,
+/// since the response may be to the earlier message.
+struct AppendLatency: Sendable {
+    private var measuring: (through: LogIndex, ticks: Int)?
+    private var measuredTicks: Int = 0
+    private var sent: LogIndex = .zero
+
+    var ticks: Int { max(measuredTicks, measuring?.ticks ?? 0) }
+
+    mutating func tick() { measuring?.ticks += 1 }
+
+    mutating func recordSent(through index: LogIndex) {
+        guard index > sent else { return }
+        sent = index
+        measuring = measuring ?? (index, 0)
+    }
+
+    mutating func recordAccepted(through index: LogIndex) {
+        guard let (through, ticks) = measuring, index >= through else { return }
+        measuredTicks = ticks
+        measuring = nil
     }
 }
 

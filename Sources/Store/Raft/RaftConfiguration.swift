@@ -7,6 +7,8 @@ package struct RaftConfiguration: Sendable {
     package var heartbeatTicks = 1
     /// A follower whose connection to the leader broke campaigns after one to so many ticks.
     package var unreachableTicks = 4
+    /// How many terms a candidate skips at most if it has known no leader since its start.
+    package var termsSkippedMax: UInt64 = 0
     /// Entries of one message, and their size.
     package var appendEntriesMax = 1024
     package var appendBytesMax = 1 << 20

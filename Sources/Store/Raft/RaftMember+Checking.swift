@@ -12,6 +12,24 @@ extension RaftMember {
         {
             throw .beyondLog(message.from, through)
         }
+        if message.term >= term, let index = contradiction(in: message.body) { throw .otherHistory(index) }
+    }
+
+    /// Returns the first committed entry for which a leader's message has another term.
+    private func contradiction(in body: RaftMessage.Body) -> LogIndex? {
+        func differs(_ index: LogIndex, _ term: Term) -> Bool {
+            index > log.base.index && index <= committed && log.term(at: index) != term
+        }
+        switch body {
+        case .append(let previous, let entries, _):
+            if differs(previous.index, previous.term) { return previous.index }
+            guard previous.index < committed else { return nil }
+            let offset = entries.indices.first { differs(previous.index.advanced(by: $0 + 1), entries[$0].term) }
+            return offset.map { previous.index.advanced(by: $0 + 1) }
+        case .snapshotOffer(let snapshot):
+            return differs(snapshot.last.index, snapshot.last.term) ? snapshot.last.index : nil
+        default: return nil
+        }
     }
 
     private func isSound(_ message: RaftMessage) -> Bool {

@@ -52,13 +52,8 @@ extension RaftMember {
     /// - Parameter term: `RaftActions.Appended.term`.
     package mutating func written(through index: LogIndex, term: Term, _ actions: inout RaftActions) {
         guard term >= cutTerm, index > written, index <= log.lastIndex else { return }
-        recordOnDisk(through: index)
-        if isLeader { recordWritten(&actions) }
-    }
-
-    mutating func recordOnDisk(through index: LogIndex) {
         written = index
-        if written >= votesFrom { votesFrom = .zero }
+        if isLeader { recordWritten(&actions) }
     }
 
     /// Removes entries up to `index`: they cannot be sent any more.

@@ -5,9 +5,7 @@ extension RaftMember {
     /// Whether ticks, and heartbeats that are answered in time, change nothing but counters that
     /// each heartbeat sets back. So it stays until something else comes.
     package var isIdle: Bool {
-        guard committed == log.lastIndex, written == log.lastIndex, votesFrom == .zero else {
-            return false
-        }
+        guard committed == log.lastIndex, written == log.lastIndex else { return false }
         switch role {
         case .leader:
             return leadership.transfer == nil && leadership.reads.count == 0

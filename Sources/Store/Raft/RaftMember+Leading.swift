@@ -22,6 +22,7 @@ struct Leadership: Sendable {
 extension RaftMember {
     mutating func lead(_ actions: inout RaftActions) {
         become(.leader, &actions)
+        endElection()
         leadership = Leadership()
         leadership.firstIndex = log.lastIndex.next
         leadership.isElectedAlone = isOnlyVoter
@@ -134,6 +135,7 @@ extension RaftMember {
                 committed: committed),
             to: id, &actions)
         leadership.followers[position].committedSent = committed
+        if !entries.isEmpty { leadership.followers[position].latency.recordSent(through: through) }
         if case .probe = follower.phase {
             leadership.followers[position].phase = .probe(isWaiting: true)
         } else if !entries.isEmpty {

@@ -61,8 +61,13 @@ extension RaftMember {
     }
 
     /// The voter, other than us, that has most of the log.
-    var mostComplete: MemberID? {
-        let candidates = membership.voters.filter { $0 != id && isActive($0) && !hasFullDisk($0) }
+    var mostComplete: MemberID? { mostComplete { _ in true } }
+
+    func mostComplete(where isFit: (FollowerProgress) -> Bool) -> MemberID? {
+        let candidates = membership.voters.filter { voter in
+            guard let follower = leadership.followers[voter] else { return false }
+            return isActive(voter) && !follower.isDiskFull && isFit(follower)
+        }
         return candidates.max { left, right in
             let matched = { leadership.followers[$0]?.matched ?? .zero }
             return matched(left) < matched(right)

@@ -69,7 +69,7 @@ extension RaftMember {
     package mutating func snapshotInstalled(_ snapshot: Snapshot, _ actions: inout RaftActions) {
         if wants(snapshot) {
             log = RaftLog(base: snapshot.last, membership: snapshot.membership)
-            recordOnDisk(through: log.lastIndex)
+            written = log.lastIndex
             cutTerm = term
         }
         commit(through: snapshot.last.index, &actions)

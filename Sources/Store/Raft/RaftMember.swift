@@ -18,19 +18,25 @@ package struct RaftMember: Sendable {
     /// The log is on this member's disk through here.
     package internal(set) var written: LogIndex
 
-    /// It neither votes nor campaigns before its disk has had the log through here once.
-    var votesFrom: LogIndex
     /// The term in which entries were last taken back: what was handed to the disk in an earlier
     /// one may since have been overwritten.
     var cutTerm = Term.none
 
     var isDiskFull = false
+    /// Whether the term and the vote have yet to reach the disk.
+    var isWritingHardState: Bool = false
+    /// Ticks for which the election timer stands still, since other disks may be as slow as this one.
+    var ticksForOtherDisks: Int = 0
+    /// Whether this process has known a leader.
+    var hasKnownLeader: Bool = false
 
     var electionTicksPassed = 0
     var electionTicksDrawn = 0
     var random: SplitMix
-    /// Answers of a campaign, our own among them.
-    var ballot = MemberMap<Bool>()
+    /// Answers to our pre-vote, our own among them.
+    var preVotes: MemberMap<Bool> = MemberMap()
+    /// Answers to our candidacy in this term, until the term has a leader; nil if there is none.
+    var votes: MemberMap<Bool>?
     /// Empty unless we lead.
     var leadership = Leadership()
     /// Reads asked of the leader.
@@ -58,12 +64,9 @@ package struct RaftMember: Sendable {
     /// - Parameters:
     ///   - log: What is on disk.
     ///   - committed: What is known to be committed, at least all that is compacted.
-    ///   - votesFrom: If the disk lost part of what it had acknowledged, the end of what it had:
-    ///     before the log is whole again, its vote could elect one that lacks committed entries.
     ///   - seed: Another one at each start.
     package init(
-        configuration: RaftConfiguration, hardState: HardState, log: RaftLog, committed: LogIndex,
-        votesFrom: LogIndex = .zero, seed: UInt64
+        configuration: RaftConfiguration, hardState: HardState, log: RaftLog, committed: LogIndex, seed: UInt64
     ) {
         precondition(configuration.isSound, "limits are positive")
         precondition(hardState.term >= log.lastTerm, "the term is at least that of the log")
@@ -73,7 +76,6 @@ package struct RaftMember: Sendable {
         self.log = log
         self.committed = committed
         written = log.lastIndex
-        self.votesFrom = log.lastIndex < votesFrom ? votesFrom : .zero
         random = SplitMix(seed: seed)
         reads = FollowerReads(incarnation: random.next())
         drawElectionTimeout()
@@ -84,8 +86,9 @@ package struct RaftMember: Sendable {
     /// A tick has passed.
     package mutating func tick(_ actions: inout RaftActions) {
         if isLeader { return tickAsLeader(&actions) }
-        electionTicksPassed += 1
         expireReads(&actions)
+        guard !tickWaitingForDisks() else { return }
+        electionTicksPassed += 1
         let isAlone = isOnlyVoter && leader == nil
         guard mayCampaign, isAlone || electionTicksPassed >= electionTicksDrawn + campaignDelayTicks else { return }
         campaign(.preVote, &actions)
@@ -133,7 +136,7 @@ package struct RaftMember: Sendable {
             return respondToPreVote(of: message, last: last, &actions)
         case .preVoteResponse(let candidacy, let isGranted) where message.term <= term:
             guard role == .preCandidate, candidacy == term.next else { return }
-            return count(vote: isGranted, of: message.from, &actions)
+            return count(preVote: isGranted, of: message.from, &actions)
         case .vote(_, let isTransfer)
         where message.term > term && hearsFromLeader && !isTransfer:
             // A member that was cut off, or removed, does not disturb those who have a leader
@@ -162,9 +165,7 @@ package struct RaftMember: Sendable {
         switch message.body {
         case .preVote, .preVoteResponse, .staleTerm: break
         case .vote(let last, _): respondToVote(of: from, last: last, &actions)
-        case .voteResponse(let isGranted):
-            guard role == .candidate else { return }
-            count(vote: isGranted, of: from, &actions)
+        case .voteResponse(let isGranted): count(vote: isGranted, of: from, &actions)
         case .append(let previous, let entries, let committed):
             append(entries, after: previous, committed: committed, from: from, &actions)
         case .accepted(let through): recordAccepted(by: from, through: through, &actions)
@@ -210,6 +211,8 @@ package struct RaftMember: Sendable {
         if isNewTerm || role != .follower(leader: leader) { failReads(&actions) }
         if role != .follower(leader: nil) || leader != nil { drawElectionTimeout() }
         leadership = Leadership()
+        if isNewTerm { votes = nil }
+        if leader != nil { endElection() }
         become(.follower(leader: leader), &actions)
     }
 

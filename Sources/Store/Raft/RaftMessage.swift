@@ -83,4 +83,6 @@ package enum RaftFault: Error, Hashable, Sendable {
     case secondLeader(MemberID, Term)
     /// Acknowledges what the leader never had.
     case beyondLog(MemberID, LogIndex)
+    /// The leader has another entry at this index than the one that is committed here. A majority has lost entries.
+    case otherHistory(LogIndex)
 }

@@ -15,6 +15,8 @@ package import StoreCore
 /// Initial members that come when others have started are accepted as long as nothing was decided. Otherwise members
 /// that started in different groups might be too few to accept the rest.
 ///
+/// A majority is not enough if one of them was given the keys of a cluster: the missing member may have its data.
+///
 /// One case is not detected: an initial member loses its disk while another one is down, and a third was never
 /// started, or has neither met it nor received anything decided. The first and the third then start a new cluster.
 package struct ClusterBootstrap: Sendable {
@@ -37,6 +39,10 @@ package struct ClusterBootstrap: Sendable {
     private var companions: Set<MemberID> = []
     /// Whether others have started without this incarnation.
     private var isLate = false
+    /// Whether this member, or one that starts with it, was given the keys of a cluster.
+    private var needsAll: Bool
+    /// Whether another member has started with this incarnation, so that the cluster is founded.
+    private var isFounded: Bool = false
     private var ticks = 0
     package private(set) var hasBegun: Bool
     /// Addresses of members that are not initial members and have sent messages to this address. All initial members
@@ -53,11 +59,13 @@ package struct ClusterBootstrap: Sendable {
     ///   - incarnation: A random number; zero if this member never waited for others.
     ///   - incarnations: Of the others with which this member has started.
     ///   - hasBegun: Whether this member has started before, or has no others to wait for.
+    ///   - needsAll: Whether a majority is not enough.
     package init(
         of me: MemberID, in membership: Membership, incarnation: UInt64,
-        incarnations: [MemberID: UInt64] = [:], hasBegun: Bool
+        incarnations: [MemberID: UInt64] = [:], hasBegun: Bool, needsAll: Bool = false
     ) {
         (self.me, self.incarnation, self.incarnations, self.hasBegun) = (me, incarnation, incarnations, hasBegun)
+        self.needsAll = needsAll
         initialMembers = Set(membership.voters)
     }
 
@@ -73,7 +81,7 @@ package struct ClusterBootstrap: Sendable {
         guard !isLate else { return false }
         let count = companions.count + 1
         return count == initialMembers.count
-            || ticks > Self.waitTicksMax && count > initialMembers.count / 2
+            || ticks > Self.waitTicksMax && count > initialMembers.count / 2 && (isFounded || !needsAll)
     }
 
     private mutating func begin() -> Verdict {
@@ -98,7 +106,7 @@ package struct ClusterBootstrap: Sendable {
     package func statement(to member: MemberID, address: String, number: MemberID? = nil) -> BootstrapStatement {
         BootstrapStatement(
             incarnation: max(1, incarnation), hasBegun: hasBegun, counted: incarnations[member] ?? 0, address: address,
-            number: number)
+            number: number, needsAll: needsAll)
     }
 
     /// Processes the statement of another member.
@@ -126,6 +134,8 @@ package struct ClusterBootstrap: Sendable {
         }
         guard initialMembers.contains(member) else { return (.wait, false) }
         if isCounted { companions.insert(member) }
+        if statement.hasBegun { isFounded = true }
+        if statement.needsAll { needsAll = true }
         var isNew = false
         if !statement.hasBegun {
             isNew = incarnations.updateValue(statement.incarnation, forKey: member) != statement.incarnation
@@ -145,8 +155,14 @@ package struct BootstrapStatement: Sendable, Equatable {
     package var address: String
     /// The receiver's ID in the sender's log, as the receiver may have rejoined.
     package var number: MemberID?
+    /// Whether the cluster may be founded only by all initial members. Earlier versions never say so.
+    package var needsAll: Bool
 
-    package init(incarnation: UInt64, hasBegun: Bool, counted: UInt64, address: String, number: MemberID? = nil) {
+    package init(
+        incarnation: UInt64, hasBegun: Bool, counted: UInt64, address: String, number: MemberID? = nil,
+        needsAll: Bool = false
+    ) {
+        self.needsAll = needsAll
         (self.incarnation, self.hasBegun) = (incarnation, hasBegun)
         (self.counted, self.address, self.number) = (counted, address, number)
     }
@@ -158,6 +174,7 @@ package struct BootstrapStatement: Sendable, Equatable {
         bytes.append(field: 3, fixed: counted)
         bytes.append(field: 4, bytes: Array(address.utf8))
         bytes.append(field: 5, fixed: number?.number ?? 0)
+        bytes.append(field: 6, varint: needsAll ? 1 : 0)
         return bytes
     }
 
@@ -172,6 +189,7 @@ package struct BootstrapStatement: Sendable, Equatable {
             case 3 << 3 | 1: counted = try reader.fixed()
             case 4 << 3 | 2: address = String(decoding: try reader.bytes(), as: UTF8.self)
             case 5 << 3 | 1: number = MemberID(try reader.fixed())
+            case 6 << 3: needsAll = try reader.varint() != 0
             default: try reader.skip(tag)
             }
         }

@@ -26,6 +26,18 @@ extension MemberLoop {
         follow(verdict, replica)
     }
 
+    /// Peers have certificates of one CA, so a member must not found a cluster beside one that has started: nodes would
+    /// trust both. A started member tells that to a founder.
+    mutating func receive(ofAnotherCluster frame: MemberFrame, _ replica: borrowing Replica) {
+        guard case .bootstrap(_, let theirs) = frame, !theirs.hasBegun else {
+            if !bootstrap.hasBegun { halt(.clusterExists) }
+            return
+        }
+        guard isParticipating, let me else { return }
+        let statement = bootstrap.statement(to: frame.envelope.from, address: me.peer)
+        send(.bootstrap(envelope(to: .anyMember, replica), statement), at: theirs.address, replica)
+    }
+
     private mutating func follow(_ verdict: ClusterBootstrap.Verdict, _ replica: borrowing Replica) {
         switch verdict {
         case .wait: break

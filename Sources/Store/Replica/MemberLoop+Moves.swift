@@ -4,6 +4,7 @@ internal import StoreCore
 // A process at another address than its log says is a member that has moved, or a copy of one. Two copies that vote
 // under one ID can lose acknowledged writes, so it takes no part in consensus until the others have committed its address.
 // A majority then has every entry without this member, and no later leader sends anything to the former address.
+// The address is recorded only after a probe has arrived there, so that the operator can revert a move that cannot work.
 //
 // If the others have no quorum without it, only the operator can tell a move from a copy: the settings of a majority
 // must have the new address.
@@ -15,6 +16,8 @@ struct PendingMove: Sendable {
     /// The members whose settings have the new address.
     var supporters: Set<MemberID>
     var ticksUntilRequest = 0
+    /// Whether a probe has arrived at the new address.
+    var isReachable: Bool = false
 }
 
 extension MemberLoop {
@@ -43,7 +46,8 @@ extension MemberLoop {
         guard formerAddress(replica) != nil else { return move = nil }
         move?.ticksUntilRequest = ticks > 0 ? ticks - 1 : replica.raft.configuration.electionTicks / 2
         guard ticks == 0 else { return }
-        let request = MoveMessage(.request, address: me.peer, last: replica.raft.log.last)
+        let request = MoveMessage(
+            .request, address: me.peer, last: replica.raft.log.last, needsProbe: move?.isReachable != true)
         for address in addresses.all(in: replica.members) where address != me.peer {
             send(request, to: .anyMember, at: address, replica)
         }
@@ -62,7 +66,9 @@ extension MemberLoop {
             if replica.members.membership.hasQuorum(where: supporters.contains) { move?.isAccepted = true }
         // A leader may not know yet that the others have accepted the move.
         case .refused where isAboutThisProcess && move?.isAccepted != true: stopAsCopy()
-        case .recorded, .configured, .refused: break
+        case .probe where isAboutThisProcess: move?.isReachable = true
+        case .removed where isAboutThisProcess: stopAsRemoved()
+        case .recorded, .configured, .refused, .probe, .removed: break
         }
     }
 
@@ -75,6 +81,7 @@ extension MemberLoop {
         guard let logged = replica.members.addresses[member] else { return nil }
         guard replica.raft.leader != nil else {
             guard addresses.configured[logged.name] == request.address, member != id else { return nil }
+            guard !request.needsProbe else { return .probe }
             addresses.record(member, at: request.address, in: replica.members)
             return .configured
         }
@@ -88,6 +95,7 @@ extension MemberLoop {
             return .recorded
         }
         guard follower.matched <= request.last.index else { return .refused }
+        guard !request.needsProbe else { return .probe }
         let ticksMin = Self.silentElectionsMin * replica.raft.configuration.electionTicks
         if replica.raft.ticksSilent(of: member) ?? 0 >= ticksMin {
             addresses.record(member, at: request.address, in: replica.members)
@@ -118,15 +126,32 @@ extension MemberLoop {
         return false
     }
 
-    /// The network has one connection for each ID. An address without a member gets an ID of its own, so that a message
-    /// to a copy does not close the connection to the original.
+    /// Tells a member that was removed while it was down, and now campaigns. Returns whether the sender is one.
+    ///
+    /// A candidate was added in a term up to its own. A leader of such a term or a later one has that addition.
+    mutating func tellIfRemoved(_ frame: PeerFrame, _ replica: borrowing Replica) -> Bool {
+        let message = frame.message
+        guard case .preVote = message.body, replica.raft.isLeader, message.term <= replica.raft.term,
+            replica.published.term == replica.raft.term, !replica.members.membership.contains(message.from),
+            !replica.membersPublished.membership.contains(message.from)
+        else { return false }
+        send(MoveMessage(.removed, address: frame.address), to: message.from, at: frame.address, replica)
+        return true
+    }
+
     private mutating func send(
         _ message: MoveMessage, to member: MemberID, at address: String, _ replica: borrowing Replica
     ) {
+        send(.move(envelope(to: member, replica), message), at: address, replica)
+    }
+
+    /// The network has one connection for each ID. An address without a member gets an ID of its own, so that a message
+    /// to a copy does not close the connection to the original.
+    mutating func send(_ frame: MemberFrame, at address: String, _ replica: borrowing Replica) {
         let members = replica.members
         let route =
             members.membership.members.first { addresses.address(of: $0, in: members) == address }
             ?? MemberID(address.utf8.reduce(1) { $0 &* 257 &+ UInt64($1) })
-        perform(.send(.move(envelope(to: member, replica), message), to: route, at: address))
+        perform(.send(frame, to: route, at: address))
     }
 }

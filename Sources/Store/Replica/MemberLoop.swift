@@ -20,6 +20,8 @@ package struct MemberLoop: Sendable {
         case stop
         /// Another copy of this data directory has the member's ID: stop for good.
         case stopAsCopy
+        /// Stop, and leave the directory as it is.
+        case halt(HaltReason)
         /// Stop with this error.
         case fail(StoreError)
         /// The disk was full, and may have space again: try to make the next segment.
@@ -41,6 +43,15 @@ package struct MemberLoop: Sendable {
         case reportRejoin(outgoing: MemberID, RejoinRequest)
         /// A member is at another address than the log says. The leader has this recorded.
         case reportMove(MemberID, from: ClusterMembers.Address, to: String)
+        /// A follower lacks entries that it has acknowledged.
+        case reportLostEntries(MemberID)
+    }
+
+    package enum HaltReason: Sendable, Equatable {
+        /// This member was about to found a cluster, but a peer has started in another one.
+        case clusterExists
+        /// The leader has another entry at this index than the one that is committed here.
+        case otherHistory(leader: MemberID, LogIndex)
     }
 
     package enum RestartReason: Sendable { case damaged, differs, lost }
@@ -98,12 +109,13 @@ package struct MemberLoop: Sendable {
     /// - Parameters:
     ///   - me: Its address is empty if the settings do not say it.
     ///   - configured: The addresses of initial members by name, from the settings of this start.
+    ///   - foundsWithAll: Whether a majority of the initial members is not enough to found the cluster.
     ///   - seed: For new member IDs; another one at each start.
     ///   - snapshotTicksMax: After so many ticks a question about a snapshot is asked again.
     ///   - fileName: Returns the name of a segment's file, for reports.
     package init(
         _ identity: IdentityFile, at me: ClusterMembers.Address?, configured: [String: String] = [:],
-        _ replica: borrowing Replica, seed: UInt64, snapshotTicksMax: Int = 30,
+        foundsWithAll: Bool = false, _ replica: borrowing Replica, seed: UInt64, snapshotTicksMax: Int = 30,
         fileName: @escaping @Sendable (UInt32) -> String
     ) {
         let logged = replica.members.addresses[replica.id]
@@ -115,7 +127,7 @@ package struct MemberLoop: Sendable {
         addresses = MemberAddresses(initialMembers: identity.initialMembers, configured: configured)
         bootstrap = ClusterBootstrap(
             of: replica.id, in: identity.initialMembers.membership, incarnation: identity.incarnation,
-            incarnations: identity.incarnations, hasBegun: identity.log == .begun)
+            incarnations: identity.incarnations, hasBegun: identity.log == .begun, needsAll: foundsWithAll)
         resumeRejoin(replica)
         beginMove(replica)
     }
@@ -187,8 +199,12 @@ package struct MemberLoop: Sendable {
     private mutating func tickRemoval(_ replica: borrowing Replica) {
         guard replica.isMember != wasMember, !isEnding else { return }
         wasMember = replica.isMember
+        if !wasMember { stopAsRemoved() }
+    }
+
+    mutating func stopAsRemoved() {
         // A member that has asked for a new ID takes that one.
-        guard !wasMember, identity.successor == nil else { return }
+        guard identity.successor == nil else { return }
         identity.log = .removed
         isEnding = true
         writeIdentity(then: .stop)
@@ -199,6 +215,11 @@ package struct MemberLoop: Sendable {
         identity.log = .removed
         isEnding = true
         writeIdentity(then: .stopAsCopy)
+    }
+
+    mutating func halt(_ reason: HaltReason) {
+        isEnding = true
+        perform(.halt(reason))
     }
 
     // MARK: The disk
@@ -215,7 +236,7 @@ package struct MemberLoop: Sendable {
     }
 
     /// A leader with a full disk refuses writes that another member has space for, and one whose disk takes longer
-    /// than an election makes all writers wait. If no other member can lead, the transfer is tried again.
+    /// than an election makes all writers wait. If no other member would do better, the transfer is tried again.
     private mutating func tickTransfer(
         _ replica: inout Replica, _ core: inout StoreState, _ effects: inout ReplicaEffects
     ) {
@@ -226,8 +247,10 @@ package struct MemberLoop: Sendable {
         // It has sent no heartbeats, and cannot record the term of the next leader.
         if ticksWithoutSpace > electionTicks, !replica.isAlone { return replica.recordPause(&core, &effects) }
         let isStalled = ticksWriting.count > 0 && ticksWriting.count % electionTicks == 0
-        guard isStalled || isDiskFull && ticksUntilTransfer == 0,
-            replica.transferLeadership(to: nil, &core, &effects) == nil
+        let pending = replica.writing?.index ?? .zero
+        let faster = isStalled ? replica.raft.voter(fasterThanWriteThrough: pending, ticks: ticksWriting.count) : nil
+        guard faster != nil || isDiskFull && ticksUntilTransfer == 0,
+            replica.transferLeadership(to: faster, &core, &effects) == nil
         else { return }
         ticksUntilTransfer = Self.electionsBetweenTransfers * electionTicks
     }
@@ -255,7 +278,11 @@ package struct MemberLoop: Sendable {
         _ effects: inout ReplicaEffects
     ) -> MemberFrame? {
         let envelope = frame.envelope
-        guard !isEnding, envelope.cluster == replica.members.cluster else { return nil }
+        guard !isEnding else { return nil }
+        guard envelope.cluster == replica.members.cluster else {
+            receive(ofAnotherCluster: frame, replica)
+            return nil
+        }
         if case .bootstrap(_, let statement) = frame {
             receive(statement, envelope, replica)
             return nil
@@ -284,18 +311,32 @@ package struct MemberLoop: Sendable {
             return nil
         }
         switch frame {
-        case .raft(let frame):
-            if !frame.address.isEmpty, !acceptAddress(of: frame, replica) { return nil }
-            if envelope.from != id { replica.recordDisk(of: envelope.from, isFull: frame.isDiskFull) }
-            replica.receive(
-                frame.message, payloads: frame.payloads, checksumMessage: frame.checksumMessage,
-                newestKind: frame.newestKind, &core, &effects)
-            handleFindings(replica, &effects)
+        case .raft(let frame): receive(raft: frame, &replica, &core, &effects)
         case .snapshot(_, let message): receive(message, from: envelope.from, replica)
         case .rejoin, .bootstrap, .move: break
         case .proposal, .answer, .membershipRequest, .membershipResponse: return frame
         }
         return nil
+    }
+
+    private mutating func receive(
+        raft frame: PeerFrame, _ replica: inout Replica, _ core: inout StoreState, _ effects: inout ReplicaEffects
+    ) {
+        let sender = frame.message.from
+        if !frame.address.isEmpty, tellIfRemoved(frame, replica) || !acceptAddress(of: frame, replica) { return }
+        if sender != id { replica.recordDisk(of: sender, isFull: frame.isDiskFull) }
+        let acknowledged = replica.acknowledged(ifRejecting: frame.message)
+        let faultCount = effects.faults.count
+        replica.receive(
+            frame.message, payloads: frame.payloads, checksumMessage: frame.checksumMessage,
+            newestKind: frame.newestKind, &core, &effects)
+        if effects.faults.count > faultCount, case .otherHistory(let index) = effects.faults[faultCount].fault {
+            return halt(.otherHistory(leader: sender, index))
+        }
+        if let acknowledged, replica.acknowledged(ifRejecting: frame.message) ?? acknowledged < acknowledged {
+            perform(.reportLostEntries(sender))
+        }
+        handleFindings(replica, &effects)
     }
 
     /// The frame that carries a message, and where it goes. Nil if the receiver's address is unknown, or if another

@@ -33,6 +33,12 @@ extension Replica {
         execute(&core, &effects, payloads: payloads, from: first)
     }
 
+    /// How far the sender has acknowledged this leader's log; nil unless the message rejects entries.
+    func acknowledged(ifRejecting message: RaftMessage) -> LogIndex? {
+        guard case .rejected = message.body else { return nil }
+        return raft.followers.first { $0.id == message.from }?.matched
+    }
+
     /// Whether payloads are what their headers say.
     private static func agree(_ headers: [EntryHeader], _ payloads: [EntryPayload]) -> Bool {
         guard headers.count == payloads.count else { return false }
@@ -152,6 +158,8 @@ extension Replica {
         if let hardState = raftActions.hardState {
             requireSpace(Self.smallBytes, &core)
             batch.append(vote: hardState, of: id)
+            hardStateWrite = writesNeeded
+            raft.recordHardState(isWriting: true)
         }
         if let appended = raftActions.appended {
             append(appended, payloads, from: first, &core, &effects)

@@ -43,6 +43,7 @@ extension Replica {
         precondition(isWriting, "nothing is being written")
         endRound(&core, &effects)
         writesSynced += 1
+        raft.recordHardState(isWriting: writesSynced < hardStateWrite)
         if let writing { raft.written(through: writing.index, term: writing.term, &actions) }
         (writing, writingStart) = (nil, nil)
         effects.messages += messagesWaiting.prefix { $0.write <= writesSynced }.map(\.message)

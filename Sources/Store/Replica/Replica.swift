@@ -31,6 +31,8 @@ package struct Replica: ~Copyable {
     /// Writes begun and synced since the start.
     var writesBegun = 0
     var writesSynced = 0
+    /// The write that has the newest term and vote.
+    var hardStateWrite: Int = 0
     /// Where the write under way begins.
     var writingStart: LogPosition?
     /// What Raft is informed of when the write in progress is on disk.

@@ -34,7 +34,7 @@ struct Options {
         usage: simulate [--seeds N] [--seed S] [--trace] [--members 1|3|5] [--seconds N]
                         [--only FAULT]... [--without FAULT]... [--defect NAME] [--gate]
                         [--history FILE] [--current FILE] [--reference] [--busy] [--long]
-                        [--dense] [--full-disk] [--grow] [--every-tick] [--list]
+                        [--dense] [--full-disk] [--slow-disks] [--grow] [--every-tick] [--list]
           --seeds N       how many worlds to run (100; 1 with --seed)
           --seed S        the first seed (a fresh one)
           --trace         prints all that happens
@@ -54,6 +54,8 @@ struct Options {
                           few seconds or minutes, minutes between two faults
           --full-disk     worlds in which a follower's or the leader's disk is full for a long time, and
                           nothing else fails: the leader must not change without need
+          --slow-disks    worlds in which every sync takes three election timeouts, and the leader
+                          crashes once: writes must go on
           --grow          worlds in which one member grows to five and shrinks again, while new
                           members die at any step
           --every-tick    leaves out no ticks of members, and sees whether those that come to
@@ -81,6 +83,7 @@ struct Options {
     var isDense = false
     var isEveryTick = false
     var isFullDisk = false
+    var hasSlowDisks: Bool = false
     var grows = false
 
     init(_ arguments: [String]) throws {
@@ -104,6 +107,7 @@ struct Options {
             case "--long": isLong = true
             case "--dense": isDense = true
             case "--full-disk": isFullDisk = true
+            case "--slow-disks": hasSlowDisks = true
             case "--grow": grows = true
             case "--every-tick": isEveryTick = true
             default: throw UsageError(reason: "\(name) is not known")
@@ -116,6 +120,9 @@ struct Options {
             throw UsageError(reason: "--grow has its own members and clients, and needs the real store")
         }
         guard !isFullDisk || members ?? 3 >= 3 else { throw UsageError(reason: "--full-disk needs 3 members or more") }
+        guard !hasSlowDisks || members ?? 3 >= 3 && !isReference && !isFullDisk && !grows && !isLong && !isBusy else {
+            throw UsageError(reason: "--slow-disks has its own clients, and needs 3 or more members of the real store")
+        }
     }
 
     private static func value(_ name: String, _ rest: inout ArraySlice<String>) throws -> String {
@@ -147,6 +154,7 @@ struct Options {
     func settings(_ seed: UInt64, isDense: Bool) -> SimulationSettings {
         if grows { return growthSettings }
         if isFullDisk { return fullDiskSettings(seed) }
+        if hasSlowDisks { return slowDiskSettings(seed) }
         var settings = SimulationSettings(members: members ?? [3, 5, 3, 5, 3, 1][Int(seed % 6)])
         settings.chaosSeconds = seconds
         switch seed / 6 % 4 {
@@ -168,6 +176,13 @@ struct Options {
         settings.chaosSeconds = seconds
         settings.makeGrowing()
         settings.faults = (only.isEmpty ? settings.faults : only).subtracting(without)
+        return settings
+    }
+
+    private func slowDiskSettings(_ seed: UInt64) -> SimulationSettings {
+        var settings = SimulationSettings(members: members ?? [3, 3, 5][Int(seed % 3)])
+        settings.chaosSeconds = seconds
+        settings.makeSlowDisks()
         return settings
     }
 

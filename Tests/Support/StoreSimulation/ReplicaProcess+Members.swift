@@ -30,6 +30,7 @@ extension ReplicaProcess {
         case .restart(let reason): end(as: AbandonCause(reason, damage: lastDamage))
         case .stop: (isHalted, out.halt) = (true, .removed)
         case .stopAsCopy: (isHalted, out.halt) = (true, .broken("it is taken for a copy"))
+        case .halt(let reason): (isHalted, out.halt) = (true, .broken("\(reason)"))
         case .fail(let error): throw error
         case .retryDisk: break  // See `retryBlocked`.
         case .sendParts(let member):
@@ -43,7 +44,7 @@ extension ReplicaProcess {
             running.loop.fetchSnapshot(from: source, complete: whole, running.replica)
         case .snapshot(let action): perform(action)
         case .reportDamage(let file, let damage, _): lastDamage = "\(file): \(damage)"
-        case .reportRejoin, .reportMove: break
+        case .reportRejoin, .reportMove, .reportLostEntries: break
         case .reportFatal(let error): halt(error)
         case .reportDifference: hasReportedDifference = true
         }

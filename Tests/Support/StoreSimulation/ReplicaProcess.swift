@@ -132,7 +132,7 @@ final class ReplicaProcess {
         (self.boot, now) = (boot, boot.now)
         member = MemberID(boot.member.number)
         random = SeededRandom(seed: boot.seed)
-        randomSettings = RandomSettings(&random)
+        randomSettings = RandomSettings(&random, mayTakeRounds: !boot.listensDuringSyncs)
         ticksToCheckpoint = randomSettings.ticksToCheckpoint(boot.restFactor, &random)
         files = SimulatedFiles(disk)
         identity = IdentityFile(
@@ -187,6 +187,9 @@ final class ReplicaProcess {
 
     private func updateStatus() throws(StoreError) {
         guard let running, !isEnding else { return }
+        #if FAULT_INJECTION
+            out.status.hasInjectedDifference = core.hasInjectedDifference
+        #endif
         if core.published != contents.revision {
             let hash = try unlessDamaged { process throws(StoreError) in
                 try process.contents.hash(of: process.core, process.files)
@@ -204,9 +207,6 @@ final class ReplicaProcess {
         out.status.appliedTerm = published.term.number
         out.status.revision = core.published
         out.status.isInstallingSnapshot = snapshot.isInstalling || running.loop.isFetching
-        #if FAULT_INJECTION
-            out.status.hasInjectedDifference = core.hasInjectedDifference
-        #endif
         out.status.hasReportedDifference = hasReportedDifference
     }
 
@@ -549,12 +549,12 @@ struct RandomSettings {
     /// The number of ticks after which a segment is read to detect damage.
     let ticksPerScrub: Int
 
-    init(_ random: inout SeededRandom) {
+    init(_ random: inout SeededRandom, mayTakeRounds: Bool) {
         logBytesMin = random.pick([96, 96, 384]) * 1024
         segmentsPerCheckpoint = random.pick([1, 2, 6, 12])
         checkpointTicks = random.pick([nil, 10, 3, 1])
         chunkBytes = random.pick([2, 8, 8]) * 1024
-        takesRounds = random.chance(permille: 500)
+        takesRounds = random.chance(permille: 500) && mayTakeRounds
         ticksPerScrub = random.pick([5, 50, 500])
     }
 

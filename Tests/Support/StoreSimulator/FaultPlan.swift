@@ -61,7 +61,8 @@ struct FaultPlan {
         let permille = random.pick([100, 250, 500, 800])
         let chosen = possible.filter { _ in random.chance(permille: permille) }
         kinds = chosen
-        startsSlowly = settings.members > 1 && settings.fullDisk == nil && random.chance(permille: 400)
+        startsSlowly =
+            settings.members > 1 && settings.fullDisk == nil && !settings.hasSlowDisks && random.chance(permille: 400)
         let crashes = chosen.contains(.crash) || chosen.contains(.powerLoss)
         keepsOneAway = settings.members > 2 && crashes && random.chance(permille: 350)
         interruptsSnapshots = chosen.contains(.snapshotInterrupted)
@@ -98,7 +99,8 @@ struct FaultPlan {
         loyalPermille = random.pick(deposes ? [0, 300, 600] : [0, 0, 300])
         compactionPermille = random.pick([80, 400])
         largePermille = random.pick(settings.fullDisk == nil ? [100, 100, 400, 800] : [400, 800])
-        segmentBytes = random.pick([48, 48, 24, 24]) * 1024
+        // A member that waits for its next segment sends no heartbeats, so slow disks get the server's size.
+        segmentBytes = random.pick(settings.hasSlowDisks ? [512] : [48, 48, 24, 24]) * 1024
         maySlowDisks = possible.contains(.slowDisk)
         maySkewClocks = possible.contains(.clockSkew)
         mayLoseLarge = possible.contains(.largeLost)

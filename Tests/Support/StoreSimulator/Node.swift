@@ -109,7 +109,7 @@ extension World {
             seed: node.random.next(), now: node.clock(now), tickMicroseconds: plan.tickMicroseconds,
             electionTicks: settings.electionTicks,
             segmentBytes: plan.segmentBytes, restFactor: settings.restFactor,
-            progressTicks: settings.progressTicks(plan.tickMicroseconds))
+            progressTicks: settings.progressTicks(plan.tickMicroseconds), listensDuringSyncs: settings.hasSlowDisks)
         effects.removeAll()
         effects.status = node.status
         node.process = processes.start(boot, node.disk, &effects)
@@ -311,7 +311,8 @@ extension World {
         var microseconds: Int64 =
             switch first.command {
             case .write(_, _, let bytes): 10 + Int64(bytes.count) / 500 + diskRandom.between(0...40)
-            case .sync, .syncDirectory: diskRandom.between(80...600)
+            case .sync(let name): diskRandom.between(80...600) + slowSyncDelay(of: name)
+            case .syncDirectory: diskRandom.between(80...600)
             case .create(_, let bytes): 20 + Int64(bytes) / 500
             case .rename, .remove: diskRandom.between(10...60)
             }

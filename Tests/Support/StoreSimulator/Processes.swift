@@ -44,7 +44,7 @@ final class ProcessesOf<Machine: SimulatedMachine>: Processes {
             contacts: boot.contacts, seed: boot.seed, now: boot.now,
             tickMicroseconds: boot.tickMicroseconds, electionTicks: boot.electionTicks,
             segmentBytes: boot.segmentBytes, restFactor: boot.restFactor,
-            progressTicks: boot.progressTicks, defect: defect)
+            progressTicks: boot.progressTicks, listensDuringSyncs: boot.listensDuringSyncs, defect: defect)
         return ProcessOf(Machine(boot, disk: disk, effects: &effects), among: self)
     }
 

@@ -132,6 +132,8 @@ package struct Boot<Defect: Sendable>: Sendable {
     package var restFactor = 1
     /// The interval of progress notifications for watches.
     package var progressTicks = 10
+    /// Whether it must handle messages and ticks during a sync, as the server does.
+    package var listensDuringSyncs: Bool = false
     package var defect: Defect?
 }
 

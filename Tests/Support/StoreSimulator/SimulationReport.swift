@@ -19,6 +19,8 @@ package enum SimulationViolation: Error, Hashable, Sendable {
     case unsettled(String)
     /// The leader changed without need while this member's disk was full, or after it had space again.
     case leaderChanged(fullDisk: String)
+    /// Slow disks have stopped the writes, or changed the leader.
+    case slowDisks(String)
 
     package var name: String {
         switch self {
@@ -31,6 +33,7 @@ package enum SimulationViolation: Error, Hashable, Sendable {
         case .noProgress: "clients get on when a majority is well"
         case .unsettled: "members become equal when all is well"
         case .leaderChanged: "a full disk causes no needless leader change"
+        case .slowDisks: "writes go on if all disks are slow"
         }
     }
 

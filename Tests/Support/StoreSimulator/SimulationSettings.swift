@@ -30,6 +30,9 @@ package struct SimulationSettings: Sendable {
     /// The member whose disk is full for most of the time.
     package private(set) var fullDisk: FullDiskRole?
 
+    /// Whether every sync takes three election timeouts.
+    package private(set) var hasSlowDisks: Bool = false
+
     /// Whether the operator grows the cluster to all nodes and shrinks it to one, again and again.
     package private(set) var grows = false
 
@@ -49,6 +52,14 @@ package struct SimulationSettings: Sendable {
         fullDisk = role
         faults = []
         restMicrosecondsMax = 50_000
+    }
+
+    /// All disks are equally slow, and the leader crashes once. Clients wait for their responses.
+    package mutating func makeSlowDisks() {
+        hasSlowDisks = true
+        faults = []
+        chaosSeconds *= 10
+        callMicrosecondsMax = 20 * electionMicroseconds
     }
 
     /// Many clients with frequent calls and short timeouts, so that isolated or new leaders have many pending

@@ -33,6 +33,7 @@ package final class World {
     var plan: FaultPlan
     var faults = FaultCounts()
     var fullDisk: FullDisk?
+    var slowDisks: SlowDisks?
     var effects = Effects()
 
     package private(set) var history = History()
@@ -114,6 +115,7 @@ package final class World {
         if plan.keepsOneAway { queue.add(.swapAway, at: after(3_000_000)) }
         if plan.contests { queue.add(.contest, at: after(3_000_000)) }
         if settings.fullDisk != nil { queue.add(.keepDiskFull, at: after(1_000_000)) }
+        if settings.hasSlowDisks { queue.add(.keepDisksSlow, at: after(1_000_000)) }
         if plan.deposes { queue.add(.isolateLeader, at: after(3_000_000)) }
         if plan.injectsDifferences {
             let rest = memoryRandom.between(3...9) * 1_000_000
@@ -157,6 +159,7 @@ package final class World {
         case .injectDifference: injectDifference()
         case .contest: contest()
         case .keepDiskFull: keepDiskFull()
+        case .keepDisksSlow: keepDisksSlow()
         case .restore(let indexes, let term): restore(indexes.map { nodes[$0] }, term)
         case .cut(let indexes, let isSymmetric): cut(indexes, isSymmetric: isSymmetric)
         case .fail(let index, let incarnation, let loss): fail(nodes[index], incarnation, loss)

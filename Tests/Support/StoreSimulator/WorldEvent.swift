@@ -23,6 +23,7 @@ enum WorldEvent {
     case injectDifference
     case contest
     case keepDiskFull
+    case keepDisksSlow
     /// The end of a leader's isolation, which began in this term.
     case restore(nodes: [Int], term: UInt64)
     case cut(nodes: [Int], isSymmetric: Bool)

@@ -52,7 +52,7 @@ extension StoreCommand {
 
         func run() async throws {
             let encryption = try await EncryptionFile(path: encryptionProviderConfig)?.startedEncryption()
-            let contents = try SnapshotFile.open(path).contents()
+            let contents = try SnapshotFile.open(path).contents(takesAll: !log)
             var output = LineOutput()
             do {
                 if log { try printLog(contents, &output) } else { try printKeys(contents, encryption, &output) }

@@ -13,18 +13,15 @@ extension StoreCommand {
         static let configuration = CommandConfiguration(
             abstract: "Create the store of a new cluster from a snapshot.",
             discussion: """
-                The data directory must not contain a store. By default, the new cluster has
-                one member:
+                The data directory must not contain a store. The new cluster has one member:
 
                     martlet store restore backup.snap --data-dir martlet-data
                     martlet serve --data-dir martlet-data
 
-                For several members, run the command for each of them with the same snapshot
-                and the same flags, except --name and --data-dir. Start them with the same
-                --initial-cluster:
+                For several members, start this one with --name and --peer-listen instead of
+                --initial-cluster. Then add the others with empty data directories:
 
-                    martlet store restore backup.snap --data-dir data-1 --name n1 \\
-                        --initial-cluster n1=https://10.0.0.1:6480,n2=https://10.0.0.2:6480,...
+                    martlet store member add n2
 
                 Messages from members of the old cluster are rejected. New revisions are much
                 higher than the snapshot's, since clients may have seen later ones, and earlier
@@ -37,7 +34,9 @@ extension StoreCommand {
         var dataDir = "martlet-data"
         @Option(help: "Name of this member in --initial-cluster. Default: the host name.")
         var name: String?
-        @Option(help: "Members of the new cluster: n1=https://10.0.0.1:6480,n2=...")
+        @Option(
+            help:
+                "Members that are each restored from this snapshot: n1=https://10.0.0.1:6480,n2=... Prefer member add.")
         var initialCluster: String?
         @Option(help: "Cluster token, the same for all members. A different token creates a different cluster.")
         var initialClusterToken = ""

@@ -18,6 +18,7 @@ enum StoreStatus {
             fields.add("lastIndex", status.lastIndex)
             fields.add("comparedRevision", status.comparedRevision.number)
             fields.add("differencesFound", store.differencesFound)
+            fields.add("foreignPeers", json: JSONFields.list(status.foreignPeers.map(JSONFields.quoted)))
         }
         let members = (status?.members ?? []).map { member in
             let facts = comparison.members.first { $0.id == "\(member.number)" }?.facts

@@ -28,6 +28,7 @@ final class OpenedStore: Sendable {
 struct ClusterNetwork: Sendable {
     let joinServer: JoinServer
     let network: PeerNetwork
+    let contacts: PeerContacts = PeerContacts()
     private let plan: ClusterPlan
     private let store: OpenedStore
 
@@ -43,7 +44,7 @@ struct ClusterNetwork: Sendable {
             return try await JoinAuthorizer(plan: plan, store: opened).admit(request, by: token)
         }
         network = try PeerNetwork(
-            PeerNetworkConfiguration(settings, identity, store, joinServer: joinServer),
+            PeerNetworkConfiguration(settings, identity, store, contacts, joinServer: joinServer),
             receive: { store.opened?.receive(frame: $0, from: $1) },
             unreachable: { store.opened?.reportUnreachable($0) })
     }
@@ -118,6 +119,16 @@ struct ClusterNetwork: Sendable {
                 add this machine, empty the directory and use the flags that martlet store member add NEW-NAME prints
                 """)
             ProcessEnd.now(status: 64)
+        }
+        options.onHalt = { halt in
+            let end = ExitReason(halt.refusal(member: me.name))
+            Logger(label: "store").critical("\(end.message)")
+            ProcessEnd.now(status: end.status)
+        }
+        options.onLostEntries = { name in
+            Logger(label: "store").error(
+                "member \(name) has lost writes that it acknowledged, and gets them again: never revert a member's disk"
+            )
         }
         options.onDifference = { [store] in
             Logger(label: "store").error("\($0.text(name: store.name(ofMember:)))")

@@ -24,16 +24,28 @@ struct NewMember {
     /// applied them, because a token works only once.
     private var detailsPath: String { directory + "/joined" }
 
-    /// Does nothing if this member has been admitted before, or if it must create the CA.
+    /// Exists from the first start of an initial member that was given its keys until the cluster has started.
+    private var givenKeysPath: String { directory + "-was-given" }
+
+    /// Whether the keys may be those of an existing cluster, which another initial member has restored.
+    var wasGivenKeys: Bool { Files.exists(givenKeysPath) }
+
+    func recordFounded() throws(FileError) {
+        if wasGivenKeys { try Files.remove(givenKeysPath) }
+    }
+
+    /// Fetches nothing if this member has been admitted before, or if it must create the CA.
     func fetchSecrets(_ settings: Settings) async throws {
         let hasKeys = ClusterIdentity.exists(in: directory)
+        let log = settings.dataDirectory + "/log"
+        let hasStore = [log + "/member", log + "/member.copy"].contains { Files.exists($0) }
         guard case .join = plan.start else {
-            if !hasKeys { try await requestSecrets() }
+            if !hasKeys { return try await requestSecrets() }
+            if !hasStore, !plan.otherFounders.isEmpty { try Files.write([], to: givenKeysPath) }
             return
         }
-        let log = settings.dataDirectory + "/log"
         // Keys that the operator has copied here do not make it a member.
-        let isAdmitted = [detailsPath, log + "/member", log + "/member.copy"].contains { Files.exists($0) }
+        let isAdmitted = hasStore || Files.exists(detailsPath)
         if hasKeys, isAdmitted || plan.token == nil { return }
         // The request uses up the token and changes the cluster, so local failures come first.
         try Files.makeDirectory(directory)

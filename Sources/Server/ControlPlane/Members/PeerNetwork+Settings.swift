@@ -24,7 +24,7 @@ extension JoinServer {
 extension PeerNetworkConfiguration {
     /// Creates the configuration from the settings. Logs the network's notices.
     init(
-        _ settings: Settings, _ identity: ClusterIdentity, _ store: OpenedStore,
+        _ settings: Settings, _ identity: ClusterIdentity, _ store: OpenedStore, _ contacts: PeerContacts,
         joinServer: JoinServer
     ) throws {
         let logger = Logger(label: "peers")
@@ -40,5 +40,6 @@ extension PeerNetworkConfiguration {
                 case .connected, .abandoned, .accepted, .joined: logger.info("\(text)")
                 }
             })
+        onContact = { contacts.record() }
     }
 }

@@ -28,7 +28,7 @@ extension ClusterObservation {
 
     var memberFindings: [Finding] {
         let ready = members.count { $0.failedChecks?.isEmpty == true }
-        let findings = quorumFindings + members.flatMap { presence(of: $0) + readiness(of: $0) }
+        let findings = quorumFindings + peerFindings + members.flatMap { presence(of: $0) + readiness(of: $0) }
         return findings.orOK(ready == 0 ? nil : "\(ready) \(ready == members.count ? "ready" : "known to be ready")")
     }
 

@@ -23,6 +23,8 @@ struct StoreStatus: Sendable {
     let members: [Member]
     /// One sentence for each shared setting that differs.
     let differences: [String]
+    /// Peers that have this cluster's CA and belong to another cluster.
+    let foreignPeers: [String]
 
     private static let membersMax: Int = 64
 
@@ -31,6 +33,9 @@ struct StoreStatus: Sendable {
         let peers = json.items("members").prefix(Self.membersMax)
         me = json.text("me") ?? servers.first { $0.flag("self") == true }?.text("id")
         differences = json.items("differences").compactMap { $0.text("message") }
+        foreignPeers = json.items("foreignPeers").prefix(Self.membersMax).compactMap {
+            if case .string(let name) = $0 { name } else { nil }
+        }
         members = (peers.isEmpty ? servers : peers).map { entry in
             let server = servers.first { $0.text("id") == entry.text("id") } ?? .null
             var member = Member(id: entry.text("id") ?? "", name: entry.text("name") ?? server.text("name") ?? "")

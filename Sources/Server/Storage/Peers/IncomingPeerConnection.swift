@@ -74,6 +74,7 @@ extension IncomingPeerConnection: FrameChannel.Owner {
         guard channel.tls.negotiatedProtocol == MemberProtocol.peer else {
             return refuse(MemberProtocol.isUnknownToPeer)
         }
+        loop.onContact()
         switch MemberProof(channel.tls.peerCertificate()) {
         case .notMember(let reason): refuse(reason)
         case .member(let name):
@@ -99,7 +100,9 @@ extension IncomingPeerConnection: FrameChannel.Owner {
 
     func ended(_ channel: FrameChannel, because end: FrameChannel.End) {
         switch (state, end) {
-        case (.unknown, .tls): refuse(end.reason)
+        case (.unknown, .tls):
+            if channel.tls.negotiatedProtocol == MemberProtocol.peer { loop.onContact() }
+            refuse(end.reason)
         case (_, .frameTooLarge): refuse(end.reason)
         default: break
         }

@@ -19,6 +19,7 @@ final class PeerLoop: @unchecked Sendable {
     let clientTLS: TLSContext
     let receive: @Sendable (_ frame: [UInt8], _ sender: String) -> Void
     let unreachable: @Sendable (UInt64) -> Void
+    let onContact: @Sendable () -> Void
     let joinServer: JoinServer?
     /// SHA-256 of this member's certificate.
     let fingerprint: [UInt8]
@@ -53,6 +54,7 @@ final class PeerLoop: @unchecked Sendable {
         (self.receive, self.unreachable) = (receive, unreachable)
         (host, port, limits) = (configuration.host, configuration.port, configuration.limits)
         (joinServer, onNotice) = (configuration.joinServer, configuration.onNotice)
+        onContact = configuration.onContact
         filter = NoticeFilter(interval: configuration.limits.noticeInterval)
     }
 

@@ -14,6 +14,8 @@ public struct PeerNetworkConfiguration: Sendable {
     public var joinServer: JoinServer?
     /// Called with events for operators, on the network's thread.
     public var onNotice: @Sendable (PeerNotice) -> Void
+    /// Called on the network's thread when a client connects as a member, whether or not it proves to be one.
+    public var onContact: @Sendable () -> Void = {}
 
     public init(
         host: String, port: Int, certificatePEM: [UInt8], keyPEM: [UInt8], authorityPEM: [UInt8],

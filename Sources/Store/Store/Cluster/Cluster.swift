@@ -30,9 +30,11 @@ public struct ClusterOptions: Sendable {
     /// leave out.
     public var me: InitialMember
     public var beginning: Beginning
+    /// Whether a new cluster needs all initial members, and not only a majority, since one may have an existing cluster.
+    public var foundsWithAll: Bool = false
     /// Hands a frame over, without waiting, for the member with this number at this address.
     public var send: @Sendable (_ frame: [UInt8], _ member: UInt64, _ address: String) -> Void
-    /// Called when this member begins to decide proposals, and when it ends.
+    /// Called when this member begins to decide proposals in a term, and when it ends.
     public var onLeadership: @Sendable (Bool) -> Void = { _ in }
     /// Called when this member learns of another leader, or that there is none.
     public var onLeaderChange: @Sendable (LeaderChange) -> Void = { _ in }
@@ -48,6 +50,10 @@ public struct ClusterOptions: Sendable {
     public var onRemoved: @Sendable () -> Void = {}
     /// Called when another copy of this directory has the member's ID. The consequences are those of ``onRemoved``.
     public var onCopyRefused: @Sendable () -> Void = {}
+    /// Called when this member must not take part in the cluster. It sends nothing more, and its log stays as it is.
+    public var onHalt: @Sendable (MemberHalt) -> Void = { _ in }
+    /// Called at the leader with the name of a member that lacks entries which it has acknowledged.
+    public var onLostEntries: @Sendable (String) -> Void = { _ in }
     /// Called at the leader when a member with a damaged log rejoins: its old ID, its new ID, and its name.
     public var onRejoin: @Sendable (UInt64, UInt64, String) -> Void = { _, _, _ in }
     /// Called when a member is at another address than the cluster knows: at that member when it starts, and at the
@@ -122,6 +128,14 @@ extension ClusterOptions {
     }
 }
 
+/// Why a member must not take part in its cluster.
+public enum MemberHalt: Sendable, Equatable {
+    /// It was about to found a cluster, but a peer has started in another one.
+    case clusterExists
+    /// The leader has another entry at this index than the one that is committed here.
+    case otherHistory(leader: String, index: UInt64)
+}
+
 /// A member that is at another address than before.
 public struct MemberMove: Sendable, Equatable {
     public var name: String
@@ -167,6 +181,8 @@ public struct MemberStatus: Sendable, Equatable {
     public var comparedRevision: Revision
     /// Frames from other members that cannot be read, and messages that no correct member sends.
     public var faultCount: Int
+    /// The names of peers that have sent frames of another cluster within the last minute, sorted.
+    public var foreignPeers: [String] = []
 }
 
 /// Members that hold different things at one revision, by the sums of what they hold.

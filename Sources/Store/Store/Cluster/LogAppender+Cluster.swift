@@ -11,7 +11,8 @@ struct ClusterState {
     /// Those who want to read what is committed, while no leader is known.
     var readers: [(completion: Completion, deadline: ContinuousClock.Instant)] = []
     var lastTick = ContinuousClock.now
-    var wasDeciding = false
+    /// The term in which this member was last reported to decide; nil if it does not.
+    var decidingTerm: Term?
     var knownLeader: MemberID?
     /// The term in which `knownLeader` was last seen to lead.
     var knownTerm = Term.none
@@ -19,6 +20,8 @@ struct ClusterState {
     var bytesWithoutSpace = Int.max
     /// Frames that cannot be read, and messages that no correct member sends.
     var faultCount = 0
+    /// When peers of other clusters have last sent a frame, by name.
+    private(set) var foreignPeers: [String: ContinuousClock.Instant] = [:]
 
     /// Reported refusals of frames, with their senders, so that each is reported once.
     private var refusalsReported: Set<String> = []
@@ -27,13 +30,20 @@ struct ClusterState {
     /// Ticks that a thread which was late catches up with.
     var ticksAtOnceMax: Int { options.electionTicks / 2 }
     private static let refusalsReportedMax = 64
+    private static let foreignPeerLifetime: Duration = .seconds(60)
     /// After a pause of so many ticks, knowledge about the other members is discarded.
     var pauseTicks: Int { 2 * options.electionTicks }
 
     init(_ options: ClusterOptions) { self.options = options }
 
+    mutating func forgetForeignPeers(now: ContinuousClock.Instant) {
+        guard !foreignPeers.isEmpty else { return }
+        foreignPeers = foreignPeers.filter { now - $0.value < Self.foreignPeerLifetime }
+    }
+
     mutating func refuse(_ reason: FrameRefusal.Reason, from sender: String) {
         faultCount += 1
+        if case .otherCluster = reason, foreignPeers.count < Self.refusalsReportedMax { foreignPeers[sender] = .now }
         let refusal = FrameRefusal(sender: sender, reason: reason)
         if refusalsReported.count >= Self.refusalsReportedMax { refusalsReported.removeAll() }
         guard refusalsReported.insert("\(refusal)").inserted else { return }
@@ -57,6 +67,7 @@ extension LogAppender {
         let (now, interval) = (ContinuousClock.now, work.options.tickInterval)
         guard now - work.lastTick >= interval else { return }
         cluster?.bytesWithoutSpace = .max
+        cluster?.forgetForeignPeers(now: now)
         if now - work.lastTick > interval * work.pauseTicks {
             cluster?.lastTick = now
             guard try reserveMessageSpace() else { return }
@@ -89,7 +100,7 @@ extension LogAppender {
         let envelope = read.envelope
         guard envelope.cluster == replica.members.cluster else {
             cluster?.refuse(.otherCluster(envelope.cluster, ours: replica.members.cluster), from: frame.sender)
-            return
+            return try run { loop, replica, core, effects in _ = loop.receive(read, &replica, &core, &effects) }
         }
         let bytes = loop.bytesNeeded(for: read, replica)
         guard bytes < cluster?.bytesWithoutSpace ?? .max else { return }
@@ -248,11 +259,7 @@ extension LogAppender {
         cluster?.faultCount += effects.faults.count
         guard let work = cluster else { return }
         let leader = replica.raft.leader
-        let (isDeciding, isAnother) = (replica.isDeciding, leader != work.knownLeader)
-        if isDeciding != work.wasDeciding {
-            cluster?.wasDeciding = isDeciding
-            work.options.onLeadership(isDeciding)
-        }
+        let isAnother = leader != work.knownLeader
         if isAnother || leader != nil && replica.raft.term != work.knownTerm {
             cluster?.knownTerm = replica.raft.term
             work.options.onLeaderChange(LeaderChange(from: work.knownLeader, replica))
@@ -264,7 +271,13 @@ extension LogAppender {
             }
         }
         publishStatus()
-        guard let leader, isAnother || isDeciding != work.wasDeciding else { return }
+        // After the status, from which the leader's work takes its term.
+        let decidingTerm = replica.isDeciding ? replica.raft.term : nil
+        if decidingTerm != work.decidingTerm {
+            cluster?.decidingTerm = decidingTerm
+            work.options.onLeadership(decidingTerm != nil)
+        }
+        guard let leader, isAnother || decidingTerm != work.decidingTerm else { return }
         for completion in cluster?.forwarding.removeAsked(exceptOf: leader) ?? [] {
             answer(completion, .failure(.outcomeUnknown))
         }
@@ -283,7 +296,7 @@ extension LogAppender {
             members: members.list(replica.raft), committedIndex: replica.raft.committed.number,
             lastIndex: replica.last.index.number, revision: .none, logBytes: 0,
             comparedRevision: replica.revisionAgreed,
-            faultCount: cluster?.faultCount ?? 0)
+            faultCount: cluster?.faultCount ?? 0, foreignPeers: cluster?.foreignPeers.keys.sorted() ?? [])
         let isNewest = replica.isAlone && replica.raft.isLeader && replica.published.term == replica.raft.term
         shared.state.withLock { state in
             state.status = status

@@ -68,10 +68,12 @@ package struct LogContents: ~Copyable {
 extension OfflineLog {
     /// Reads the log, as a start does.
     ///
+    /// - Parameter takesAll: Whether a directory's last entries count even if its log does not say that they are committed.
+    ///   Only the next write says so, so they usually include an acknowledged one.
     /// - Throws: ``LogProblem``.
     /// - Complexity: O(*n*) in the bytes of the log; memory in the number of keys.
-    package func contents() throws(LogProblem) -> LogContents {
-        LogContents(self, try replayed())
+    package func contents(takesAll: Bool = true) throws(LogProblem) -> LogContents {
+        LogContents(self, try replayed(takesAll: takesAll))
     }
 
     func problem(_ damage: LogDamage, in sequence: UInt32) -> LogProblem {

@@ -43,7 +43,7 @@ extension OfflineLog {
     /// - Throws: ``LogProblem`` about the first thing that is not what was written.
     /// - Complexity: O(*n*) in the bytes of the log; memory in the number of keys.
     package func verify(visiting visit: (RawSpan, RawSpan) -> Void = { _, _ in }) throws(LogProblem) -> LogReport {
-        let contents = try contents()
+        let contents = try contents(takesAll: false)
         try checkChecksum()
         var report = LogReport(contents.found, of: self)
         try contents.forEachRecord { _, _ in report.records += 1 }

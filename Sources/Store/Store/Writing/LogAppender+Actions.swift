@@ -37,6 +37,10 @@ extension LogAppender {
         case .restart: cluster?.options.onMemberIDAbandoned()
         case .stop: cluster?.options.onRemoved()
         case .stopAsCopy: cluster?.options.onCopyRefused()
+        case .halt(.clusterExists): cluster?.options.onHalt(.clusterExists)
+        case .halt(.otherHistory(let leader, let index)):
+            cluster?.options.onHalt(.otherHistory(leader: name(of: leader), index: index.number))
+        case .reportLostEntries(let member): cluster?.options.onLostEntries(name(of: member))
         case .fail(let error): throw error
         case .retryDisk: maintenance.prepareNext()
         case .sendParts(let member):
@@ -64,6 +68,8 @@ extension LogAppender {
                     name: earlier.name, isThisMember: member == replica.id, from: earlier.peer, to: address))
         }
     }
+
+    private func name(of member: MemberID) -> String { replica.members.addresses[member]?.name ?? "\(member)" }
 
     // MARK: Snapshots
 

@@ -43,6 +43,7 @@ struct LogAppender: ~Copyable {
         (self.directory, self.options) = (directory, options)
         var configuration = RaftConfiguration(id: recovered.id)
         if let ticks = options.cluster?.electionTicks { configuration.electionTicks = ticks }
+        configuration.termsSkippedMax = 1000
         replica = Replica(
             configuration: configuration, recovered: recovered.log,
             seed: .random(in: .min ... .max))
@@ -51,7 +52,9 @@ struct LogAppender: ~Copyable {
         let me = options.cluster?.me
         loop = MemberLoop(
             identity, at: me.map { .init(name: $0.name, peer: $0.peerAddress) },
-            configured: options.cluster?.configuredAddresses ?? [:], replica, seed: .random(in: .min ... .max),
+            configured: options.cluster?.configuredAddresses ?? [:],
+            foundsWithAll: options.cluster?.foundsWithAll ?? false,
+            replica, seed: .random(in: .min ... .max),
             fileName: directory.segmentFile)
     }
 
@@ -136,8 +139,11 @@ struct LogAppender: ~Copyable {
         if isRefusedForSpace(waiting.proposal) {
             return answer(waiting.completion, .failure(.noSpace))
         }
-        if cluster != nil, replica.refusal(of: waiting.proposal) == .noLeader {
+        if cluster != nil, replica.refusal(of: waiting.proposal) == .noLeader, waiting.term == nil {
             return passOn(waiting)
+        }
+        if let term = waiting.term, term != replica.raft.term || !replica.isDeciding {
+            return answer(waiting.completion, .failure(.noLeader))
         }
         try decide(waiting.proposal, waiting.completion)
     }

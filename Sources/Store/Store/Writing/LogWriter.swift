@@ -35,8 +35,9 @@ final class LogWriter: Sendable {
     }
 
     /// Queues a proposal. `completion` is called once it is durable, or refused.
-    func propose(_ proposal: Proposal, completion: @escaping Completion) {
-        let waiting = ProposalQueue.Waiting(proposal: proposal, bytes: proposal.waitingBytes, completion: completion)
+    func propose(_ proposal: Proposal, in term: Term? = nil, completion: @escaping Completion) {
+        let waiting = ProposalQueue.Waiting(
+            proposal: proposal, bytes: proposal.waitingBytes, term: term, completion: completion)
         let (refusal, isHeard) = inbox.change { inbox -> ((StoreError?, Bool), wake: Bool) in
             guard !inbox.isClosed else { return ((.closed, false), wake: false) }
             let refusal = inbox.proposals.add(waiting)

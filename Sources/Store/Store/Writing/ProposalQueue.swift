@@ -1,3 +1,4 @@
+internal import Raft
 internal import StoreCore
 
 /// Proposals that wait for the writer. Bounded: further ones are refused.
@@ -5,6 +6,8 @@ struct ProposalQueue: Sendable {
     struct Waiting: Sendable {
         let proposal: Proposal
         let bytes: Int
+        /// If there is one, only this member may decide the proposal, and only in this term.
+        let term: Term?
         let completion: Completion
     }
 

@@ -1,3 +1,4 @@
+internal import Raft
 internal import StoreCore
 
 /// A durable decision, with the segments that contain its values.
@@ -57,7 +58,7 @@ extension Store {
     /// Proposes, and reports damage that is found for the answer.
     func answer(_ proposal: Proposal, _ completion: @escaping TransactionCompletion) {
         let (shared, encryption) = (shared, encryption)
-        writer.propose(proposal) { decided in
+        writer.propose(proposal, in: fence) { decided in
             var result = decided.result()
             if let encryption { result = result.map { $0.decrypted(by: encryption) } }
             if case .failure(let error) = result { shared.reportDamage(error) }
