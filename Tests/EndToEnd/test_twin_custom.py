@@ -59,6 +59,10 @@ class Sequence:
         body = {"metadata": {"name": name}, "spec": spec}
         change = Request("PATCH", f"{DEFINITIONS}/{name}", body, MERGE)
         theirs, ours = self.twins.send(change if self.generation else Request("POST", DEFINITIONS, body))
+        if theirs.status == 200 and "factor MultipleOf" in ours.body.get("message", ""):
+            # Only a patch makes 2 of 2.0 (docs/differences.md).
+            stored = send(self.twins.clusters[1], Request("GET", change.path)).body
+            ours = send(self.twins.clusters[1], Request("PUT", change.path, stored | {"spec": stored["spec"] | spec}))
         assert theirs.status == ours.status, (json.dumps(schemas), theirs.body.get("message"), ours.body.get("message"))
         if theirs.status >= 300:
             return False
