@@ -380,7 +380,8 @@ targets += group(
         module(
             "Repositories",
             uses: """
-                APIErrors ByteText Encodings KubeClient Manifests OfflineValidation PKI Posix Timeouts Transport Wire
+                APIErrors ByteText CSandbox Encodings KubeClient Manifests OfflineValidation PKI Posix Timeouts
+                Transport Wire
                 """),
         module(
             "WireProgram",
@@ -538,6 +539,9 @@ targets += group(
         tests("Raft", uses: "CaseFiles Raft RaftChecks SeededRandomness", data: ["Cases"]),
         tests("RegularExpressions", uses: "RegularExpressions"),
         tests("Replica", uses: "Raft Replica StoreCore"),
+        tests(
+            "Repositories", uses: "CaseFiles Manifests OfflineValidation Posix Repositories TemporaryFiles",
+            data: ["Cases"]),
         tests("SchedulerEngine", uses: "CaseFiles SchedulerEngine SchedulerScript SeededRandomness", data: ["Cases"]),
         tests(
             "SchedulerPlugin",

@@ -34,17 +34,18 @@ struct Martlet: AsyncParsableCommand {
 
                 martlet dev -- kubectl get nodes
 
-            martlet-wire validates and copies objects, and martlet-nodes simulates nodes in a separate process.
+            martlet-wire converts and copies objects, and martlet-nodes simulates nodes in a separate process.
             """,
         version: Build.current.description,
         subcommands: [
             Serve.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self, SchedulerCommand.self,
-            DoctorCommand.self, MigrateCommand.self, VersionCommand.self, ReferenceCommand.self,
+            MartletWire.validate, DoctorCommand.self, MigrateCommand.self, VersionCommand.self, ReferenceCommand.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
         ])
 
     static func main() async {
         if ProcessArguments.words.starts(with: StrategyWorker.command) { runWorker() }
+        MartletWire.runRendererIfAsked()
         FatalSignals.endProcess()
         // The package has one file for all three.
         switch calledName {

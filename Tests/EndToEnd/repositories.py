@@ -1,16 +1,35 @@
 """Small repositories for the tests of martlet-wire validate."""
 import contextlib
+import ctypes
 import http.server
 import json
+import struct
 import subprocess
 import threading
 
 import pytest
 
 from plane import BIN, CLIENTS
+from skips import MACHINE
 
 RENDERERS = CLIENTS / "renderers/bin"
 needs_renderers = pytest.mark.skipif(not RENDERERS.exists(), reason="Helm and kustomize could not be fetched")
+
+
+LANDLOCK_CREATE_RULESET = 444
+needs_landlock = pytest.mark.skipif(ctypes.CDLL(None).syscall(LANDLOCK_CREATE_RULESET, 0, 0, 1) < 0,
+                                    reason=MACHINE + "has no Landlock")
+
+
+def hide_landlock():
+    """Gives this process a seccomp filter under which the kernel seems to lack Landlock."""
+    load_number, jump_if_equal, result, not_implemented, allow = 0x20, 0x15, 0x06, 0x50000 | 38, 0x7FFF0000
+    code = [(load_number, 0, 0, 0), (jump_if_equal, 0, 1, LANDLOCK_CREATE_RULESET), (result, 0, 0, not_implemented),
+            (result, 0, 0, allow)]
+    instructions = ctypes.create_string_buffer(b"".join(struct.pack("HBBI", *one) for one in code))
+    set_no_new_privileges, set_seccomp, prctl = 38, 22, ctypes.CDLL(None).prctl
+    assert prctl(set_no_new_privileges, 1, 0, 0, 0) == 0
+    assert prctl(set_seccomp, 2, struct.pack("HP", len(code), ctypes.addressof(instructions)), 0, 0) == 0
 
 
 def manifest(kind, name, rest="", version="v1"):
@@ -54,12 +73,13 @@ class Repository:
     def content(self):
         return {path: path.is_file() and path.read_bytes() for path in self.root.rglob("*")}
 
-    def run(self, *words, path=RENDERERS, stdin=""):
+    def run(self, *words, path=RENDERERS, stdin="", program="martlet-wire", prepare=None):
         """Also checks that the command leaves no files behind, and changes none."""
         before = self.content()
         done = subprocess.run(
-            [BIN / "martlet-wire", "validate", *words], cwd=self.root, input=stdin, capture_output=True, text=True,
-            env={"PATH": path, "HOME": self.home, "TMPDIR": self.home / "temporary"}, timeout=600)
+            [BIN / program, "validate", *words], cwd=self.root, input=stdin, capture_output=True, text=True,
+            env={"PATH": path, "HOME": self.home, "TMPDIR": self.home / "temporary"}, timeout=600,
+            preexec_fn=prepare)
         assert not list((self.home / "temporary").glob("martlet-*")) and self.content() == before
         return done
 

@@ -13,7 +13,9 @@ from repositories import (
     Repository,
     boat,
     boat_definition,
+    hide_landlock,
     manifest,
+    needs_landlock,
     needs_renderers,
     service,
     serving,
@@ -68,7 +70,7 @@ def test_findings_are_reported_once_at_their_source(tmp_path, path, is_windows):
     assert Repository(tmp_path, files).findings(".", path=path) == [
         "base/service.yaml:16 invalid-value",
         "live/more.yaml:6 invalid-value",
-        "live/unused.yaml:1 not-rendered?",
+        "live/unused.yaml:1 unlisted-file?",
         "test/kustomization.yaml:5 unknown-field",
     ]
 
@@ -113,19 +115,118 @@ def test_what_cannot_be_rendered_is_not_checked(tmp_path):
         },
     )
     expected = [
-        "a/kustomization.yaml:1 not-rendered?",
+        "a/kustomization.yaml:1 build-failed",
         "c/broken.yaml:9 syntax",
-        "c/kustomization.yaml:1 not-rendered?",
+        "c/kustomization.yaml:1 build-failed",
         "c/service.yaml:7 invalid-value",
         "chart/Chart.yaml:1 not-rendered?",
     ]
     assert repository.findings(".") == expected
     assert "set the host" in str(repository.report) and "martlet-render" not in str(repository.report)
-    assert repository.findings(".", path="") == expected
+    assert repository.findings(".", path="") == [line.replace("build-failed", "not-rendered?") for line in expected]
     assert "helm is not on the PATH" in str(repository.report)
     assert repository.findings("chart", "--fail-on-unchecked") == ["chart/Chart.yaml:1 not-rendered"]
 
 
+def test_a_broken_unit_is_an_error_at_its_line(tmp_path):
+    templates = {
+        "end": "a: b\n{{ if true }}",
+        "misspelled": "a: b\nc: {{ .Values.servce.port }}",
+        "undefined": 'a: b\nc: {{ include "gone" . }}',
+        "yaml": "a: b\n c: d",
+    }
+    files = {name.replace("chart", chart): text for name, text in CHART.items() for chart in templates}
+    repository = Repository(
+        tmp_path,
+        {
+            **files,
+            **{f"{chart}/templates/a.yaml": text for chart, text in templates.items()},
+            "base/kustomization.yaml": "resources: [web.yaml]\npatches:\n- path: patch.yaml",
+            "base/web.yaml": service(),
+            "base/patch.yaml": service("other"),
+            "live/kustomization.yaml": "resources: [../base]",
+            "test/kustomization.yaml": "resources: [../base]",
+            "lost/kustomization.yaml": "resources: [https://example.invalid/a.yaml]\npatches: [{path: gone.yaml}]",
+        },
+    )
+    assert repository.findings(".", program="martlet") == sorted(
+        [
+            *(f"{chart}/templates/a.yaml:2 build-failed" for chart in templates),
+            "base/kustomization.yaml:3 build-failed",
+            "lost/kustomization.yaml:1 not-rendered?",
+            "lost/kustomization.yaml:2 missing-path",
+        ]
+    )
+
+
+def test_a_run_without_objects_fails_and_so_does_a_chart_that_no_longer_renders(tmp_path):
+    write(tmp_path / "old", CHART)
+    repository = Repository(tmp_path, {**CHART, "chart/templates/map.yaml": '{{ required "set it" .Values.host }}'})
+    done = repository.run(".")
+    assert done.returncode == 65 and "set it" in done.stdout and "no object was checked" in done.stderr
+    assert repository.findings(".", "--previous", "../old") == ["chart/Chart.yaml:1 build-failed"]
+
+
+def test_a_chart_is_checked_with_its_test_values_and_its_sibling(tmp_path):
+    repository = Repository(
+        tmp_path,
+        {
+            "common/Chart.yaml": "apiVersion: v2\nname: common\nversion: 1.2.0\ntype: library",
+            "common/templates/_port.tpl": '{{ define "port" }}{{ required "set it" .Values.port }}{{ end }}',
+            "web/Chart.yaml": CHART["chart/Chart.yaml"]
+            + "dependencies: [{name: common, version: 1.x.x, repository: 'oci://example.invalid/charts'}]",
+            "web/templates/service.yaml": service(port='{{ include "port" . }}'),
+            "web/templates/unused.yaml": "{{ if .Values.unused }}a: b{{ end }}",
+            "web/ci/good-values.yaml": "port: 80",
+            "web/ci/large-values.yaml": "port: 80000",
+        },
+    )
+    for words in (["web"], ["--changed", "common/templates/_port.tpl"]):
+        assert repository.findings(*words) == ["web/templates/service.yaml:7 invalid-value"]
+    assert repository.report["findings"][0]["unit"] == "./web with ./web/ci/large-values.yaml"
+    assert "2 objects, 1 error, 0 warnings; 1 template gave no output" in repository.run(".").stderr
+
+
+@needs_landlock
+def test_helm_reads_only_the_repository(tmp_path):
+    targets = {"inside": "note", "outside": "../note", "git": ".git/note", "nested": "clone/.git/note"}
+    template = manifest("ConfigMap", '{{ .Files.Get "note" }}')
+    repository = Repository(tmp_path, {target: f"{name}_TEXT" for name, target in targets.items()})
+    (repository.root / "door").symlink_to(tmp_path)
+    for name, target in targets.items():
+        write(repository.root / name, {"Chart.yaml": CHART["chart/Chart.yaml"], "templates/a.yaml": template})
+        (repository.root / name / "note").symlink_to(f"../{target}")
+    assert repository.findings(".") == [
+        "git/Chart.yaml:1 not-rendered?",
+        "inside/templates/a.yaml:4 invalid-value",
+        "nested/Chart.yaml:1 not-rendered?",
+        "outside/Chart.yaml:1 not-rendered?",
+    ]
+    assert str(repository.report).count("_TEXT") == str(repository.report).count("inside_TEXT")
+
+
+def test_renderers_write_and_fetch_only_what_is_allowed(tmp_path):
+    write(tmp_path / "site", CHART)
+    for words in (["package", "chart"], ["repo", "index", "."]):
+        subprocess.run([RENDERERS / "helm", *words], cwd=tmp_path / "site", check=True, env={"HOME": tmp_path})
+    with serving(tmp_path / "site") as (url, requests):
+        kustomization = f"helmGlobals: {{chartHome: {tmp_path}/elsewhere}}\nhelmCharts: [{{name: web, Repo: '{url}'}}]"
+        repository = Repository(tmp_path, {"app/kustomization.yaml": kustomization, "web.yaml": service()})
+        [finding] = repository.findings(".")
+        done = repository.run(".", "--allow-network", prepare=hide_landlock)
+        assert done.returncode == 0 and "cannot be confined" in done.stderr and "Landlock" in done.stdout
+        assert finding.endswith("not-rendered?") and requests == []
+        [finding] = repository.findings(".", "--allow-network")
+        assert finding.endswith("not-rendered?") and not (tmp_path / "elsewhere").exists()
+
+
+def test_a_template_has_limited_memory(tmp_path):
+    repository = Repository(tmp_path, {**CHART, "chart/templates/a.yaml": 'a: {{ repeat 3000000000 "x" | len }}'})
+    assert repository.findings(".") == ["chart/Chart.yaml:1 build-failed"]
+    assert "2 GiB of memory" in str(repository.report)
+
+
+@needs_landlock
 def test_nothing_is_downloaded_unless_allowed(tmp_path):
     site = tmp_path / "site"
     write(site, {"remote.yaml": service("remote", 80000), "patch.yaml": service("local"), "schema.json": "{}", **CHART})
@@ -228,6 +329,21 @@ def test_the_hook_checks_what_depends_on_the_changed_files(tmp_path):
         "base/service.yaml:16 invalid-value",
         "live/more.yaml:6 invalid-value",
     ]
+
+
+def test_the_hook_knows_what_other_units_render(tmp_path):
+    flux = "kustomize.toolkit.fluxcd.io/v1"
+    patch = manifest("Kustomization", "apps", f"spec: {json.dumps({'patches': [{'patch': service()}]})}", flux)
+    repository = Repository(
+        tmp_path,
+        {
+            "apps/web.yaml": manifest("Service", "web", "spec: {}"),
+            "cluster/kustomization.yaml": json.dumps({"resources": ["sync.yaml"], "patches": [{"patch": patch}]}),
+            "cluster/sync.yaml": manifest("Kustomization", "apps", "spec: {}", flux),
+        },
+    )
+    assert repository.findings(".") == ["cluster/sync.yaml:2 missing-schema?"]
+    assert repository.findings("--changed", "apps/web.yaml") == []
 
 
 def test_the_documents_that_kustomize_drops_from_utf_16_are_checked(tmp_path):

@@ -260,6 +260,23 @@ def test_downloaded_schemas_are_cached(tmp_path):
     assert repository.run(".", "--schemas", f"{url}/other").returncode == 69
 
 
+def test_the_settings_cannot_reach_outside_the_repository(tmp_path):
+    write(tmp_path, {"site/crd.yaml": boat_definition(2), "settings.yaml": "private: text"})
+    with serving(tmp_path / "site") as (url, requests):
+        settings = f"schemas: [../site, linked, '{url}/crd.yaml']"
+        other = boat_definition(2).replace("oat", "oot")
+        repository = Repository(
+            tmp_path, {".martlet.yaml": settings, "app/a.yaml": boat(rest="spec: {sails: 3}"), "linked/b.yaml": other}
+        )
+        (repository.root / "linked/a.yaml").symlink_to(tmp_path / "site/crd.yaml")
+        done = repository.run("app")
+        assert (done.returncode, done.stderr.count("are not used"), requests) == (0, 2, [])
+        assert repository.findings("app", "--allow-network") == ["app/a.yaml:5 invalid-value"]
+    (repository.root / "app/.martlet.yaml").symlink_to(tmp_path / "settings.yaml")
+    done = repository.run("app")
+    assert done.returncode == 64 and "private" not in done.stderr
+
+
 def test_a_cluster_supplies_definitions(tmp_path, plane):
     Kubectl(KUBECTLS["new"], plane)("create", "--validate=false", "-f", "-", stdin=boat_definition(2))
     repository = Repository(tmp_path, {"a.yaml": boat(rest="spec: {sails: 3}")})

@@ -4,7 +4,7 @@ import Manifests
 /// An error or a warning about a line of a file.
 package struct Finding: Hashable, Sendable {
     package enum Severity: String, Sendable {
-        /// The API server would reject the object.
+        /// The API server would reject the object, or the object would never reach it.
         case error
         case warning
     }
@@ -42,7 +42,7 @@ package struct Finding: Hashable, Sendable {
 
 extension Manifest {
     /// Returns a finding at the line of a field.
-    func finding(
+    package func finding(
         _ rule: Rule, _ severity: Finding.Severity, at field: String = "", _ message: String, suggestion: String? = nil
     ) -> Finding {
         var finding = Finding(

@@ -9,9 +9,11 @@ package struct Report: Sendable {
     }
 
     private let verdicts: [Verdict]
+    private let templatesWithoutOutput: Int
 
     /// - Parameter errorRules: The rules whose warnings are reported as errors.
-    package init(_ verdicts: [Verdict], errorRules: Set<Rule> = []) {
+    package init(_ verdicts: [Verdict], errorRules: Set<Rule> = [], templatesWithoutOutput: Int = 0) {
+        self.templatesWithoutOutput = templatesWithoutOutput
         var verdicts = verdicts
         for index in verdicts.indices where !errorRules.isEmpty {
             for (number, finding) in verdicts[index].findings.enumerated() where errorRules.contains(finding.rule) {
@@ -31,6 +33,7 @@ package struct Report: Sendable {
         }
         return [counts, unchecked].filter { !$0.isEmpty }.map { $0.map(Self.counted).joined(separator: ", ") }
             .joined(separator: "; not checked: ")
+            + (templatesWithoutOutput > 0 ? "; \(Self.counted(templatesWithoutOutput, "template")) gave no output" : "")
     }
 
     package static func counted(_ count: Int, _ noun: String) -> String { "\(count) \(noun)\(count == 1 ? "" : "s")" }
@@ -113,6 +116,7 @@ package struct Report: Sendable {
         report["objects"] = .int(Int64(objectCount))
         report["skipped"] = .int(Int64(skippedCount))
         report["notRendered"] = .int(Int64(notRenderedCount))
+        report["templatesWithoutOutput"] = .int(Int64(templatesWithoutOutput))
         report["errors"] = .int(Int64(count(.error)))
         report["warnings"] = .int(Int64(count(.warning)))
         return String(decoding: Value.map(report).json, as: UTF8.self).printable + "\n"

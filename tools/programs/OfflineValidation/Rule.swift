@@ -5,6 +5,9 @@ package enum Rule: String, CaseIterable, Sendable {
     case syntax
     case notAManifest = "not-a-manifest"
     case notRendered = "not-rendered"
+    case buildFailed = "build-failed"
+    case missingPath = "missing-path"
+    case unlistedFile = "unlisted-file"
     case placeholder
     case unknownKind = "unknown-kind"
     case missingSchema = "missing-schema"
@@ -40,6 +43,9 @@ package enum Rule: String, CaseIterable, Sendable {
         case .syntax: "The file is not valid YAML, JSON or protobuf"
         case .notAManifest: "The document is not a Kubernetes object"
         case .notRendered: "A chart or a kustomization could not be rendered"
+        case .buildFailed: "A chart or a kustomization is broken"
+        case .missingPath: "A kustomization, or an object of Flux or Argo CD, names a path that does not exist"
+        case .unlistedFile: "A manifest or a directory is not listed in its kustomization"
         case .placeholder: "A value is invalid, but looks like a placeholder"
         case .unknownKind: "The kind or its API version does not exist"
         case .missingSchema: "A custom resource has no definition or schema"

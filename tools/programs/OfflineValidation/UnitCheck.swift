@@ -106,8 +106,14 @@ struct UnitCheck {
     // MARK: Assumptions
 
     private mutating func assumeNamespaces() async {
+        let claims: [Manifest] = manifests.filter { $0.identity.kind.hasPrefix("ResourceClaim") }
+        let withClaims = Set(claims.map(namespace(of:)))
         for name in Set(manifests.map(namespace(of:))) {
-            do throws(APIError) { try await cluster.assume(CoreV1.Namespace { $0.metadata.name = name }.tree) } catch {
+            let namespace = CoreV1.Namespace {
+                $0.metadata.name = name
+                if withClaims.contains(name) { $0.metadata.labels["resource.kubernetes.io/admin-access"] = "true" }
+            }
+            do throws(APIError) { try await cluster.assume(namespace.tree) } catch {
                 invalidNamespaces[name] = error
             }
         }

@@ -1,3 +1,4 @@
+import Glibc
 import Posix
 import Wire
 
@@ -17,6 +18,40 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     var isFile: Bool { Files.isFile(description) }
     var isDirectory: Bool { Files.isDirectory(description) }
     var exists: Bool { Files.exists(description) }
+
+    /// This path, and then the directories above it.
+    var lineage: some Sequence<Path> { sequence(first: self) { $0.components.isEmpty ? nil : $0.parent } }
+    var gitRoot: Path? { lineage.first { $0.appending(".git").exists } }
+    /// This path if it exists, or else the nearest directory above it that does.
+    var nearestExisting: Path { lineage.first(where: \.exists) ?? self }
+
+    /// The entries of a directory in order; none if it cannot be listed.
+    var entries: [Path] { ((try? Files.names(in: description)) ?? []).sorted().map(appending) }
+
+    var isLink: Bool {
+        var status = stat()
+        return unsafe lstat(description, &status) == 0 && status.st_mode & S_IFMT == S_IFLNK
+    }
+
+    /// The files at or below this path, without links.
+    var allFiles: [Path] { isLink ? [] : isFile ? [self] : entries.flatMap(\.allFiles) }
+
+    /// Whether the path is in a submodule that is not checked out.
+    var isInEmptySubmodule: Bool {
+        let directory: Path = nearestExisting
+        guard directory.isDirectory, directory.entries.isEmpty, let root = directory.gitRoot else { return false }
+        return root.appending(".gitmodules").mentions("= \(directory.relative(to: root))")
+    }
+
+    /// Whether git-crypt has not unlocked the file.
+    var isEncrypted: Bool {
+        let magic = Array("\0GITCRYPT".utf8)
+        let file: Int32 = isFile ? unsafe open(description, O_RDONLY | O_CLOEXEC) : -1
+        guard file >= 0 else { return false }
+        defer { close(file) }
+        var start = [UInt8](repeating: 0, count: magic.count)
+        return unsafe Glibc.read(file, &start, magic.count) == magic.count && start == magic
+    }
 
     /// An absolute path replaces this one.
     func appending(_ text: String) -> Path {
@@ -42,6 +77,13 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
 
     /// Returns the file's content as UTF-8.
     func read() throws(FileError) -> [UInt8] { Documents.utf8(try Files.read(description)) }
+
+    /// Whether the file can be read and has one of the texts.
+    func mentions(_ texts: String...) -> Bool {
+        guard isFile, let bytes = try? read() else { return false }
+        let content = String(decoding: bytes, as: UTF8.self)
+        return texts.contains { content.contains($0) }
+    }
 }
 
 /// Shows paths the way the command line names them.

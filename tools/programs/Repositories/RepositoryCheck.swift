@@ -1,4 +1,5 @@
 import ByteText
+import FoundationEssentials
 import Manifests
 import OfflineValidation
 import Posix
@@ -8,7 +9,7 @@ package struct RepositoryCheck {
     package struct Options: Sendable {
         package var validation = Validator.Settings()
         package var settings = RepositorySettings()
-        package var permissions = RenderPermissions()
+        package var permissions = Permissions()
         /// Earlier versions of the paths.
         package var previous: [String] = []
         /// If set, only the units that depend on these files are checked.
@@ -19,6 +20,9 @@ package struct RepositoryCheck {
         /// Whether named files are treated like the files in a directory.
         package var ignoresNonManifests = false
         var allowsEmptyStreams = false
+        /// Whether all units that can affect the checked ones are rendered.
+        var confirmsFindings = false
+        var environment: [String: String] = ProcessInfo.processInfo.environment
 
         package init() {}
 
@@ -43,11 +47,50 @@ package struct RepositoryCheck {
     package static func run(_ paths: [String], _ options: Options) async throws -> Results {
         var options: Options = options
         options.permissions.permitReading(around: PathNames(paths + options.previous).directories)
-        var sources: [SchemaSource] = [SchemaSource(definitions: options.clusterDefinitions)]
-        for location in options.schemas + options.settings.schemas { sources.append(try await SchemaSource(location)) }
+        let sources: [SchemaSource] = try await schemaSources(options)
         let others: [String] = options.previous + sources.compactMap(\.catalogDirectory)
-        let repository = try await Repository(paths, without: others, options)
+        var repository = try await Repository(paths, without: others, options)
+        let hasRenderers: Bool = repository.units.contains { $0.needsRendering && $0.isSelected }
+        if hasRenderers, !options.permissions.renderersMayWrite {
+            LogOutput.writeLine(
+                "warning: helm and kustomize cannot be confined, so they can read files outside the repository, and "
+                    + "downloads and helmCharts are left out: \(RenderSandbox.remedy)")
+        }
         let previous: PreviousVersions? = try await previousVersions(of: repository, at: paths, options)
+        let results: Results = try await check(repository, previous, sources, options)
+        guard let changed = options.changedPaths else { return results }
+        // Rendering the other units is slow, so it is done only to confirm findings as a whole run would have them.
+        let moved: [Path] = repository.graph.dangling(.deployment, near: changed)
+        let isPartial: Bool = repository.units.contains { $0.needsRendering && !$0.isSelected }
+        guard !moved.isEmpty || isPartial && results.mayDependOnOtherUnits else { return results }
+        options.changed = (changed + moved).map(\.description)
+        options.confirmsFindings = true
+        repository = try await Repository(paths, without: others, options)
+        return try await check(repository, previous, sources, options)
+    }
+
+    /// The sources in the settings have the limits of everything else in the repository.
+    private static func schemaSources(_ options: Options) async throws -> [SchemaSource] {
+        var sources: [SchemaSource] = [SchemaSource(definitions: options.clusterDefinitions)]
+        for location in options.schemas { sources.append(try await SchemaSource(location)) }
+        var permissions: Permissions = options.permissions
+        permissions.permitReading(around: options.settings.root.map { [$0] } ?? [])
+        for location in options.settings.schemas where !options.schemas.contains(location) {
+            let isURL: Bool = location.contains("://")
+            if isURL ? permissions.network : permissions.permitsReading(Path(resolving: location)) {
+                sources.append(try await SchemaSource(location, within: permissions))
+            } else {
+                LogOutput.writeLine(
+                    "warning: the schemas at \(location) are outside the repository, and are not used: name them with "
+                        + (isURL ? "--schemas, or pass --allow-network" : "--schemas"))
+            }
+        }
+        return sources
+    }
+
+    private static func check(
+        _ repository: Repository, _ previous: PreviousVersions?, _ sources: [SchemaSource], _ options: Options
+    ) async throws -> Results {
         do {
             let validator = try Validator(settings: options.validation)
             var check = RepositoryCheck(
@@ -93,7 +136,7 @@ package struct RepositoryCheck {
         defer { progress.clear() }
         let changed: [Path]? = options.changedPaths
         for (index, unit) in repository.units.enumerated() where unit.isSelected {
-            for verdict in unit.notes + (try await verdicts(for: unit, at: index)) {
+            for verdict in notes(of: unit) + (try await verdicts(for: unit, at: index)) {
                 if let changed, !unit.needsRendering {
                     let file = Path(resolving: verdict.origin.file)
                     guard changed.contains(where: { $0.contains(file) }) else { continue }
@@ -102,6 +145,27 @@ package struct RepositoryCheck {
             }
             progress.advance(by: 1)
         }
+        func isChanged(_ file: Path) -> Bool { changed?.contains { $0.contains(file) } ?? true }
+        for note in repository.notes where isChanged(Path(resolving: note.origin.file)) { results.add(note) }
+        for entry in repository.unlisted where isChanged(entry.file) || isChanged(entry.kustomization.file) {
+            let finding = Finding(
+                rule: .unlistedFile, severity: .warning, line: 1,
+                message: "\(repository.names[entry.kustomization.file]) does not list "
+                    + entry.path.relative(to: entry.kustomization.directory),
+                suggestion: "add it to the resources or patches, or delete it")
+            results.add(Verdict(file: repository.names[entry.file], finding))
+        }
+    }
+
+    /// A chart that asks for values is broken if its previous version has rendered without them.
+    private func notes(of unit: Unit) -> [Verdict] {
+        guard unit.needsValues, previous?.hasRendered(unit) == true, let last = unit.notes.last,
+            let finding = last.findings.first
+        else { return unit.notes }
+        let message: String = "the previous version renders, but this one is " + finding.message
+        return unit.notes.dropLast() + [
+            .error(.buildFailed, file: last.origin.file, line: 1, message, finding.suggestion)
+        ]
     }
 
     private mutating func verdicts(for unit: Unit, at index: Int) async throws -> [Verdict] {
@@ -118,6 +182,7 @@ package struct RepositoryCheck {
         let verdicts: [Verdict] = try await check.verdicts(
             for: unit.entries + shared.map { .success($0) }, previous: earlier)
         let sources = SourceMap(unit, repository.names)
+        let deployments: Deployments? = repository.deployments(of: unit)
         return zip(unit.entries, verdicts).compactMap { entry, verdict in
             var verdict: Verdict = verdict
             if let manifest = entry.manifest {
@@ -130,8 +195,21 @@ package struct RepositoryCheck {
                 explainSchema(&verdict, of: manifest)
                 patches.excuse(&verdict)
                 fragments.excuse(&verdict, of: manifest, in: unit)
+                verdict.findings.removeAll { Self.needsNoAction($0, about: manifest, in: unit) }
+                verdict.findings += deployments?.findings(about: manifest) ?? []
             }
             return unit.isRendered ? sources.located(verdict, of: entry.manifest) : verdict
+        }
+    }
+
+    private static func needsNoAction(_ finding: Finding, about manifest: Manifest, in unit: Unit) -> Bool {
+        switch finding.rule {
+        // The files of a plain directory are often alternatives.
+        case .duplicateObject:
+            !unit.isNamed && !unit.isRendered && !finding.message.contains(" at \(manifest.origin.file):")
+        // Argo CD prescribes the names of its finalizers.
+        case .suspiciousValue: finding.value?.hasSuffix("finalizer.argocd.argoproj.io") == true
+        default: false
         }
     }
 

@@ -18,6 +18,8 @@ package struct RepositorySettings: Sendable {
     /// As for the flag: `A=true`.
     package private(set) var featureGates: [String] = []
     package private(set) var schemas: [String] = []
+    /// The directory of the file.
+    private(set) var root: Path?
     private(set) var variables: [String: String] = [:]
     private(set) var releases: [Release] = []
     private(set) var exclusions: [Exclusion] = []
@@ -27,7 +29,7 @@ package struct RepositorySettings: Sendable {
     package init() {}
 
     /// Returns the nearest settings file at or above the paths, up to the root of their git repository.
-    package static func file(for paths: [String]) -> String? {
+    package static func file(for paths: [String]) throws(RepositoryError) -> String? {
         let current = Path(resolving: ".")
         let places: [Path] = paths.map { Path(resolving: $0) }.filter { $0.isFile || $0.isDirectory }
         var directory: Path = places.reduce(places.first ?? current) { $0.commonAncestor(with: $1) }
@@ -35,7 +37,13 @@ package struct RepositorySettings: Sendable {
             guard !directory.components.isEmpty, !directory.appending(".git").exists else { return nil }
             directory = directory.parent
         }
-        return directory.appending(fileName).relative(to: current)
+        let file: Path = directory.appending(fileName)
+        var permissions = Permissions()
+        permissions.permitReading(around: [directory])
+        guard permissions.permitsReading(file) else {
+            throw RepositoryError(.settings, "\(file) leads out of the repository: name its target with --config")
+        }
+        return file.relative(to: current)
     }
 
     package init(file: String) throws(RepositoryError) {
@@ -58,6 +66,7 @@ package struct RepositorySettings: Sendable {
     }
 
     private mutating func read(_ node: Node, root: Path) throws(ToolFile.Problem) {
+        self.root = root
         try node.allow("kubernetesVersion", "featureGates", "schemas", "variables", "charts", "exclude")
         kubernetesVersion = try node["kubernetesVersion"]?.text()
         for (name, value) in try node["featureGates"]?.members() ?? [] {

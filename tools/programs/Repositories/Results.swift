@@ -20,6 +20,9 @@ package struct Results {
     /// The unit that has reported each finding.
     private var reported: [Place: String] = [:]
     private let hasRendered: Bool
+    private let hasDirectories: Bool
+    private let encryptedFileCount: Int
+    package let templatesWithoutOutput: Int
 
     init(of repository: Repository, _ settings: RepositorySettings) {
         self.settings = settings
@@ -27,6 +30,30 @@ package struct Results {
         excludedFileCount = repository.excludedCount
         otherToolsCount = repository.otherToolsCount
         hasRendered = repository.units.contains(where: \.isRendered)
+        hasDirectories = !repository.names.directories.isEmpty
+        encryptedFileCount = repository.encryptedCount
+        templatesWithoutOutput = repository.templatesWithoutOutput
+    }
+
+    /// Whether directories have yielded no object.
+    ///
+    /// - Parameter acceptsEmptyPaths: Whether that is fine if nothing was left out.
+    package func hasCheckedNothing(acceptsEmptyPaths: Bool) -> Bool {
+        hasDirectories && kept.allSatisfy { $0.identity == nil }
+            && (!acceptsEmptyPaths || kept.contains(where: \.isSkipped))
+    }
+
+    /// Whether the rendered objects of other units could remove a finding.
+    var mayDependOnOtherUnits: Bool {
+        let warnings: Set<Rule> = [
+            .podSecurity, .admissionPolicy, .limitRange, .failedCreate, .placeholder, .notRendered,
+        ]
+        return kept.contains { verdict in
+            verdict.findings.contains {
+                $0.rule == .unlistedFile
+                    || verdict.identity != nil && ($0.severity == .error || warnings.contains($0.rule))
+            }
+        }
     }
 
     /// Whether the paths have nothing that could be checked.
@@ -57,6 +84,7 @@ package struct Results {
         return [
             skippedFiles,
             otherToolsCount > 0 ? "skipped \(Report.counted(otherToolsCount, "document")) of other tools" : nil,
+            encryptedFileCount > 0 ? "skipped \(Report.counted(encryptedFileCount, "file")) that git-crypt locks" : nil,
             excluded.isEmpty ? nil : "the settings exclude \(excluded.joined(separator: ", "))",
         ].compactMap(\.self)
     }

@@ -3,6 +3,7 @@ import BuildInfo
 import KubeClient
 import Manifests
 import Posix
+import Repositories
 
 /// Validates manifests, converts them to Kubernetes' protobuf and back, and moves objects between files and clusters.
 public struct MartletWire: AsyncParsableCommand {
@@ -32,7 +33,16 @@ public struct MartletWire: AsyncParsableCommand {
         version: Build.current.description,
         subcommands: [Validate.self, Encode.self, Decode.self, Inspect.self, Submit.self, Export.self])
 
+    /// Also a command of `martlet`.
+    public static var validate: any ParsableCommand.Type { Validate.self }
+
     public init() {}
+
+    /// `validate` starts helm and kustomize through its own executable. Returns only if this is no such process.
+    public static func runRendererIfAsked() {
+        guard ProcessArguments.words.first == RenderSandbox.command else { return }
+        RenderSandbox.enter(Array(ProcessArguments.words.dropFirst()))
+    }
 }
 
 extension KubeconfigOptions {

@@ -5,5 +5,8 @@ import WireProgram
 /// The program `martlet-wire` on its own. An installed one is `martlet`, called by this name.
 @main
 struct Main {
-    static func main() async { await MartletWire.main(ProcessArguments.words) }
+    static func main() async {
+        MartletWire.runRendererIfAsked()
+        await MartletWire.main(ProcessArguments.words)
+    }
 }

@@ -7,6 +7,7 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sched.h>
+#include <signal.h>
 #include <stddef.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
@@ -53,6 +54,14 @@ static const int writing[] = {
 static const int networking[] = {
     SYS_socketpair, SYS_connect, SYS_bind, SYS_listen, SYS_accept, SYS_accept4, SYS_shutdown, SYS_sendto, SYS_sendmsg,
     SYS_sendmmsg, SYS_recvfrom, SYS_recvmsg, SYS_getsockopt, SYS_setsockopt, SYS_getsockname, SYS_getpeername, end};
+
+static const int running[] = {
+    SYS_execve, SYS_clone, SYS_wait4, SYS_waitid, SYS_set_tid_address, SYS_chdir, SYS_fchdir, SYS_umask, SYS_getpgid,
+    SYS_getrlimit, SYS_setitimer, SYS_rt_sigsuspend, SYS_statfs, SYS_fstatfs,
+    ON_X86(SYS_fork, SYS_vfork, SYS_arch_prctl, SYS_pipe, SYS_getpgrp, SYS_alarm, ) end};
+
+/// helm and git set the modes of what they download. Landlock does not restrict these calls.
+static const int downloading[] = {SYS_fchmod, SYS_fchmodat, ON_X86(SYS_chmod, ) end};
 
 /// Between two rules, the accumulator holds the number of the call.
 struct filter {
@@ -135,6 +144,15 @@ int sandbox_restrict_calls(struct sandbox_calls allowed) {
         allow_values(&filter, SYS_socket, 0, (int[]){AF_UNIX, AF_INET, AF_INET6, end});
         allow_values(&filter, SYS_fcntl, 1, (int[]){F_SETFL, end});
         allow_values(&filter, SYS_ioctl, 1, (int[]){FIONBIO, FIONREAD, end});
+    }
+    if (allowed.runs_programs) {
+        allow(&filter, running);
+        if (allowed.uses_sockets) allow(&filter, downloading);
+        allow_values(&filter, SYS_fcntl, 1, (int[]){F_SETFL, end});
+        // Go preempts its threads with this signal, which other programs ignore.
+        allow_values(&filter, SYS_tgkill, 2, (int[]){SIGURG, end});
+        // With this error, programs copy by reading and writing.
+        return_if(&filter, SYS_copy_file_range, SECCOMP_RET_ERRNO | ENOSYS);
     }
     emit(&filter, BPF_RET, SECCOMP_RET_ERRNO | EPERM);
     struct sock_fprog program = {.len = filter.count, .filter = filter.code};

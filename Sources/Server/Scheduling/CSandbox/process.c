@@ -50,6 +50,10 @@ int sandbox_limit_resources(uint64_t memory_bytes) {
            lower(RLIMIT_NOFILE, descriptors_max);
 }
 
+int sandbox_limit_work(uint64_t cpu_seconds, uint64_t file_bytes) {
+    return lower(RLIMIT_CPU, cpu_seconds) | lower(RLIMIT_FSIZE, file_bytes);
+}
+
 int sandbox_drop_privileges(void) {
     struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
     struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = {0};

@@ -24,6 +24,11 @@ struct ControllerPatches {
         var pending: [Outline] = units.flatMap { unit in
             unit.manifests.filter { Self.kinds.contains($0.identity.qualifiedKind) }.compactMap(\.outline)
         }
+        // A kustomization that is not rendered may add patches to such an object.
+        let files = Set(units.filter { !$0.isRendered }.flatMap(\.kustomizations).flatMap(\.patches))
+        for file in files where file.mentions("patches:") {
+            pending += ((try? ToolFile(at: file))?.documents ?? []).map(\.outline)
+        }
         while patches.count < Self.patchesMax, let object = pending.popLast() {
             let list: Outline? = object["spec"]?["patches"] ?? object["spec"]?["source"]?["kustomize"]?["patches"]
             for entry in list?.elements ?? [] {
@@ -41,11 +46,14 @@ struct ControllerPatches {
         }
     }
 
-    /// Removes the errors about missing fields that a patch sets.
+    /// Removes the errors about missing fields that a patch sets, and about strings that it replaces.
     func excuse(_ verdict: inout Verdict) {
         guard let object = verdict.identity else { return }
         let count: Int = verdict.findings.count
-        verdict.findings.removeAll { $0.rule == .requiredValue && sets($0.path, of: object) }
+        verdict.findings.removeAll { finding in
+            let isAboutString: Bool = [.invalidValue, .unsupportedValue].contains(finding.rule) && finding.value != nil
+            return (finding.rule == .requiredValue || isAboutString) && sets(finding.path, of: object)
+        }
         // What remains about the whole object is that its CEL rules have not run.
         if verdict.findings.count < count { verdict.findings.removeAll { $0.rule == .invalidValue && $0.path.isEmpty } }
     }

@@ -8,6 +8,7 @@ struct Fragments {
     private let base: Path
     /// The objects that the kustomization of each directory contributes to.
     private var targets: [Path: [[ObjectIdentity]]] = [:]
+    private let unlisted: Set<Path>
     private var templates: [String: Bool] = [:]
 
     /// The findings that hold for a part of an object too.
@@ -15,6 +16,7 @@ struct Fragments {
 
     init(_ repository: Repository) {
         base = repository.names.base
+        unlisted = Set(repository.unlisted.map(\.file))
         for unit in repository.units where !unit.kustomizations.isEmpty {
             let objects: [ObjectIdentity] = unit.manifests.map(\.identity)
             for kustomization in unit.kustomizations { targets[kustomization.directory, default: []].append(objects) }
@@ -43,6 +45,8 @@ struct Fragments {
         verdict.findings.removeAll {
             !Self.certainRules.contains($0.rule) || Self.isDirective($0) || !Self.isWritten($0, in: manifest)
         }
+        // Such a file has its own warning.
+        guard !unlisted.contains(Path(resolving: manifest.origin.file)) else { return }
         verdict.findings.append(
             Finding(
                 rule: .notRendered, severity: .warning, line: manifest.origin.line ?? 1,

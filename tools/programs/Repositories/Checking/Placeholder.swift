@@ -27,6 +27,9 @@ package struct Placeholder {
         return found
     }
 
+    /// Whether a path is completed by another tool.
+    static func isIn(_ path: String) -> Bool { ["{{", "$", "<", "*"].contains { path.contains($0) } }
+
     private static func placeholder(atStartOf text: ArraySlice<UInt8>) -> Placeholder? {
         guard let first = text.first, "$({%@<_PRCY".utf8.contains(first) else { return nil }
         let start: Int = text.startIndex

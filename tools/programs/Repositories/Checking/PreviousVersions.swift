@@ -28,6 +28,8 @@ struct PreviousVersions {
     /// The objects of named files, which have no place.
     private var named: Objects = [:]
 
+    private var renderedPlaces: Set<String> = []
+
     init(_ previous: Repository, of current: Repository, namespace: String) {
         base = current.names.base
         self.namespace = namespace
@@ -37,6 +39,7 @@ struct PreviousVersions {
             })
         for unit in previous.units {
             let place: String = Self.place(of: unit, in: previous.names.base)
+            if unit.isRendered { renderedPlaces.insert(place) }
             // Without its patches, a resource is not what was applied.
             let objects: Objects = Dictionary(grouping: unit.isRendered == unit.needsRendering ? unit.manifests : []) {
                 ObjectKey($0.identity, namespace: namespace)
@@ -50,6 +53,8 @@ struct PreviousVersions {
             }
         }
     }
+
+    func hasRendered(_ unit: Unit) -> Bool { renderedPlaces.contains(Self.place(of: unit, in: base)) }
 
     /// Returns the earlier versions by the indices of the entries. Only the first copy of an object has one.
     func manifests(for unit: Unit) -> [Int: Manifest] {

@@ -12,37 +12,37 @@ extension Renderer {
     {
         if let (file, cause) = chart.problem {
             guard !TemplateText.explainsSyntaxError(in: try file.read()) else {
-                throw Failure(reason: "\(file.name) is a template")
+                throw Withheld(reason: "\(file.name) is a template")
             }
-            unit.notes.append(.syntax(file: names[file], cause))
-            throw Failure(reason: "\(file.name) is invalid")
+            throw Broken(findings: [.syntax(file: names[file], cause)])
         }
-        if let outside = release.values.first(where: { !permissions.permitsReading($0, from: chart.directory) }) {
-            throw Failure(
-                reason: "\(names[outside]) is outside the repository", remedy: RenderPermissions.outsideRemedy)
+        if let outside = release.values.first(where: { !permissions.permitsReading($0) }) {
+            throw Withheld(reason: "\(names[outside]) is outside the repository", remedy: Permissions.outsideRemedy)
         }
-        guard let helm = find("helm") else { throw Failure(reason: "helm is not on the PATH", remedy: "install Helm") }
+        if let locked = (release.values + [chart.valuesFile]).first(where: \.isEncrypted) {
+            throw Withheld(reason: "\(names[locked]) is encrypted", remedy: "run `git-crypt unlock`")
+        }
+        guard let helm = find("helm") else { throw Withheld(reason: "helm is not on the PATH", remedy: "install Helm") }
         var stage: Stage = stage
         let place: Path = stage.mirror(of: chart.directory)
         let missing: [String] = try add(chart, at: place, to: &stage)
         try stage.write()
-        if !missing.isEmpty, permissions.network {
-            _ = try await run([helm, "dependency", "update", place.description], on: stage)
-        } else if !missing.isEmpty {
+        let isIncomplete: Bool = !missing.isEmpty && !permissions.renderersMayDownload
+        if isIncomplete {
+            let remedy: String = permissions.renderersMayWrite ? ", or pass --allow-network" : ""
             unit.notes.append(
                 .notRendered(
                     file: names[chart.file], "dependencies that are not downloaded: \(missing.joined(separator: ", "))",
-                    remedy: "run `helm dependency build`, or pass --allow-network"))
+                    remedy: "run `helm dependency build`" + remedy))
         }
         let output: [UInt8]
         do {
+            if !missing.isEmpty, !isIncomplete {
+                _ = try await run([helm, "dependency", "update", place.description], on: stage)
+            }
             output = try await template([helm, "template", place.description] + flags(for: release), on: stage)
-        } catch var failure as Failure {
-            failure.remedy =
-                missing.isEmpty || permissions.network
-                ? "if the chart needs values, name their files under charts in \(RepositorySettings.fileName)"
-                : "it may need its dependencies: pass --allow-network"
-            throw failure
+        } catch let message as ToolMessage {
+            throw failure(message, of: chart, release, lacksDependencies: isIncomplete)
         }
         unit.entries = ManifestReader.read(output, file: names[chart.file]).map { entry in
             entry.map { manifest in
@@ -57,6 +57,53 @@ extension Renderer {
         }
     }
 
+    /// Decides whether something that was withheld can explain Helm's message.
+    func failure(
+        _ message: ToolMessage, of chart: Chart, _ release: RepositorySettings.Release, lacksDependencies: Bool
+    )
+        -> any Error
+    {
+        if let withheld = withheld(message) { return withheld }
+        if lacksDependencies, message.cause != .broken {
+            return Withheld(reason: message.summary, remedy: "it may need its dependencies")
+        }
+        let (file, line) = place(of: message, in: chart, release)
+        let remedy = "if the chart needs values, name their files under charts in \(RepositorySettings.fileName)"
+        var suggestion: String?
+        switch message.cause {
+        case .requiredValue where release.values.isEmpty:
+            return Withheld(reason: message.summary, remedy: remedy, needsValues: true)
+        case .requiredValue where file.mentions(".Capabilities.APIVersions", "lookup "):
+            let remedy = "if the chart needs APIs, name them under charts in \(RepositorySettings.fileName)"
+            return Withheld(reason: message.summary, remedy: remedy)
+        case .unsetValue(let keys) where release.values.isEmpty:
+            // A key that no file of the repository has is misspelled, or was removed.
+            if keys.first == "global" || !chart.valuesFile.exists || keys.allSatisfy(isSetSomewhere) {
+                return Withheld(reason: message.summary, remedy: remedy, needsValues: true)
+            }
+            suggestion = remedy
+        default: break
+        }
+        return Broken(findings: [.error(.buildFailed, file: names[file], line: line, message.summary, suggestion)])
+    }
+
+    private func isSetSomewhere(_ key: String) -> Bool { dataFiles.contains { $0.mentions("\(key):", "\"\(key)\"") } }
+
+    private func place(of message: ToolMessage, in chart: Chart, _ release: RepositorySettings.Release) -> (Path, Int) {
+        for (name, line) in message.templates {
+            guard let file = charts.file(of: name[...], in: chart), let lines = try? file.read().textLines else {
+                continue
+            }
+            // Helm counts the lines of the output for invalid YAML, and names the line after the last for a missing end.
+            return (file, max(1, min(line, lines.count - (lines.last == "" ? 1 : 0))))
+        }
+        let values: [Path] = (release.values.reversed() + [chart.valuesFile]).filter(\.isFile)
+        let named: Path? = values.first { file in message.words.contains { Path(resolving: $0) == file } }
+        if let named { return (named, message.yamlLine ?? 1) }
+        if message.has("load values.yaml") { return (chart.valuesFile, message.yamlLine ?? 1) }
+        return (message.has("specifications of the schema") ? values.first ?? chart.file : chart.file, 1)
+    }
+
     /// Helm reads `--values` as CSV, so a path with a comma needs quotes.
     private func flags(for release: RepositorySettings.Release) -> [String] {
         let versions: [String] = validation.target.apiVersions + validation.target.versionedKinds + release.apiVersions
@@ -68,15 +115,15 @@ extension Renderer {
     }
 
     private func template(_ words: [String], on stage: Stage) async throws -> [UInt8] {
-        do { return try await run(words, on: stage) } catch let failure as Failure {
-            guard !permissions.network, failure.reason.contains("proxyconnect") else { throw failure }
+        do { return try await run(words, on: stage) } catch let message as ToolMessage {
+            guard !permissions.renderersMayDownload, message.cause == .download else { throw message }
             // The values schema of a subchart refers to a URL.
             return try await run(words + ["--skip-schema-validation"], on: stage)
         }
     }
 
     private func origin(_ rendered: Manifest.Origin, in chart: Chart) -> Manifest.Origin {
-        guard let source = rendered.template.flatMap({ chart.source(of: $0[...]) }) else { return rendered }
+        guard let source = rendered.template.flatMap({ charts.file(of: $0[...], in: chart) }) else { return rendered }
         var origin: Manifest.Origin = rendered
         origin.file = names[source]
         origin.template = nil
@@ -93,15 +140,23 @@ extension Renderer {
             for var dependency in chart.dependencies {
                 let name: String = dependency.text("name")
                 guard !name.contains("/"), !name.hasPrefix(".") else {
-                    throw Failure(reason: "\(name) is no chart name")
+                    let message = "\(name) is not a chart name"
+                    throw Broken(findings: [.error(.buildFailed, file: names[chart.file], line: 1, message)])
                 }
-                let isVendored: Bool = try chart.vendored(name) != nil
-                if let source = chart.localSource(of: dependency) {
-                    dependency["repository"] = isVendored ? .string("file://\(source)") : nil
-                    if !isVendored { pending.append((Chart(source), place.appending("charts/\(name)"))) }
+                let isVendored: Bool = charts.isVendored(name, in: chart)
+                if let source = charts.source(of: dependency, in: chart) {
+                    dependency["repository"] = isVendored ? .string("file://\(source.directory)") : nil
+                    if !isVendored { pending.append((source, place.appending("charts/\(name)"))) }
                 } else if !isVendored {
+                    if let path = chart.path(of: dependency), permissions.permitsReading(path),
+                        !path.isInEmptySubmodule
+                    {
+                        let message = "the dependency \(name) is not in \(names[path])"
+                        let line: Int = chart.line(of: name)
+                        throw Broken(findings: [.error(.missingPath, file: names[chart.file], line: line, message)])
+                    }
                     missing.insert(name)
-                    guard permissions.network else { continue }
+                    guard permissions.renderersMayDownload else { continue }
                 }
                 kept.append(.map(dependency))
             }
@@ -109,10 +164,15 @@ extension Renderer {
             content["dependencies"] = .list(kept)
             stage.add(content, at: place.appending(Chart.fileName))
             var omitted: [String] = ["charts", Chart.requirementsName, "requirements.lock", "Chart.lock", ".git"]
-            if !permissions.network, try chart.schemaRefersToURL() { omitted.append(Chart.schemaName) }
+            if !permissions.renderersMayDownload, permissions.permitsReading(chart.schemaFile),
+                try chart.schemaRefersToURL()
+            {
+                omitted.append(chart.schemaFile.name)
+            }
             try stage.linkEntries(of: chart.directory, into: place, except: omitted)
             try stage.linkEntries(of: chart.directory.appending("charts"), into: place.appending("charts"))
         }
-        throw Failure(reason: "the chart depends on itself, or on more than \(Self.chartsMax) local charts")
+        let message = "the chart depends on itself, or on more than \(Self.chartsMax) local charts"
+        throw Broken(findings: [.error(.buildFailed, file: names[top.file], line: 1, message)])
     }
 }

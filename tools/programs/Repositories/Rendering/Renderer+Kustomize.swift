@@ -15,28 +15,70 @@ extension Renderer {
             }
             guard let problem = kustomization.problem else { continue }
             guard !TemplateText.explainsSyntaxError(in: try kustomization.file.read()) else {
-                throw Failure(reason: "\(file) is a template")
+                throw Withheld(reason: "\(file) is a template")
             }
-            unit.notes.append(.syntax(file: file, problem))
-            throw Failure(reason: "\(file) is invalid")
+            throw Broken(findings: [.syntax(file: file, problem)])
         }
+        try rejectMissingPaths(in: all) { $0.isResource }
         try rejectUTF16(all.flatMap(\.resources))
         let output: [UInt8]
-        do { output = try await build(all, on: stage) } catch var failure as Failure {
-            for patch in all.flatMap(\.patches) {
-                do throws(ToolFile.Problem) { _ = try ToolFile(at: patch) } catch {
-                    unit.notes.append(.syntax(file: names[patch], error))
-                }
-            }
-            if failure.reason.contains("unknown flag") || failure.reason.contains("buildMetadata") {
-                failure.remedy = "install kustomize 5, or kubectl 1.27 or newer"
-            } else if failure.remedy == nil, all[0].isComponent {
-                failure.remedy = "include the component in a kustomization"
-            }
-            throw failure
+        do { output = try await build(all, on: stage) } catch let message as ToolMessage {
+            try rejectMissingPaths(in: all) { message.has($0.path.name) }
+            throw failure(message, of: all)
         }
         unit.entries = ManifestReader.read(output, file: names[all[0].file])
             .filter { $0.manifest.map(OtherTools.owns) != true }.map { $0.map { located($0, in: all[0].directory) } }
+    }
+
+    /// kustomize names only the first such path, and no line.
+    private func rejectMissingPaths(in all: [Kustomization], where isNeeded: (Kustomization.Reference) -> Bool) throws {
+        let findings: [Verdict] = all.flatMap { kustomization in
+            kustomization.references.filter { isNeeded($0) && !$0.path.exists }.map {
+                Verdict.error(.missingPath, file: names[kustomization.file], line: $0.line, "\($0.text) does not exist")
+            }
+        }
+        guard findings.isEmpty else { throw Broken(findings: findings) }
+    }
+
+    /// Decides whether something that was withheld can explain kustomize's message.
+    func failure(_ message: ToolMessage, of all: [Kustomization]) -> any Error {
+        if let withheld = withheld(message) { return withheld }
+        if message.cause == .missingPart, all[0].isComponent {
+            return Withheld(reason: message.summary, remedy: "include the component in a kustomization")
+        }
+        if message.cause == .missingPart, all.contains(where: { !$0.omissions.isEmpty }) {
+            return Withheld(reason: message.summary, remedy: "it may need the parts that are left out")
+        }
+        var findings: [Verdict] = []
+        for patch in all.flatMap(\.patches) {
+            do throws(ToolFile.Problem) { _ = try ToolFile(at: patch) } catch {
+                findings.append(.syntax(file: names[patch], error))
+            }
+        }
+        guard findings.isEmpty else { return Broken(findings: findings) }
+        let (file, line) = place(of: message, in: all)
+        return Broken(findings: [.error(.buildFailed, file: names[file], line: line, message.summary)])
+    }
+
+    /// Returns the entry for the patch or the file that a message is about, or else the innermost kustomization.
+    private func place(of message: ToolMessage, in all: [Kustomization]) -> (Path, Int) {
+        let entries: [(file: Path, reference: Kustomization.Reference)] = all.flatMap { kustomization in
+            kustomization.references.map { (kustomization.file, $0) }
+        }
+        for (file, reference) in entries where reference.isPatch && message.cause == .missingPart {
+            let objects: [ObjectIdentity] = ((try? ToolFile(at: reference.path))?.maps ?? []).map { ObjectIdentity($0) }
+            if objects.contains(where: { message.has("\($0.kind).") && message.has("/\($0.name).") }) {
+                return (file, reference.line)
+            }
+        }
+        let words: [String] = message.words
+        let inner: Kustomization? = words.lazy.filter { $0.contains("/") }
+            .compactMap { word in all.first { $0.directory == Path(resolving: word) } }.first
+        let file: Path = (inner ?? all[0]).file
+        let named: Kustomization.Reference? = words.lazy.compactMap { word in
+            entries.first { $0.file == file && $0.reference.text == word }?.reference
+        }.first
+        return (file, named?.line ?? 1)
     }
 
     /// kustomize silently drops all documents of such a file but the first.
@@ -46,7 +88,7 @@ extension Renderer {
             guard bytes.starts(with: [0xff, 0xfe]) || bytes.starts(with: [0xfe, 0xff]),
                 try ToolFile(at: resource).documents.count > 1
             else { continue }
-            throw Failure(
+            throw Withheld(
                 reason: "kustomize reads only the first document of \(names[resource]), which is in UTF-16",
                 remedy: "save the file as UTF-8")
         }
@@ -54,7 +96,7 @@ extension Renderer {
 
     private func build(_ all: [Kustomization], on stage: Stage) async throws -> [UInt8] {
         guard var words = find("kustomize").map({ [$0, "build"] }) ?? find("kubectl").map({ [$0, "kustomize"] }) else {
-            throw Failure(reason: "neither kustomize nor kubectl is on the PATH", remedy: "install one of them")
+            throw Withheld(reason: "neither kustomize nor kubectl is on the PATH", remedy: "install one of them")
         }
         var stage: Stage = stage
         for kustomization in all {
@@ -68,9 +110,9 @@ extension Renderer {
             try stage.linkEntries(of: directory, into: stage.mirror(of: directory), except: ["charts"])
         }
         try stage.write()
-        // The links lead out of the stage.
+        // The links lead out of the stage. The sandbox limits what is read.
         words += [stage.mirror(of: all[0].directory).description, "--load-restrictor=LoadRestrictionsNone"]
-        if permissions.network || all.contains(where: \.usesHelm) { words.append("--enable-helm") }
+        if permissions.renderersMayWrite { words.append("--enable-helm") }
         if permissions.plugins { words.append("--enable-alpha-plugins") }
         if permissions.plugins, words[1] == "build" { words.append("--enable-exec") }
         return try await run(words, on: stage)
@@ -85,7 +127,9 @@ extension Renderer {
         object.remove([Self.originAnnotation], from: "metadata", "annotations")
         manifest.bytes = Value.map(object).json
         let source: Path = directory.appending(origin["path"]?.asString ?? origin.text("configuredIn"))
-        if origin["repo"] == nil, source.isFile { manifest.origin.file = names[source] }
+        if origin["repo"] == nil, source.isFile, permissions.permitsReading(source) {
+            manifest.origin.file = names[source]
+        }
         return manifest
     }
 }

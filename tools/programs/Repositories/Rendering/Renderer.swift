@@ -1,26 +1,45 @@
 import ByteText
-import FoundationEssentials
 import Glibc
 import OfflineValidation
 import Posix
 
 /// Runs helm, kustomize or kubectl on a ``Stage``.
 struct Renderer: Sendable {
-    struct Failure: Error {
+    /// Something was withheld, so the unit may be right.
+    struct Withheld: Error {
         let reason: String
         var remedy: String?
+        /// Whether other values could render the chart.
+        var needsValues = false
+    }
+
+    /// The unit cannot be deployed.
+    struct Broken: Error {
+        let findings: [Verdict]
     }
 
     let names: PathNames
-    let permissions: RenderPermissions
+    let permissions: Permissions
     let validation: Validator.Settings
-    private let environment: [String: String] = ProcessInfo.processInfo.environment
+    let charts: LocalCharts
+    /// The YAML and JSON files of the repository, other than templates.
+    let dataFiles: [Path]
+    private let environment: [String: String]
+    private let sandbox: RenderSandbox
 
-    private static let outputBytesMax = 256 << 20
-    private static let timeout = Duration.seconds(300)
-    private static let messageLengthMax = 400
     /// The port is invalid, so a download fails before it resolves a name or opens a socket.
     private static let unusableProxy = "http://offline.invalid:99999"
+
+    init(_ layout: Layout, names: PathNames, _ options: RepositoryCheck.Options) {
+        self.names = names
+        permissions = options.permissions
+        validation = options.validation
+        charts = layout.charts
+        dataFiles = layout.dataFiles
+        environment = options.environment
+        let programs: [String] = ["helm", "kustomize", "kubectl"].compactMap { Self.find($0, in: options.environment) }
+        sandbox = RenderSandbox(options.permissions, programs: programs, environment: options.environment)
+    }
 
     /// Returns the unit with its objects, or with a note that says why it has none.
     func rendered(_ unit: Unit) async throws(RepositoryError) -> Unit {
@@ -41,59 +60,93 @@ struct Renderer: Sendable {
                 try await renderKustomization(&unit, on: stage)
             }
             unit.isRendered = true
+        } catch let broken as Broken {
+            let title: String = unit.title(names)
+            unit.notes += broken.findings.map { finding in
+                var finding: Verdict = finding
+                finding.unit = title
+                return finding
+            }
         } catch {
-            let failure: Failure = error as? Failure ?? Failure(reason: "\(error)")
-            let file: Path = unit.kustomizations.first?.file ?? unit.directory.appending(Chart.fileName)
-            var note = Verdict.notRendered(file: names[file], failure.reason, remedy: failure.remedy)
+            let failure: Withheld = error as? Withheld ?? Withheld(reason: "\(error)")
+            var note = Verdict.notRendered(file: names[unit.file], failure.reason, remedy: failure.remedy)
             if unit.release?.values.isEmpty == false { note.unit = unit.title(names) }
             unit.notes.append(note)
+            unit.needsValues = failure.needsValues
         }
     }
 
+    /// Returns what excuses a failure of any unit.
+    func withheld(_ message: ToolMessage) -> Withheld? {
+        let remedy: String
+        switch message.cause {
+        case .program: remedy = "put Helm, and kustomize 5 or kubectl 1.27 or newer, on the PATH, without a launcher"
+        case .outside: remedy = "a link or a path leads out of the repository: \(Permissions.outsideRemedy)"
+        case .download where permissions.renderersMayDownload:
+            remedy = "if it needs your credentials, download it first, or pass --allow-plugins"
+        case .download: remedy = permissions.downloadRemedy
+        case .version: remedy = "name the cluster's version with --kubernetes-version"
+        case .broken, .requiredValue, .unsetValue, .missingPart: return nil
+        }
+        return Withheld(reason: message.summary, remedy: remedy)
+    }
+
+    func find(_ program: String) -> String? { Self.find(program, in: environment) }
+
     /// Returns the path of a program on the PATH. Relative entries could name files of the repository.
-    func find(_ program: String) -> String? {
+    private static func find(_ program: String, in environment: [String: String]) -> String? {
         (environment["PATH"] ?? "").split(separator: ":").filter { $0.hasPrefix("/") }.map { "\($0)/\(program)" }
             .first { Files.isFile($0) && (unsafe access($0, X_OK)) == 0 }
     }
 
     /// Returns a program's output.
     ///
-    /// - Throws: ``Failure`` with its error message.
+    /// - Throws: ``ToolMessage``, which has the repository's paths.
     func run(_ words: [String], on stage: Stage) async throws -> [UInt8] {
+        let program: String = Path(components: []).appending(words[0]).name
         let log: Path = stage.root.appending("errors")
         let errors: Int32 = unsafe open(log.description, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard errors >= 0 else { throw FileError("write", log.description) }
         defer { close(errors) }
-        let (status, output) = try await ChildProcess.output(
-            of: words, environment: variables(on: stage).map { "\($0)=\($1)" }, readsInput: false, errors: errors,
-            bytesMax: Self.outputBytesMax, timeout: Self.timeout)
-        guard status != 0 else { return output }
-        let program: Substring = words[0].split(separator: "/").last ?? ""
-        let message: String = message(in: try log.read().textLines, on: stage)
-        throw Failure(reason: message.isEmpty ? "\(program) exited with status \(status)" : "\(program): \(message)")
+        let result: (status: Int32, output: [UInt8])
+        do throws(FileError) {
+            result = try await ChildProcess.output(
+                of: sandbox.confined(words, on: stage), environment: variables(on: stage).map { "\($0)=\($1)" },
+                readsInput: false, errors: errors, bytesMax: RenderSandbox.fileBytesMax,
+                timeout: .seconds(RenderSandbox.secondsMax))
+        } catch {
+            guard error.code == ETIMEDOUT || error.code == EFBIG else { throw error }
+            throw ToolMessage(program: program, lines: ["Error: exceeds the limit of its time or its output"])
+        }
+        guard result.status != 0 else { return result.output }
+        let lines: [String] = try log.read().textLines.filter { !$0.isEmpty }.map { line in
+            line.replacing(stage.mirror(of: Path(resolving: ".")).description + "/", with: "")
+                .replacing(stage.mirror(of: Path(components: [])).description, with: "")
+        }
+        let isKilled: Bool = result.status > 128
+        let ending: [String] = isKilled || lines.isEmpty ? ["Error: exited with status \(result.status)"] : []
+        throw ToolMessage(program: program, lines: lines + ending)
     }
 
     private func variables(on stage: Stage) -> [String: String] {
         var variables: [String: String] = environment
+        if !permissions.plugins {
+            // The user's settings, caches, credentials and plugins are outside the sandbox.
+            variables = variables.filter { name, _ in
+                !["HELM_", "XDG_", "DOCKER_", "GIT_CONFIG"].contains { name.hasPrefix($0) }
+            }
+            for name in ["HOME", "TMPDIR"] { variables[name] = stage.root.description }
+            variables["GIT_CONFIG_NOSYSTEM"] = "1"
+            variables["GIT_TERMINAL_PROMPT"] = "0"
+        }
         variables["KUBECONFIG"] = "/dev/null"
-        if !permissions.plugins { variables["HELM_PLUGINS"] = stage.root.appending("no-plugins").description }
-        guard !permissions.network else { return variables }
-        // For downloads that the stage does not show, such as a reference in the schema of a packaged chart.
+        // Go collects its garbage before the limit ends it.
+        variables["GOMEMLIMIT"] = "\(RenderSandbox.memoryBytesMax / 2)"
+        guard !permissions.renderersMayDownload else { return variables }
+        // For programs that run without the sandbox.
         for name in ["HTTP_PROXY", "HTTPS_PROXY", "http_proxy", "https_proxy"] { variables[name] = Self.unusableProxy }
         for name in ["NO_PROXY", "no_proxy"] { variables[name] = nil }
         variables["GIT_ALLOW_PROTOCOL"] = "none"
         return variables
-    }
-
-    /// Returns the error without the warnings before it, and with the repository's paths.
-    private func message(in lines: [String], on stage: Stage) -> String {
-        let start: Int = lines.firstIndex { $0.lowercased().hasPrefix("error") } ?? 0
-        let text: String = lines[start...].filter { !$0.hasPrefix("Use --debug") }
-            .flatMap { $0.split(whereSeparator: \.isWhitespace) }.drop { $0.lowercased() == "error:" }
-            .joined(separator: " ")
-            .replacing(stage.mirror(of: Path(resolving: ".")).description + "/", with: "")
-            .replacing(stage.mirror(of: Path(components: [])).description, with: "")
-        // The cause is at the end.
-        return text.count > Self.messageLengthMax ? "..." + text.suffix(Self.messageLengthMax) : text
     }
 }

@@ -10,13 +10,16 @@ struct SchemaSource {
     private var pattern: String?
     /// Is set if the source is a directory with nothing to validate.
     private(set) var catalogDirectory: String?
+    /// Is set if the repository has chosen the source.
+    private var permissions: Permissions?
     private let downloads = DownloadCache()
 
     private static let standardLayout = "{{.Group}}/{{.ResourceKind}}_{{.ResourceAPIVersion}}.json"
 
     init(definitions: [Manifest]) { self.definitions = definitions.compactMap(Definition.init) }
 
-    init(_ location: String) async throws {
+    init(_ location: String, within permissions: Permissions? = nil) async throws {
+        self.permissions = permissions
         let catalog: String = location + (location.hasSuffix("/") ? "" : "/") + Self.standardLayout
         if location.contains("{{") {
             pattern = location.replacing("{{ ", with: "{{").replacing(" }}", with: "}}")
@@ -45,7 +48,8 @@ struct SchemaSource {
     private mutating func readFiles(at location: String) throws -> Bool {
         var reader = ObjectFiles()
         var isCatalog = false
-        for file in try reader.files(at: [location]) {
+        for file in try reader.files(at: [location], entering: { [self] directory, _ in permits(directory) })
+        where permits(file.path) {
             let parts: [Substring] = file.path.dropFirst(location.count).split(separator: "/")
             let version: Substring? = parts.last?.split(separator: "_").dropFirst().last
             if parts.count > 1, let version, version.hasSuffix(".json"), version.dropFirst().first?.isNumber == true {
@@ -56,6 +60,8 @@ struct SchemaSource {
         }
         return isCatalog
     }
+
+    private func permits(_ path: String) -> Bool { permissions?.permitsReading(Path(resolving: path)) ?? true }
 
     private mutating func add(_ entry: ManifestReader.Entry) {
         switch entry {
@@ -75,7 +81,7 @@ struct SchemaSource {
         var bytes: [UInt8]?
         if place.contains("://") {
             bytes = try await downloads.content(of: place)
-        } else {
+        } else if permits(place) {
             do throws(FileError) { bytes = try Files.read(place) } catch {
                 guard error.code == ENOENT else { throw RepositoryError(.unreadable, "--schemas: \(error)") }
             }

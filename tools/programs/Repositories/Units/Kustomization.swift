@@ -10,18 +10,34 @@ struct Kustomization: Sendable {
         let remedy: String
     }
 
+    /// A file or a directory that an entry names.
+    struct Reference: Sendable {
+        let line: Int
+        let text: String
+        let path: Path
+        let isResource: Bool
+        let isPatch: Bool
+    }
+
     let file: Path
     /// Has no omitted parts, and refers to directories by their resolved paths.
     private(set) var content = ValueMap()
     private(set) var omissions: [Omission] = []
     private(set) var problem: ToolFile.Problem?
+    private(set) var references: [Reference] = []
     /// The directories of bases and components.
     private(set) var children: [Path] = []
     /// All other files and directories that kustomize reads.
     private(set) var inputs: [Path] = []
-    private(set) var resources: [Path] = []
-    private(set) var patches: [Path] = []
-    private let permissions: RenderPermissions
+    /// What the plugins that do not run would read.
+    private(set) var pluginFiles: [Path] = []
+    private let permissions: Permissions
+
+    private struct Needs {
+        var paths: [String]
+        var download: String?
+        var plugin: String?
+    }
 
     static let fileNames = ["kustomization.yaml", "kustomization.yml", "Kustomization"]
     private static let resourceFields: Set = ["resources", "bases", "components"]
@@ -37,8 +53,10 @@ struct Kustomization: Sendable {
     ]
 
     /// Returns nil if the directory has no kustomization. A Flux object may have the same file name.
-    init?(in directory: Path, _ permissions: RenderPermissions) {
-        guard let file = Self.fileNames.map(directory.appending).first(where: \.isFile) else { return nil }
+    init?(in directory: Path, _ permissions: Permissions) {
+        guard let file = Self.fileNames.map(directory.appending).first(where: \.isFile),
+            permissions.permitsReading(file)
+        else { return nil }
         self.file = file
         self.permissions = permissions
         let document: (value: Value, outline: Outline)?
@@ -54,7 +72,8 @@ struct Kustomization: Sendable {
 
     var directory: Path { file.parent }
     var isComponent: Bool { content.text("kind") == "Component" }
-    var usesHelm: Bool { !content.maps("helmCharts").isEmpty }
+    var resources: [Path] { references.filter { $0.isResource && $0.path.isFile }.map(\.path) }
+    var patches: [Path] { references.filter { $0.isPatch && $0.path.isFile }.map(\.path) }
 
     private func chartHome(in map: ValueMap) -> Path {
         directory.appending(map[at: "helmGlobals", "chartHome"]?.asString ?? "charts")
@@ -66,54 +85,85 @@ struct Kustomization: Sendable {
         content[field] = .list(zip(list, outline.elements).compactMap { allowed($0, of: field, line: $1.line) })
     }
 
-    /// Records what an element refers to. Returns nil if it is omitted.
+    /// Records what an element refers to. Returns nil if it is omitted, so that the rest can be checked.
     private mutating func allowed(_ element: Value, of field: String, line: Int) -> Value? {
-        var references: [String] = Self.references(in: element, key: field)
-        var remote: String? = element.asMap.flatMap { $0["repo"] ?? $0["chartRepoUrl"] }?.asString
-            .flatMap { field.hasPrefix("helmChart") ? "the chart from \($0)" : nil }
-        var plugin: String?
-        if let text = element.asString, Self.resourceFields.contains(field) || Self.pluginFields.contains(field) {
-            let path: Path = directory.appending(text)
-            if path.isDirectory, Self.pluginFields.contains(field), !permissions.plugins {
-                // What these plugins read is only known once the directory is rendered.
-                omissions.append(
-                    Omission(line: line, part: "the plugins in \(text)", remedy: "--allow-plugins runs them"))
-                return nil
-            } else if path.isDirectory {
-                children.append(path.resolved)
-                return .string(path.resolved.relative(to: directory))
-            }
-            if !text.contains("\n") { references.append(text) }
-            if Self.resourceFields.contains(field) {
-                if path.isFile { resources.append(path.resolved) } else if Self.isRepository(text) { remote = text }
-            } else {
-                let maps: [ValueMap] = (try? path.isFile ? ToolFile(at: path) : ToolFile(Array(text.utf8)))?.maps ?? []
-                if maps.isEmpty { plugin = "a plugin whose configuration cannot be read" }
-                for map in maps {
-                    references += map.entries.flatMap { Self.references(in: $0.value, key: $0.key) }
-                    if map.text("apiVersion") != "builtin" { plugin = "the plugin \(map.text("kind"))" }
-                    if map["repo"] != nil { remote = "the chart from \(map.text("repo"))" }
-                }
-            }
-        }
-        let paths: [Path] = references.filter { !$0.contains("://") }.map(directory.appending)
-        if let outside = paths.first(where: { !permissions.permitsReading($0, from: directory) }) {
-            let part = "\(outside.relative(to: directory)) is outside the repository"
-            omissions.append(Omission(line: line, part: part, remedy: RenderPermissions.outsideRemedy))
+        let isResource: Bool = Self.resourceFields.contains(field)
+        let needs: Needs = needs(of: element, in: field)
+        let texts: [String] = needs.paths.filter { !$0.contains("://") }
+        let paths: [Path] = texts.map(directory.appending)
+        if let omission = zip(texts, paths).lazy.compactMap({ [self] in unreadable($0, at: $1, line: line) }).first {
+            omissions.append(omission)
             return nil
         }
-        // The files of a plugin that does not run, such as encrypted Secrets, are checked as they are.
-        inputs += plugin != nil && !permissions.plugins ? Array(paths.prefix(1)) : paths
-        if field.hasPrefix("patches") { patches += paths.filter(\.isFile).map(\.resolved) }
-        if let plugin, !permissions.plugins {
+        if let plugin = needs.plugin, !permissions.plugins {
+            // The files of a plugin that does not run, such as encrypted Secrets, are checked as they are.
+            inputs += paths.prefix(1).filter(\.isFile)
+            pluginFiles += paths.dropFirst()
             omissions.append(Omission(line: line, part: plugin, remedy: "--allow-plugins runs it"))
-        } else if let remote = remote ?? references.first(where: { $0.contains("://") }), !permissions.network {
-            omissions.append(Omission(line: line, part: remote, remedy: "--allow-network downloads it"))
-        } else {
-            return element
+            return nil
         }
-        return nil
+        let isBase: Bool = (isResource || Self.pluginFields.contains(field)) && paths.first?.isDirectory == true
+        if isBase { children.append(paths[0].resolved) } else { inputs += paths }
+        references += zip(texts, paths).map { text, path in
+            Reference(
+                line: line, text: text, path: path.resolved, isResource: isResource, isPatch: field.hasPrefix("patches")
+            )
+        }
+        if let remote = needs.download ?? needs.paths.first(where: { $0.contains("://") }),
+            !permissions.renderersMayDownload
+        {
+            omissions.append(Omission(line: line, part: remote, remedy: permissions.downloadRemedy))
+            return nil
+        }
+        if field.hasPrefix("helmChart"), !permissions.renderersMayWrite {
+            omissions.append(Omission(line: line, part: "a Helm chart", remedy: RenderSandbox.remedy))
+            return nil
+        }
+        return isBase ? .string(paths[0].resolved.relative(to: directory)) : element
     }
+
+    private func needs(of element: Value, in field: String) -> Needs {
+        var needs = Needs(paths: Self.references(in: element, key: field))
+        if field.hasPrefix("helmChart"), let url = element.asMap.flatMap({ $0["repo"] ?? $0["chartRepoUrl"] })?.asString
+        {
+            needs.download = "the chart from \(url)"
+        }
+        guard let text = element.asString, Self.resourceFields.contains(field) || Self.pluginFields.contains(field)
+        else { return needs }
+        let path: Path = directory.appending(text)
+        let isInline: Bool = text.contains("\n") || text.hasPrefix("{") && Self.pluginFields.contains(field)
+        if !isInline, !path.exists, Self.isRepository(text) { return Needs(paths: [], download: text) }
+        if !isInline { needs.paths.append(text) }
+        guard Self.pluginFields.contains(field), isInline || path.exists && permissions.permitsReading(path) else {
+            return needs
+        }
+        let maps: [ValueMap] = (try? isInline ? ToolFile(Array(text.utf8)) : ToolFile(at: path))?.maps ?? []
+        // What the plugins of a directory read is only known once it is rendered.
+        if path.isDirectory { needs.plugin = "the plugins in \(text)" }
+        for map in maps {
+            needs.paths += map.entries.flatMap { Self.references(in: $0.value, key: $0.key) }
+            if map.text("apiVersion") != "builtin" { needs.plugin = "the plugin \(map.text("kind"))" }
+            if map["repo"] != nil { needs.download = "the chart from \(map.text("repo"))" }
+        }
+        return needs
+    }
+
+    /// Says why a path is withheld.
+    private func unreadable(_ text: String, at path: Path, line: Int) -> Omission? {
+        if !permissions.permitsReading(path) || Self.fileNames.map(path.appending).contains(where: isOutsideLink) {
+            return Omission(line: line, part: "\(text) is outside the repository", remedy: Permissions.outsideRemedy)
+        }
+        if path.isEncrypted {
+            return Omission(line: line, part: "\(text) is encrypted", remedy: "run `git-crypt unlock`")
+        }
+        if path.isInEmptySubmodule {
+            return Omission(line: line, part: "\(text) is in a submodule", remedy: "run `git submodule update --init`")
+        }
+        guard !path.exists, !text.hasPrefix("{\""), Placeholder.isIn(text) else { return nil }
+        return Omission(line: line, part: "\(text) has a placeholder", remedy: "replace it before this command runs")
+    }
+
+    private func isOutsideLink(_ path: Path) -> Bool { path.isLink && !permissions.permitsReading(path) }
 
     /// kustomize ignores the case of keys.
     private static func canonical(_ key: String) -> String {
@@ -137,5 +187,6 @@ struct Kustomization: Sendable {
     private static func isRepository(_ text: String) -> Bool {
         let host: Substring = text.prefix { $0 != "/" }
         return host.contains("@") || host.contains(":") || host.lowercased() == "github.com" || text.contains("?ref=")
+            || text.contains(".git/") && host.contains(".") && !host.hasPrefix(".")
     }
 }

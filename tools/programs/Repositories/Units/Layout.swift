@@ -6,27 +6,51 @@ struct Layout {
     private(set) var units: [Unit] = []
     /// The number of files that the settings exclude.
     private(set) var excludedCount = 0
-    private var kustomizations: [Path: Kustomization] = [:]
+    /// By their directories.
+    private(set) var kustomizations: [Path: Kustomization] = [:]
+    private(set) var charts: LocalCharts
+    /// The YAML and JSON files, other than templates.
+    private(set) var dataFiles: [Path] = []
+    /// The links that lead out of the repository, as the search has found them.
+    private(set) var outsideLinks: [String] = []
 
     /// - Parameter others: Directories that are not entered, unless they are named.
     init(
         _ paths: [String], without others: [Path], reader: inout ObjectFiles, _ settings: RepositorySettings,
-        _ permissions: RenderPermissions
+        _ permissions: Permissions
     ) throws(InputError) {
         let names = PathNames(paths)
         var charts: [Chart] = []
         var directories: [Path] = []
+        var outside: [String] = []
         let found: [InputFile] = try reader.files(at: paths) { name, entries in
             let directory = Path(resolving: name)
             guard !others.contains(directory) || names.directories.contains(directory) else { return false }
+            guard permissions.permitsReading(directory) else {
+                outside.append(name)
+                return false
+            }
             guard !charts.contains(where: { $0.owns(directory) }) else { return true }
-            if entries.contains(Chart.fileName) { charts.append(Chart(directory)) }
+            if entries.contains(Chart.fileName), let chart = Chart(in: directory, permissions) { charts.append(chart) }
             if entries.contains(where: Kustomization.fileNames.contains) { directories.append(directory) }
             return true
         }
-        let files: [(input: InputFile, path: Path)] = found.map { ($0, Path(resolving: $0.path)) }
-            .filter { $0.path == "-" || !settings.excludes($1) }
-        excludedCount = found.count - files.count
+        self.charts = LocalCharts(all: charts, permissions: permissions)
+        var files: [(input: InputFile, path: Path)] = []
+        for input in found {
+            let path = Path(resolving: input.path)
+            if !input.isNamed, !permissions.permitsReading(path) {
+                outside.append(input.path)
+            } else if input.path != "-", settings.excludes(path) {
+                excludedCount += 1
+            } else {
+                files.append((input, path))
+            }
+        }
+        outsideLinks = outside
+        dataFiles = files.map(\.path).filter { file in
+            !charts.contains { $0.directory.appending("templates").contains(file) }
+        }
         load(directories, permissions)
         let candidates: [Kustomization] = directories.compactMap { kustomizations[$0] }
         addKustomizations(candidates.filter { !settings.excludes($0.file) }, names)
@@ -44,7 +68,7 @@ struct Layout {
     }
 
     /// Reads the kustomizations of directories, and those that they include.
-    private mutating func load(_ directories: [Path], _ permissions: RenderPermissions) {
+    private mutating func load(_ directories: [Path], _ permissions: Permissions) {
         var pending: [Path] = directories
         while let directory = pending.popLast() {
             guard kustomizations[directory] == nil, let found = Kustomization(in: directory, permissions) else {
@@ -83,9 +107,18 @@ struct Layout {
     private mutating func add(_ chart: Chart, definitions: [InputFile], _ settings: RepositorySettings) {
         var releases: [RepositorySettings.Release] = settings.releases.filter { $0.chart == chart.directory }
         if releases.isEmpty { releases = [RepositorySettings.Release(chart: chart.directory)] }
-        for (index, release) in releases.enumerated() {
+        var variants: [(name: String, release: RepositorySettings.Release)] = releases.enumerated().map {
+            ("\($0)", $1)
+        }
+        for file in chart.testValues
+        where !settings.excludes(file) && !releases.contains(where: { $0.values == [file] }) {
+            var release: RepositorySettings.Release = releases[0]
+            release.values = [file]
+            variants.append((file.name, release))
+        }
+        for (name, release) in variants {
             units.append(
-                Unit(source: .chart(chart, release), directory: chart.directory, variant: index, files: definitions))
+                Unit(source: .chart(chart, release), directory: chart.directory, variant: name, files: definitions))
         }
     }
 

@@ -8,7 +8,7 @@ enum OtherTools {
         "config.k8s.io", "config.kubernetes.io", "kubeadm.k8s.io", "audit.k8s.io", "kind.x-k8s.io", "k3d.io",
         "backstage.io", "eksctl.io", "fn.kpt.dev", "krew.googlecontainertools.github.com", "meta.pkg.crossplane.io",
         "scorecard.operatorframework.io", "cli.kyverno.io", "chainsaw.kyverno.io", "kuttl.dev", "viaduct.ai",
-        "k0sctl.k0sproject.io", "score.dev",
+        "k0sctl.k0sproject.io", "score.dev", "tanka.dev",
     ]
     private static let builtInKinds = Set(Schema.resourceTypes.map(\.kind))
     private static let builtInGroups = Set(Schema.resourceTypes.map(\.group) + ["extensions"]).subtracting([""])

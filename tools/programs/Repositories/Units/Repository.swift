@@ -10,7 +10,14 @@ struct Repository {
     private(set) var units: [Unit]
     let excludedCount: Int
     private(set) var otherToolsCount = 0
+    private(set) var encryptedCount = 0
     private(set) var reader = ObjectFiles()
+    private(set) var graph: IncludeGraph
+    /// By the root of each repository.
+    private var deployments: [Path: Deployments] = [:]
+    private(set) var unlisted: [IncludeGraph.Unlisted] = []
+    /// Findings that belong to no unit.
+    private(set) var notes: [Verdict] = []
     private let options: RepositoryCheck.Options
 
     /// Larger files without objects are data, whose syntax is not checked.
@@ -24,10 +31,12 @@ struct Repository {
             paths, without: PathNames(others).directories, reader: &reader, options.settings, options.permissions)
         excludedCount = layout.excludedCount
         units = layout.units
-        if let changed = options.changedPaths {
-            for index in units.indices { units[index].isSelected = changed.contains(where: units[index].depends(on:)) }
+        graph = IncludeGraph(layout)
+        notes = layout.outsideLinks.map {
+            .notRendered(file: $0, "the link leads out of the repository", remedy: Permissions.outsideRemedy)
         }
-        try await render()
+        if let changed = options.changedPaths { select(changed) }
+        try await render(layout)
         var covered = Set(units.filter(\.isRendered).flatMap { $0.files.map(\.path) })
         let unread: [Int] = units.indices.filter { !units[$0].isRendered }
         for index in unread.filter({ units[$0].isSelected }) + unread.filter({ !units[$0].isSelected }) {
@@ -35,11 +44,88 @@ struct Repository {
                 try read(file, into: index)
             }
         }
+        removeTestFiles()
+        followDeployments()
     }
 
-    private mutating func render() async throws {
-        let wanted: [Int] = units.indices.filter { units[$0].isSelected && units[$0].needsRendering }
-        let renderer = Renderer(names: names, permissions: options.permissions, validation: options.validation)
+    /// The number of templates that no rendered release of their chart has output for.
+    var templatesWithoutOutput: Int {
+        let rendered: [Unit] = units.filter { $0.chart != nil && $0.isRendered }
+        let sources = Set(rendered.flatMap { $0.entries.map(\.file) })
+        let charts: [Path: [Unit]] = Dictionary(grouping: rendered.filter(\.isSelected), by: \.directory)
+        return charts.values.flatMap { $0[0].chart?.templates ?? [] }.count {
+            !sources.contains(names[$0]) && !options.settings.excludes($0)
+        }
+    }
+
+    /// Nil if it is not known what the unit's objects will be, or which repository they are in.
+    func deployments(of unit: Unit) -> Deployments? {
+        guard !unit.isNamed, unit.isRendered || !unit.needsRendering else { return nil }
+        return options.permissions.root(of: unit.directory).flatMap { deployments[$0] }
+    }
+
+    private mutating func select(_ changed: [Path]) {
+        let affected: Set<Path> = graph.affected(by: changed)
+        for (index, unit) in units.enumerated() {
+            units[index].isSelected =
+                affected.contains(unit.file)
+                || changed.contains {
+                    $0.contains(unit.directory) || !unit.needsRendering && $0.parent == unit.directory
+                }
+        }
+    }
+
+    private mutating func removeTestFiles() {
+        let owned: Set<Path> = graph.targets(of: .test)
+        for (index, unit) in units.enumerated() where !unit.needsRendering && !unit.isNamed {
+            let files: [InputFile] = unit.files.filter { file in
+                let path = Path(resolving: file.path)
+                return owned.contains(path) || TestFiles.isAssertion(path)
+            }
+            units[index].entries.removeAll { entry in files.contains { $0.name == entry.file } }
+            otherToolsCount += unit.entries.count - units[index].entries.count
+        }
+    }
+
+    /// Completes the graph with the paths in the objects.
+    private mutating func followDeployments() {
+        for root in options.permissions.roots {
+            let manifests: [Manifest] = units.filter { !$0.isNamed && root.contains($0.directory) }
+                .flatMap(\.manifests).filter { $0.identity.isCustom }
+            let found = Deployments(manifests, root: root)
+            deployments[root] = found
+            for manifest in manifests {
+                let paths: [Path] = found.paths(of: manifest)
+                if !paths.isEmpty { graph.add(.deployment, from: Path(resolving: manifest.origin.file), to: paths) }
+            }
+        }
+        let plain: [Manifest] = units.filter { !$0.needsRendering && !$0.isNamed }.flatMap(\.manifests)
+        let files: [String] = Set(plain.filter { !OtherTools.lacksObjectFields($0) }.map(\.origin.file)).sorted()
+        unlisted = graph.unlisted(
+            files: files.map { Path(resolving: $0) }, tops: units.filter { !$0.kustomizations.isEmpty })
+    }
+
+    /// A unit that is not checked can still define kinds, set up namespaces, or patch the objects of others.
+    private func isWanted(_ unit: Unit) -> Bool {
+        guard !unit.isSelected else { return unit.needsRendering }
+        guard let chart = unit.chart else { return unit.needsRendering && options.confirmsFindings }
+        let templates: [Path] = chart.templates
+        let definesKinds: Bool = templates.contains { $0.mentions("CustomResourceDefinition") }
+        guard options.confirmsFindings else { return definesKinds && unit.variant == "0" }
+        return definesKinds || templates.contains { $0.mentions("fluxcd.io/", "argoproj.io/") }
+            || unit.variant == "0" && (!chart.dependencies.isEmpty || chart.directory.appending("charts").exists)
+    }
+
+    private mutating func render(_ layout: Layout) async throws {
+        let wanted: [Int] = units.indices.filter { isWanted(units[$0]) }
+        guard !wanted.isEmpty else { return }
+        try await render(wanted, with: Renderer(layout, names: names, options))
+        // A chart that asks for values is checked if one of its other releases has them.
+        let rendered = Set(units.filter(\.isRendered).map(\.file))
+        units.removeAll { $0.needsValues && rendered.contains($0.file) }
+    }
+
+    private mutating func render(_ wanted: [Int], with renderer: Renderer) async throws {
         let progress = ProgressBar(total: wanted.count, unit: "charts and kustomizations rendered")
         defer { progress.clear() }
         try await withThrowingTaskGroup(of: (Int, Unit).self) { group in
@@ -62,6 +148,7 @@ struct Repository {
     private mutating func read(_ file: InputFile, into index: Int) throws {
         let isStream: Bool = file.path == "-" || !Files.isFile(file.path)
         let skipsOthers: Bool = !units[index].isNamed || options.ignoresNonManifests
+        guard units[index].isNamed || !Path(resolving: file.path).isEncrypted else { return encryptedCount += 1 }
         var input: InputFile = file
         if file.path == "-" { input.name = "<stdin>" }
         if units[index].isNamed, skipsOthers, !isStream { input.isNamed = false }
@@ -82,6 +169,10 @@ struct Repository {
     }
 
     private mutating func removeOtherTools(from entries: inout [ManifestReader.Entry]) {
+        for manifest in entries.compactMap(\.manifest) {
+            let files: [Path] = TestFiles.named(by: manifest)
+            if !files.isEmpty { graph.add(.test, from: Path(resolving: manifest.origin.file), to: files) }
+        }
         let count: Int = entries.count
         entries.removeAll { entry in
             switch entry {

@@ -15,12 +15,14 @@ struct Unit: Sendable {
     let source: Source
     let directory: Path
     /// Tells the releases of one chart apart.
-    var variant = 0
+    var variant = ""
     /// The files that are read as they are. For a chart or a kustomization, only if it is not rendered.
     var files: [InputFile] = []
     /// False if the unit only supplies definitions and policies.
     var isSelected = true
     var isRendered = false
+    /// Whether the chart is not rendered because it asks for values.
+    var needsValues = false
     var entries: [ManifestReader.Entry] = []
     /// Findings about the unit and its files, as opposed to its objects.
     var notes: [Verdict] = []
@@ -31,17 +33,9 @@ struct Unit: Sendable {
     var kustomizations: [Kustomization] { if case .kustomization(let all) = source { all } else { [] } }
     var needsRendering: Bool { release != nil || !kustomizations.isEmpty }
 
-    /// Whether a change to a file or a directory can change the unit.
-    func depends(on path: Path) -> Bool {
-        if path.contains(directory) { return true }
-        return switch source {
-        case .named, .directory: path.parent.resolved == directory
-        case .chart(let chart, let release):
-            ([directory] + chart.localDependencies + release.values).contains { $0.contains(path) }
-        case .kustomization(let all):
-            all.contains { $0.file == path || $0.inputs.contains { $0.resolved.contains(path) } }
-        }
-    }
+    var chart: Chart? { if case .chart(let chart, _) = source { chart } else { nil } }
+    /// The Chart.yaml or the top kustomization; the directory of any other unit.
+    var file: Path { chart?.file ?? kustomizations.first?.file ?? directory }
 
     /// `charts/web with production.yaml`
     func title(_ names: PathNames) -> String {
@@ -52,6 +46,13 @@ struct Unit: Sendable {
 
 extension Result<Manifest, ManifestProblem> {
     var manifest: Manifest? { if case .success(let manifest) = self { manifest } else { nil } }
+
+    var file: String {
+        switch self {
+        case .success(let manifest): manifest.origin.file
+        case .failure(let problem): problem.origin.file
+        }
+    }
 }
 
 extension Verdict {
@@ -65,6 +66,11 @@ extension Verdict {
         return Verdict(
             file: file,
             Finding(rule: .notRendered, severity: .warning, line: line, message: message, suggestion: remedy))
+    }
+
+    static func error(_ rule: Rule, file: String, line: Int, _ message: String, _ suggestion: String? = nil) -> Verdict
+    {
+        Verdict(file: file, Finding(rule: rule, severity: .error, line: line, message: message, suggestion: suggestion))
     }
 
     static func syntax(file: String, _ problem: ToolFile.Problem, _ severity: Finding.Severity = .error) -> Verdict {

@@ -13,18 +13,18 @@ import Wire
 struct Validate: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Check manifests, charts and kustomizations as the API server would, without a cluster.",
-        usage: "martlet-wire validate [<options>] [<path> ...]",
+        usage: "martlet validate [<options>] [<path> ...]",
         discussion: """
             Check a repository, its custom resources, a change, or the output of another tool:
 
-                martlet-wire validate .
-                martlet-wire validate . --schemas ../CRDs-catalog
-                martlet-wire validate new/ --previous old/
-                helmfile template | martlet-wire validate -f -
+                martlet validate .
+                martlet validate . --schemas ../CRDs-catalog
+                martlet validate new/ --previous old/
+                helmfile template | martlet validate -f -
 
             Each chart, top kustomization and plain directory is checked as its own cluster, with the decoding, \
             defaults, validation, admission and warnings of Kubernetes. Rendering uses the helm, and the kustomize or \
-            kubectl, on the PATH. SOPS values and ${VARIABLES} are unknown values. Webhooks are not called.
+            kubectl, on the PATH, in a sandbox. SOPS values and ${VARIABLES} are unknown values. Webhooks are not called.
 
             A repository keeps its settings in .martlet.yaml:
 
@@ -33,7 +33,8 @@ struct Validate: AsyncParsableCommand {
                 charts: [{path: charts/web, values: [production.yaml]}]
                 exclude: [{path: tests/}, {kind: Job, rule: pod-security}]
 
-            Each finding begins with FILE:LINE: and ends with its [rule]. The exit status is 1 if there is an error.
+            Each finding begins with FILE:LINE: and ends with its [rule]. The exit status is 1 if there is an error, and 65 \
+            if no object is checked. martlet-wire validate is the same command.
             """)
 
     @OptionGroup var input: Input
@@ -69,9 +70,9 @@ struct Validate: AsyncParsableCommand {
     var failOnUnchecked = false
     @Flag(help: "Skip documents that are not Kubernetes objects in named files too, as in directories.")
     var ignoreNonManifests = false
-    @Flag(help: "Let helm and kustomize download dependencies, charts and remote bases.")
+    @Flag(help: "Download dependencies, charts, remote bases, and the schemas in the settings.")
     var allowNetwork = false
-    @Flag(help: "Let helm and kustomize run plugins. Only for repositories that you trust.")
+    @Flag(help: "Run helm and kustomize with plugins and without the sandbox. Only for repositories that you trust.")
     var allowPlugins = false
     @Option(help: ArgumentHelp("The cluster's range of node ports.", valueName: "range"))
     var serviceNodePortRange = "30000-32767"
@@ -85,11 +86,16 @@ struct Validate: AsyncParsableCommand {
             let results: Results
             do { results = try await check() } catch let error as RepositoryError { throw Failure(error) }
             let unchecked: Set<Rule> = failOnUnchecked ? [.missingSchema, .notRendered, .notChecked] : []
-            let report = Report(results.verdicts, errorRules: warningsAsErrors ? Set(Rule.allCases) : unchecked)
+            let report = Report(
+                results.verdicts, errorRules: warningsAsErrors ? Set(Rule.allCases) : unchecked,
+                templatesWithoutOutput: results.templatesWithoutOutput)
             try OutputFile.write(Array(report.rendered(as: json ? .json : format ?? .text).utf8), to: "-")
             if !changed { for line in results.omissions { LogOutput.writeLine(line) } }
             LogOutput.writeLine(report.summary)
             hasErrors = report.hasErrors
+            if !hasErrors, !changed, results.hasCheckedNothing(acceptsEmptyPaths: ignoreNonManifests) {
+                throw Failure(.data, "no object was checked: resolve the warnings, or name paths that have objects")
+            }
         }
         if hasErrors { throw ExitCode.failure }
     }
@@ -97,7 +103,7 @@ struct Validate: AsyncParsableCommand {
     private func check() async throws -> Results {
         let given: [String] = input.given + morePaths
         guard !given.isEmpty || changed || isatty(STDIN_FILENO) == 0 else {
-            throw Failure(.usage, "name files or directories, as in `martlet-wire validate .`")
+            throw Failure(.usage, "name files or directories, as in `martlet validate .`")
         }
         guard !changed || !given.contains("-") else { throw Failure(.usage, "--changed cannot read standard input") }
         let paths: [String] = changed ? ["."] : given.isEmpty ? ["-"] : given
@@ -105,7 +111,7 @@ struct Validate: AsyncParsableCommand {
             throw Failure(.usage, "-f and --previous cannot both read standard input")
         }
         var options = RepositoryCheck.Options()
-        if let file = config ?? RepositorySettings.file(for: paths) {
+        if let file = try config ?? RepositorySettings.file(for: paths) {
             options.settings = try RepositorySettings(file: file)
         }
         options.validation = try validation(options.settings)

@@ -22,7 +22,8 @@ struct Sandbox {
         // The server enforces the limit itself, and reports it. This one stops what grows between two checks.
         try require(sandbox_limit_resources(UInt64(2 * permissions.memoryMebibytes) << 20), "setrlimit")
         var calls = sandbox_calls(
-            opens_files: true, changes_files: !permissions.writablePaths.isEmpty, uses_sockets: permissions.usesNetwork)
+            opens_files: true, changes_files: !permissions.writablePaths.isEmpty, uses_sockets: permissions.usesNetwork,
+            runs_programs: false)
         if permissions.isConfined {
             let hasLandlock = try restrictPaths(permissions, library: "/proc/self/fd/\(file.descriptor)")
             try require(sandbox_restrict_calls(calls), "seccomp")

@@ -1,0 +1,118 @@
+import CaseFiles
+import Manifests
+import OfflineValidation
+import Posix
+import TemporaryFiles
+import Testing
+
+@testable import Repositories
+
+/// The repository of a case. A line `file PATH` begins a file. `link PATH TARGET` is a symbolic link, and
+/// `directory PATH` an empty directory.
+private final class Example {
+    let root: Path
+    private let directory = TemporaryDirectory()
+
+    init(_ example: Case) throws {
+        root = Path(resolving: directory.path).appending("repository")
+        var files: [(name: String, text: String)] = [(".git/HEAD", "ref: refs/heads/main")]
+        for line in example.given where !line.hasPrefix("link ") && !line.hasPrefix("directory ") {
+            if line.hasPrefix("file ") {
+                files.append((String(line.dropFirst(5)), ""))
+            } else {
+                files[files.count - 1].text += line.replacing("\\0", with: "\0") + "\n"
+            }
+        }
+        for (name, text) in files {
+            let file: Path = root.appending(name)
+            for parent in file.parent.lineage.reversed() where !parent.exists {
+                try Files.makeDirectory(parent.description, disk: UnsyncedDisk())
+            }
+            try Files.write(Array(text.utf8), to: file.description, disk: UnsyncedDisk())
+        }
+        for name in example.lines("directory") { try Files.makeDirectory(root.appending(name).description) }
+        var stage = Stage(root: root)
+        for words in example.lines("link").map({ $0.split(separator: " ").map(String.init) }) {
+            stage.link(root.appending(words[0]), to: root.appending(words[1]))
+        }
+        try stage.write()
+    }
+
+    /// Without a PATH, so that nothing is rendered.
+    var options: RepositoryCheck.Options {
+        var options = RepositoryCheck.Options()
+        options.environment = [:]
+        options.permissions.hasSandbox = true
+        options.permissions.permitReading(around: [root])
+        return options
+    }
+
+    /// Returns lines such as `web.yaml:7 error invalid-value`.
+    func lines(_ verdicts: [Verdict]) -> [String] {
+        verdicts.flatMap { verdict in
+            verdict.findings.filter { $0.rule != .missingSchema && !$0.message.contains("on the PATH") }.map {
+                "\(root.appending(verdict.origin.file).relative(to: root)):\($0.line) \($0.severity) \($0.rule.rawValue)"
+            }
+        }.sorted()
+    }
+
+    func layout() throws -> Layout {
+        var reader = ObjectFiles()
+        return try Layout([root.description], without: [], reader: &reader, options.settings, options.permissions)
+    }
+}
+
+@Suite struct RepositoryTests {
+    /// Each expected line `whole` or `changed PATH` is followed by its findings.
+    @Test(arguments: try ["graph", "boundary", "noise"].flatMap { try Case.load($0) })
+    func findings(_ given: Case) async throws {
+        let example = try Example(given)
+        defer { withExtendedLifetime(example) {} }
+        var found: [String] = []
+        for heading in given.expected where heading == "whole" || heading.hasPrefix("changed ") {
+            var options: RepositoryCheck.Options = example.options
+            if heading != "whole" {
+                options.changed = [example.root.appending(String(heading.dropFirst(8))).description]
+            }
+            let results: Results = try await RepositoryCheck.run([example.root.description], options)
+            found += [heading] + example.lines(results.verdicts)
+        }
+        #expect(!found.isEmpty && found == given.expected, "\(found.joined(separator: "\n"))")
+    }
+
+    /// Each expected line has a message for the last chart or kustomization, and the finding that it leads to.
+    @Test(arguments: try Case.load("failures"))
+    func failures(_ given: Case) throws {
+        let example = try Example(given)
+        defer { withExtendedLifetime(example) {} }
+        let layout: Layout = try example.layout()
+        let renderer = Renderer(layout, names: PathNames([example.root.description]), example.options)
+        let unit: Repositories.Unit = try #require(layout.units.last { $0.needsRendering })
+        for line in given.expected {
+            let parts: [String] = line.split(separator: " => ").map(String.init)
+            let message = ToolMessage(program: "tool", lines: [parts[0]])
+            let failure: any Error =
+                if let chart = unit.chart, let release = unit.release {
+                    renderer.failure(message, of: chart, release, lacksDependencies: !chart.dependencies.isEmpty)
+                } else {
+                    renderer.failure(message, of: unit.kustomizations)
+                }
+            let found: [String] = (failure as? Renderer.Broken).map { example.lines($0.findings) } ?? ["withheld"]
+            #expect(found == [parts[1]], "\(parts[0])")
+        }
+    }
+
+    /// Each expected line has a dependency of the chart `app`, and the directory that supplies it.
+    @Test(arguments: try Case.load("dependencies"))
+    func dependencies(_ given: Case) throws {
+        let example = try Example(given)
+        defer { withExtendedLifetime(example) {} }
+        let charts: LocalCharts = try example.layout().charts
+        let app: Chart = try #require(charts.all.first { $0.name == "app" })
+        for line in given.expected {
+            let parts: [String] = line.split(separator: " => ").map(String.init)
+            let source: Chart? = charts.source(of: try ToolFile(Array(parts[0].utf8)).maps[0], in: app)
+            #expect(source?.directory.relative(to: example.root) ?? "none" == parts[1], "\(parts[0])")
+        }
+    }
+}

@@ -1,0 +1,36 @@
+import ByteText
+
+/// What a repository may make Martlet, helm and kustomize do.
+package struct Permissions: Sendable {
+    package var network = false
+    package var plugins = false
+    /// Whether the kernel can confine helm and kustomize.
+    var hasSandbox: Bool = RenderSandbox.isAvailable
+    /// The directories whose files may be read, since a finding can quote them.
+    private(set) var roots: [Path] = []
+
+    static let outsideRemedy = "move it into the repository, or name its directory on the command line"
+
+    /// Whether helm and kustomize may do what writes files. Plugins are allowed only for a trusted repository.
+    var renderersMayWrite: Bool { hasSandbox || plugins }
+    var renderersMayDownload: Bool { network && renderersMayWrite }
+    var downloadRemedy: String { renderersMayWrite ? "--allow-network downloads it" : RenderSandbox.remedy }
+
+    /// Permits the git repositories of directories. Without one, permits the working directory if it is above them.
+    mutating func permitReading(around directories: [Path]) {
+        let current = Path(resolving: ".")
+        for directory in directories {
+            let isBelowCurrent: Bool = current.contains(directory) && !current.components.isEmpty
+            let root: Path = directory.gitRoot ?? (isBelowCurrent ? current : directory)
+            if !roots.contains(root) { roots.append(root) }
+        }
+    }
+
+    func root(of path: Path) -> Path? { roots.first { $0.contains(path) } }
+
+    func permitsReading(_ path: Path) -> Bool {
+        let real: Path = path.resolved
+        // A CI system may keep its token in `.git/config`.
+        return roots.contains { $0.contains(real) && !real.components[$0.components.count...].contains(".git") }
+    }
+}

@@ -1,0 +1,69 @@
+import ByteText
+import Manifests
+import Wire
+
+/// Finds the dependencies of charts in the repository.
+struct LocalCharts: Sendable {
+    var all: [Chart] = []
+    let permissions: Permissions
+
+    /// Returns the chart of a `file://` dependency, or a chart of the repository that replaces a download.
+    func source(of dependency: ValueMap, in chart: Chart) -> Chart? {
+        if let path = chart.path(of: dependency) { return Chart(in: path, permissions) }
+        let name: String = dependency.text("name")
+        guard !isVendored(name, in: chart) else { return nil }
+        // A sibling is found also if the command line names only one chart.
+        let sibling: Chart? = Chart(in: chart.directory.parent.appending(name).resolved, permissions)
+        return ((sibling.map { [$0] } ?? []) + all).first { other in
+            // A chart that wraps a remote one often has its name and version.
+            other.name == name && !other.dependencies.contains { $0.text("name") == name }
+                && Self.version(
+                    other.content["version"]?.scalarText ?? "", matches: dependency["version"]?.scalarText ?? "")
+        }
+    }
+
+    /// Whether `charts` has the directory or the archive of a dependency.
+    func isVendored(_ name: String, in chart: Chart) -> Bool {
+        chart.directory.appending("charts").entries.contains { path in
+            guard path.name.hasSuffix(".tgz") else { return Chart(in: path, permissions)?.name == name }
+            let version: Substring = path.name.dropFirst(name.count + 1).trimmingPrefix("v")
+            return path.name == "\(name).tgz" || path.name.hasPrefix("\(name)-") && version.first?.isNumber == true
+        }
+    }
+
+    /// Returns the file that Helm calls `web/charts/cache/templates/service.yaml`; nil if it is in an archive.
+    func file(of template: Substring, in chart: Chart) -> Path? {
+        let rest: Substring = template.drop { $0 != "/" }.dropFirst()
+        let path: Path = chart.directory.appending(String(rest))
+        if path.isFile { return permissions.permitsReading(path) ? path : nil }
+        guard rest.hasPrefix("charts/") else { return nil }
+        let inner: Substring = rest.trimmingPrefix("charts/")
+        let name = String(inner.prefix { $0 != "/" })
+        guard let dependency = chart.dependencies.first(where: { $0.text("alias") == name || $0.text("name") == name })
+        else { return nil }
+        let vendored: Path = chart.directory.appending("charts/\(dependency.text("name"))")
+        return (source(of: dependency, in: chart) ?? Chart(in: vendored, permissions)).flatMap {
+            file(of: inner, in: $0)
+        }
+    }
+
+    /// Knows exact versions, wildcards, and one `^`, `~` or `>=`. Any other constraint does not match.
+    private static func version(_ version: String, matches constraint: String) -> Bool {
+        if version == constraint { return true }
+        let operation = String(constraint.prefix { "^~>= ".contains($0) }.trimmed)
+        let parts: [String] = constraint.drop { "^~>= v".contains($0) }.split(separator: ".").map(String.init)
+        let fixed: [String] = Array(parts.prefix { !["x", "X", "*"].contains($0) })
+        let wanted: [Int] = fixed.compactMap { Int($0) }
+        let actual: [Int] = version.trimmingPrefix("v").split(separator: ".").compactMap { Int($0) }
+        guard wanted.count == fixed.count, actual.count == 3, !version.contains("-") else { return false }
+        let equalCount: Int
+        switch operation {
+        case "", "=": equalCount = wanted.count
+        case "~": equalCount = 2
+        case "^": equalCount = wanted.first == 0 ? 2 : 1
+        case ">=": equalCount = 0
+        default: return false
+        }
+        return actual.starts(with: wanted.prefix(equalCount)) && !actual.lexicographicallyPrecedes(wanted)
+    }
+}
