@@ -1,5 +1,6 @@
 import ArgumentParser
 import BuildInfo
+import ByteText
 import KubeClient
 import Manifests
 import Posix

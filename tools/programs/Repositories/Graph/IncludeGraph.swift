@@ -50,6 +50,8 @@ struct IncludeGraph {
         edges += targets.map { Edge(kind: kind, file: file, target: $0) }
     }
 
+    func hasKustomization(in directory: Path) -> Bool { kustomizations[directory] != nil }
+
     func targets(of kind: Edge.Kind) -> Set<Path> { Set(edges.filter { $0.kind == kind }.map(\.target)) }
 
     /// Returns the changed paths with the kustomizations and charts that include them, directly or not.

@@ -58,9 +58,10 @@ struct Repository {
         }
     }
 
-    /// Nil if it is not known what the unit's objects will be, or which repository they are in.
+    /// Nil for objects that are not applied as they are: those that a kustomization patches, or does not list.
     func deployments(of unit: Unit) -> Deployments? {
-        guard !unit.isNamed, unit.isRendered || !unit.needsRendering else { return nil }
+        let isPlain: Bool = !unit.isNamed && !unit.needsRendering && !graph.hasKustomization(in: unit.directory)
+        guard unit.isRendered || isPlain else { return nil }
         return options.permissions.root(of: unit.directory).flatMap { deployments[$0] }
     }
 
