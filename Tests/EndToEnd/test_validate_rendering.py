@@ -331,6 +331,13 @@ def test_the_hook_checks_what_depends_on_the_changed_files(tmp_path):
     ]
 
 
+def test_the_hook_follows_the_links_of_a_chart(tmp_path):
+    repository = Repository(tmp_path, {**CHART, "shared/values.yaml": "port: ["})
+    (repository.root / "chart/values.yaml").unlink(missing_ok=True)
+    (repository.root / "chart/values.yaml").symlink_to("../shared/values.yaml")
+    assert "chart/values.yaml:1 build-failed" in repository.findings("--changed", "shared/values.yaml")
+
+
 def test_the_hook_knows_what_other_units_render(tmp_path):
     flux = "kustomize.toolkit.fluxcd.io/v1"
     patch = manifest("Kustomization", "apps", f"spec: {json.dumps({'patches': [{'patch': service()}]})}", flux)

@@ -36,6 +36,9 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     /// The files at or below this path, without links.
     var allFiles: [Path] { isLink ? [] : isFile ? [self] : entries.flatMap(\.allFiles) }
 
+    /// The links at or below this path.
+    var allLinks: [Path] { isLink ? [self] : name == ".git" ? [] : entries.flatMap(\.allLinks) }
+
     /// Whether the path is in a submodule that is not checked out.
     var isInEmptySubmodule: Bool {
         let directory: Path = nearestExisting

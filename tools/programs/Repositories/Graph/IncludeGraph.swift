@@ -41,7 +41,8 @@ struct IncludeGraph {
             let dependencies: [Path] = chart.dependencies.compactMap {
                 layout.charts.source(of: $0, in: chart)?.file ?? chart.path(of: $0)
             }
-            add(.input, from: chart.file, to: [chart.directory] + dependencies)
+            let linked: [Path] = chart.directory.allLinks.map(\.resolved)
+            add(.input, from: chart.file, to: [chart.directory] + dependencies + linked)
         }
         for unit in layout.units { add(.input, from: unit.file, to: unit.release?.values ?? []) }
     }

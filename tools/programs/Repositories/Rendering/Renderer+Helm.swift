@@ -64,7 +64,7 @@ extension Renderer {
         -> any Error
     {
         if let withheld = withheld(message) { return withheld }
-        if lacksDependencies, message.cause != .broken {
+        if lacksDependencies, message.cause != .broken, message.topValue.map(chart.mayGetFromDependency) ?? true {
             return Withheld(reason: message.summary, remedy: "it may need its dependencies")
         }
         let (file, line) = place(of: message, in: chart, release)

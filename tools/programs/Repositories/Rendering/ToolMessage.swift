@@ -66,6 +66,8 @@ struct ToolMessage: Error {
         if has("permission denied", "Permission denied", "operation not permitted") { return .outside }
         if has("requires kubeVersion") { return .version }
         if has("specifications of the schema") { return hasOnlyEmptyValues ? .requiredValue : .broken }
+        // If `.Values` itself is nil, the template is in another scope.
+        if let key = topValue, keys.count(where: { $0 == key }) == 1, words.first == "{}.\(key)" { return .broken }
         if has("nil pointer evaluating") { return .unsetValue(keys.dropLast()) }
         if has("got interface {}", "invalid value; expected", "untyped nil", "nil pointer", "<nil>", "zero Value") {
             return .unsetValue(keys)
@@ -73,7 +75,8 @@ struct ToolMessage: Error {
         let isMissing: Bool = has(
             "no template \"", "\" not defined", ".Subcharts.", "no matches for", "no resource matches",
             "nothing selected", "cannot merge or replace",
-            "cannot be mapped to a field", "unable to find field", "is missing for replacement", "doc is missing")
+            "cannot be mapped to a field", "unable to find field", "is missing for replacement", "doc is missing",
+            "does not match a config with")
         return isMissing ? .missingPart : .broken
     }
 
@@ -98,16 +101,18 @@ struct ToolMessage: Error {
 
     func has(_ parts: String...) -> Bool { parts.contains { text.contains($0) } }
 
-    /// The keys of the innermost expression, such as `at <.Values.image.tag>`.
-    private var keys: [String] {
+    /// The first key of the innermost expression, if that reads the chart's values.
+    var topValue: String? { path.first == "Values" ? keys.first : nil }
+
+    private var keys: [String] { path.first == "Values" ? Array(path.dropFirst()) : path }
+
+    /// The fields of the innermost expression, such as `at <.Values.image.tag>`.
+    private var path: [String] {
         let expression: Substring = text.split(separator: " at <").dropFirst().last?.prefix { $0 != ">" } ?? ""
-        let path: Substring = expression.split(separator: " ").last { $0.contains(".") } ?? ""
-        let keys: [String] = path.drop { $0 != "." }.split(separator: ".").map {
+        let term: Substring = expression.split(separator: " ").last { $0.contains(".") } ?? ""
+        return term.drop { $0 != "." }.split(separator: ".").map {
             String($0.prefix { $0.isLetter || $0.isNumber || $0 == "_" })
         }
-        // If `.Values` itself is nil, the template is in another scope.
-        return keys.first == "Values" && (keys.count > 2 || !has("nil pointer evaluating"))
-            ? Array(keys.dropFirst()) : keys
     }
 
     /// Whether a values schema rejects no key and no type, other than null. Helm 3 and 4 use different words.

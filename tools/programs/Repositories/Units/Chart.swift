@@ -63,6 +63,12 @@ struct Chart: Sendable {
         return directory.appending(String(repository.trimmingPrefix("file://"))).resolved
     }
 
+    /// Whether a dependency can supply a top-level key of the values.
+    func mayGetFromDependency(_ key: String) -> Bool {
+        key == "global"
+            || dependencies.contains { [$0.text("name"), $0.text("alias")].contains(key) || $0["import-values"] != nil }
+    }
+
     func line(of dependency: String) -> Int {
         let entries: [Outline] = (try? ToolFile(at: file))?.documents.first?.outline["dependencies"]?.elements ?? []
         return entries.first { $0["name"]?.text == dependency }?.line ?? 1
