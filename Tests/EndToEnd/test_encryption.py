@@ -113,6 +113,20 @@ def test_a_key_that_is_removed_too_early_is_named_and_prevents_no_start(tmp_path
     eventually(lambda: plane.curl(configuration)[0] == 200)
 
 
+def test_another_secret_under_the_same_name_makes_objects_unreadable_until_it_is_back(tmp_path):
+    keys = tmp_path / "keys.json"
+    write(keys, "one")
+    plane, secrets = reloading(tmp_path).start(), "/api/v1/namespaces/default/secrets"
+    assert ask(connect(plane), "POST", secrets, {"metadata": {"name": "db"}})[0] == 201
+    assert plane.stop() == 0
+    keys.write_text(keys.read_text().replace("b29v", "AAAA"))
+    assert plane.start().curl(f"{secrets}/db")[0] == 500
+    eventually(lambda: "secrets/default/db" in (tmp_path / "stderr.txt").read_text())
+    assert "\nmartlet_unreadable_objects 1\n" in plane.curl("/metrics")[1]
+    write(keys, "one")
+    eventually(lambda: "\nmartlet_unreadable_objects 0\n" in plane.curl("/metrics")[1])
+
+
 def test_without_any_key_the_server_starts_and_rejects_writes_until_it_is_back(tmp_path):
     keys, services = tmp_path / "keys.json", "/api/v1/namespaces/default/services"
     write(keys, "one", resources=["*.*"])

@@ -472,7 +472,9 @@ extension WatchHub {
                 guard unreadable.present[key]?.revision == object.revision else { return }
                 report(problem, at: key, subject?.type, to: &unreadable)
                 // A read of the own log waits for a key management service, so only caches are worth a retry.
-                if problem.isEncrypted, !isCached, !store.isCopy, !unreadable.uncached.contains(key) {
+                if case .encrypted(let value) = problem, value.provider == "kms", !isCached, !store.isCopy,
+                    !unreadable.uncached.contains(key)
+                {
                     unreadable.remove(key)
                 }
             }
