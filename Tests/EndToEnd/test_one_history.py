@@ -28,11 +28,7 @@ def test_members_with_the_keys_of_a_restored_cluster_create_no_other(tmp_path):
     for plane in others:
         plane.launch()
     # Longer than a majority waits for the other initial members.
-    eventually(lambda: all("waiting for a majority" in log(plane) for plane in others))
-    # The next start must remember where the keys came from.
-    others[0].kill()
-    others[0].launch()
-    eventually(lambda: log(others[0]).count("needs all initial members") == 2)
+    eventually(lambda: all("needs all initial members" in log(plane) for plane in others))
 
     first.flags = (*API_ONLY, "--name", "n1", "--peer-listen", members.initial.split(",")[0].split("/")[-1])
     first.start()
@@ -44,6 +40,23 @@ def test_members_with_the_keys_of_a_restored_cluster_create_no_other(tmp_path):
     doctor = subprocess.run(command, capture_output=True, text=True, check=False)
     assert "belongs to another cluster" in doctor.stdout
     assert joiner(first, "n2").start().get(f"{COLLECTION}/orders")
+
+
+def test_two_members_that_lost_their_disks_create_no_other_cluster_after_a_restart(tmp_path):
+    members = Members(tmp_path, 3, *API_ONLY).start()
+    complete, *lost = members.planes
+    wait_for_write(complete, "orders")
+    for plane in lost:
+        plane.kill()
+        shutil.rmtree(plane.data)
+    for plane in lost:
+        plane.launch()
+    eventually(lambda: all((plane.data / "pki/ca.key").exists() and (plane.data / "log").exists() for plane in lost))
+    for plane in members.planes:
+        plane.kill()
+    for plane in lost:
+        plane.launch()
+    eventually(lambda: all("needs all initial members" in log(plane) for plane in lost))
 
 
 def test_the_first_member_of_a_grown_cluster_founds_no_other_after_losing_its_disk(tmp_path):

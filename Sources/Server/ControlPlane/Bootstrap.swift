@@ -18,12 +18,15 @@ struct Bootstrap {
     let builtIn: BuiltInObjects
     private let settings: Settings
     private let client: InProcessClient
+    /// Whether this member waits for all initial members.
+    private let needsAll: @Sendable () -> Bool
 
     init(
         _ server: APIServer, _ settings: Settings, _ identity: ClusterIdentity?, _ outgoing: OutgoingIdentities,
-        _ time: SystemTime
+        _ time: SystemTime, needsAll: @escaping @Sendable () -> Bool
     ) throws {
         self.settings = settings
+        self.needsAll = needsAll
         client = InProcessClient(server: server, as: .system)
         builtIn = BuiltInObjects(
             client: client, time: time,
@@ -111,7 +114,10 @@ struct Bootstrap {
                 return value
             } catch {
                 guard settings.cluster.opensPeerPort, error.code >= 500 else { throw error }
-                progress.report("waiting for a majority of the cluster's members")
+                let hint =
+                    ": since pki/ exists, a new cluster needs all initial members, and a member that was removed "
+                    + "needs an empty data directory and martlet store member add"
+                progress.report("waiting for a majority of the cluster's members" + (needsAll() ? hint : ""))
             }
         }
     }

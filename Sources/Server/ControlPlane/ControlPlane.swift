@@ -72,11 +72,12 @@ package struct ControlPlane {
             path: settings.dataDirectory + "/crashes", client: InProcessClient(server: server, as: .system), time: time)
         measurements.crashGuard.withLock { $0 = crashGuard }
 
-        let bootstrap = try Bootstrap(server, settings, identity, outgoing, time)
+        let bootstrap = try Bootstrap(server, settings, identity, outgoing, time) { [store = backend.store] in
+            newMember.foundsWithAll && store.memberStatus?.term == 0
+        }
         let recorded = directory.rules.record.cluster
         let found = try await bootstrap.cluster(recorded: recorded)
         if found.uid != nil || !found.exists { try directory.rules.check(cluster: found.uid) }
-        try newMember.recordFounded()
         let (range, isRangeAssumed) = try await bootstrap.createObjects(registry)
         try directory.record(cluster: await bootstrap.cluster(recorded: recorded).uid, keys, backend.store)
         // The certificate must contain the address of the service `kubernetes` in this cluster.

@@ -29,10 +29,7 @@ struct LogBackend: StorageBackend {
         options.cluster = try clusterNetwork?.options(
             joined: newMember.details(), hasStore: Files.exists(settings.dataDirectory + "/log/member")
         ) { leading.yield($0) }
-        options.cluster?.foundsWithAll = newMember.wasGivenKeys
-        if newMember.wasGivenKeys {
-            Logger(label: "serve").notice("pki/ existed before the store, so a new cluster needs all initial members")
-        }
+        options.cluster?.foundsWithAll = newMember.foundsWithAll
         if !rules.hasLog, !rules.namesOthers { try await clusterNetwork?.contacts.checkIsUnknown(settings.cluster) }
         await settings.encryption?.start()
         let store = try Store.open(directory: settings.dataDirectory + "/log", options: options) { try rules.check($0) }

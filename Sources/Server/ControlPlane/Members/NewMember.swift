@@ -13,6 +13,9 @@ struct NewMember {
     let plan: ClusterPlan
     /// Directory of keys and certificates.
     let directory: String
+    /// Whether this initial member had its keys when the process started. They may then be those of an existing cluster,
+    /// whose data only an absent member has.
+    let foundsWithAll: Bool
 
     /// Time limit for the other member to start and to admit this one.
     private static let patience = Duration.seconds(600)
@@ -24,28 +27,22 @@ struct NewMember {
     /// applied them, because a token works only once.
     private var detailsPath: String { directory + "/joined" }
 
-    /// Exists from the first start of an initial member that was given its keys until the cluster has started.
-    private var givenKeysPath: String { directory + "-was-given" }
-
-    /// Whether the keys may be those of an existing cluster, which another initial member has restored.
-    var wasGivenKeys: Bool { Files.exists(givenKeysPath) }
-
-    func recordFounded() throws(FileError) {
-        if wasGivenKeys { try Files.remove(givenKeysPath) }
+    init(plan: ClusterPlan, directory: String) {
+        self.plan = plan
+        self.directory = directory
+        foundsWithAll = !plan.otherFounders.isEmpty && ClusterIdentity.exists(in: directory)
     }
 
     /// Fetches nothing if this member has been admitted before, or if it must create the CA.
     func fetchSecrets(_ settings: Settings) async throws {
         let hasKeys = ClusterIdentity.exists(in: directory)
-        let log = settings.dataDirectory + "/log"
-        let hasStore = [log + "/member", log + "/member.copy"].contains { Files.exists($0) }
         guard case .join = plan.start else {
-            if !hasKeys { return try await requestSecrets() }
-            if !hasStore, !plan.otherFounders.isEmpty { try Files.write([], to: givenKeysPath) }
+            if !hasKeys { try await requestSecrets() }
             return
         }
+        let log = settings.dataDirectory + "/log"
         // Keys that the operator has copied here do not make it a member.
-        let isAdmitted = hasStore || Files.exists(detailsPath)
+        let isAdmitted = [detailsPath, log + "/member", log + "/member.copy"].contains { Files.exists($0) }
         if hasKeys, isAdmitted || plan.token == nil { return }
         // The request uses up the token and changes the cluster, so local failures come first.
         try Files.makeDirectory(directory)
