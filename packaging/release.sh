@@ -86,6 +86,8 @@ install_release() { # release prefix
     install -D -s -m 0755 "$release/martlet" "$prefix/bin/.martlet.new"
     mv -f "$prefix/bin/.martlet.new" "$prefix/bin/martlet"
     for program in "${programs[@]:1}"; do ln -sfn martlet "$prefix/bin/$program"; done
+    # For `kubectl martlet`.
+    ln -sfn martlet "$prefix/bin/kubectl-martlet"
     "$here/tools/install-plugins" "$release" "$prefix/lib/martlet/plugins"
     install -D -m 0644 -t "$prefix/share/martlet" "$here"/packaging/kubernetes/*.yaml
     install_documents "$prefix"

@@ -52,6 +52,7 @@ Tag: {TAG}
 """
 ENTRY_POINTS = """\
 [console_scripts]
+kubectl-martlet = martlet.commands:martlet
 martlet = martlet.commands:martlet
 martlet-nodes = martlet.commands:martlet_nodes
 martlet-wire = martlet.commands:martlet_wire

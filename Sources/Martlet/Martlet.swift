@@ -39,6 +39,7 @@ struct Martlet: AsyncParsableCommand {
         version: Build.current.description,
         subcommands: [
             Serve.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self, SchedulerCommand.self,
+            DrainCommand.self, RebalanceCommand.self,
             MartletWire.validate, DoctorCommand.self, MigrateCommand.self, VersionCommand.self, ReferenceCommand.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
         ])
@@ -131,7 +132,7 @@ struct Martlet: AsyncParsableCommand {
     /// - Throws: ``SettingError`` for invalid arguments; ArgumentParser's error for a request for help or the
     ///   version.
     static func parsed(_ words: [String]) throws -> any ParsableCommand {
-        let words = try GoCommandLine.translated(words, for: words.first)
+        let words = try GoCommandLine.translated(MoveFlags.translated(words), for: words.first)
         let command: any ParsableCommand
         do { command = try parseCommand(words) } catch {
             throw Dev.missingTerminator(in: words, error) ?? SettingError.of(error)

@@ -18,7 +18,7 @@ from waiting import PATIENCE_SECONDS
 pytestmark = needs_kubernetes
 
 PODS = "/api/v1/namespaces/default/pods"
-KINDS = "nodes,namespaces,pods,deploy,rs,sts,services,pdb,pv,pvc,storageclasses,csinodes"
+KINDS = "nodes,namespaces,pods,deploy,rs,sts,hpa,services,pdb,pv,pvc,storageclasses,csinodes"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
 
 

@@ -87,13 +87,15 @@ def test_the_plan_for_the_demo_is_reviewed_started_watched_and_stopped(page, tmp
             expected -= Counter(node_of(plane, *pod.split("/")) for pod in selected)
             page.click("Start rebalancing")
             page.wait_text("Active strategy: bin-packing")
+            patch(plane, POLICY, spec={"rebalance": {"probation": "0s"}})
             page.wait_text("Completed", ".rebalancing", seconds=300)
             eventually(lambda: pods_by_node(plane) == expected)
             page.click("Strategy libraries")
             page.wait_text(plane.get(POLICY)["status"]["active"]["sha256"][:12], ".libraries")
             page.click("Stop rebalancing")
             page.wait("!document.querySelector('.rebalancing')")
-            assert plane.get(POLICY)["spec"]["rebalance"] == {"mode": "Off", "maxEvictionsPerHour": 60}
+            stopped = {"mode": "Off", "maxEvictionsPerHour": 60, "probation": "0s"}
+            assert plane.get(POLICY)["spec"]["rebalance"] == stopped
     finally:
         plane.stop()
 

@@ -200,7 +200,7 @@ def test_the_archive_runs_where_it_is_unpacked(machine):
     archive = next(pathlib.Path(PACKAGES).glob("martlet-*.tar.xz"))
     subprocess.run(["tar", "-C", machine.root / "opt", "-xf", archive], check=True)
     folder = next((machine.root / "opt").iterdir())
-    assert sorted(program.name for program in (folder / "bin").iterdir()) == PROGRAMS
+    assert sorted(program.name for program in (folder / "bin").iterdir()) == ["kubectl-martlet", *PROGRAMS]
     for name in ("docs/testing.md", "docs/demo/three-tiers.yaml", "share/martlet/demo/three-tiers.yaml",
                  "share/martlet/bulk.proto", "include/martlet_scheduler.h", "examples/bulk/c/create_pods.c"):
         assert (folder / name).is_file(), name

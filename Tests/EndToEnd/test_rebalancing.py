@@ -1,129 +1,16 @@
 """Consolidation plans, and their execution with the real controllers, the Eviction API and simulated nodes."""
 
-import collections
-import functools
-import json
 import pathlib
 from collections.abc import Iterator
-from typing import Any
 
 import pytest
 
 from conftest import KUBECTLS, Kubectl, eventually
 from console import install_strategies
 from members import Members
+from moving import APPS, BUDGETS, PODS, POLICY, SCHEDULING, START_DELAY, TERMINATION_DELAY, Cluster, Object, is_ready
 from plane import ROOT, ControlPlane
 from upstream import CONTROLLERS, SCHEDULER, SERVER, MixedCluster, needs_kubernetes
-
-Object = dict[str, Any]
-
-SCHEDULING = "/apis/scheduling.martlet.dev/v1"
-POLICY = f"{SCHEDULING}/schedulingpolicies/default"
-PODS = "/api/v1/namespaces/default/pods"
-APPS = "/apis/apps/v1/namespaces/default"
-BUDGETS = "/apis/policy/v1/namespaces/default/poddisruptionbudgets"
-START_DELAY = "simulated.martlet.dev/start-delay"
-TERMINATION_DELAY = "simulated.martlet.dev/termination-delay"
-TAINT = {"key": "scheduling.martlet.dev/emptying", "effect": "PreferNoSchedule"}
-
-
-def request(plane: ControlPlane, method: str, path: str, body: Object | None = None) -> Object:
-    kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
-    flags = ["-H", f"Content-Type: {kind}", "-d", json.dumps(body)] if body else []
-    status, text = plane.curl(path, "-X", method, *flags)
-    assert status < 300, text
-    return json.loads(text)
-
-
-class Cluster:
-    """Simulated nodes with four cores each."""
-
-    def __init__(self, plane: ControlPlane | MixedCluster) -> None:
-        self.plane = plane
-        self.must = plane.must if isinstance(plane, MixedCluster) else functools.partial(request, plane)
-
-    def await_nodes(self, count: int) -> None:
-        eventually(
-            lambda: (
-                sum(not node["spec"].get("taints") for node in self.must("GET", "/api/v1/nodes")["items"]) == count
-            )
-        )
-
-    def create(
-        self,
-        name: str,
-        cpu: str,
-        replicas: int = 1,
-        kind: str = "replicasets",
-        annotations: Object | None = None,
-        **fields: Any,
-    ) -> None:
-        container = {"name": "main", "image": "main", "resources": {"requests": {"cpu": cpu}}, **fields}
-        labels = {"app": name}
-        template = {"metadata": {"labels": labels, "annotations": annotations}, "spec": {"containers": [container]}}
-        spec = {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template}
-        self.must("POST", f"{APPS}/{kind}", {"metadata": {"name": name}, "spec": spec})
-
-    def run(self, name: str, cpu: str, replicas: int = 1, **options: Any) -> None:
-        """Returns when the replicas are ready. The default strategy puts each on the emptiest node."""
-        self.create(name, cpu, replicas, **options)
-        eventually(lambda: sum(is_ready(pod) for pod in self.pods() if app(pod) == name) == replicas)
-
-    def pods(self) -> list[Object]:
-        return [pod for pod in self.must("GET", PODS)["items"] if "deletionTimestamp" not in pod["metadata"]]
-
-    def places(self) -> collections.Counter[tuple[str, str]]:
-        return collections.Counter((app(pod), pod["spec"].get("nodeName")) for pod in self.pods())
-
-    def plan(self, **spec: Any) -> Object:
-        return self.must("POST", f"{SCHEDULING}/schedulingsimulations", {"spec": {"consolidate": {}, **spec}})["status"]
-
-    def places_after(self, moves: list[Object]) -> collections.Counter[tuple[str, str]]:
-        targets = {move["name"]: move["to"] for move in moves}
-        return collections.Counter(
-            (app(pod), targets.get(pod["metadata"]["name"], pod["spec"].get("nodeName"))) for pod in self.pods()
-        )
-
-    def rebalance(self, **rebalance: Any) -> None:
-        self.must("PATCH", POLICY, {"spec": {"rebalance": rebalance}})
-
-    def status(self) -> Object:
-        return self.must("GET", POLICY)["status"]["rebalance"]
-
-    def await_phase(self, phase: str) -> Object:
-        return eventually(lambda: (status := self.status())["phase"] == phase and status, 180)
-
-    def tainted(self) -> set[str]:
-        nodes = self.must("GET", "/api/v1/nodes")["items"]
-        return {node["metadata"]["name"] for node in nodes if TAINT in node["spec"].get("taints", [])}
-
-    def revision(self) -> str:
-        return self.must("GET", PODS)["metadata"]["resourceVersion"]
-
-    def assert_always_ready(self, pods: list[Object], since: str) -> None:
-        """Replays every change of the pods: each application has a ready pod after each of them."""
-        ready = {pod["metadata"]["uid"]: app(pod) for pod in pods}
-        apps, final = set(ready.values()), {pod["metadata"]["uid"] for pod in self.pods()}
-        while ready.keys() != final:
-            for line in self.plane.curl(f"{PODS}?watch=1&timeoutSeconds=1&resourceVersion={since}")[1].splitlines():
-                event = json.loads(line)
-                pod, metadata = event["object"], event["object"]["metadata"]
-                since = metadata["resourceVersion"]
-                ready.pop(metadata["uid"], None)
-                if event["type"] != "DELETED" and is_ready(pod) and "deletionTimestamp" not in metadata:
-                    ready[metadata["uid"]] = app(pod)
-                assert set(ready.values()) == apps
-
-    def events(self, reason: str) -> list[Object]:
-        return self.must("GET", f"/api/v1/events?fieldSelector=reason%3D{reason}")["items"]
-
-
-def app(pod: Object) -> str:
-    return pod["metadata"]["labels"]["app"]
-
-
-def is_ready(pod: Object) -> bool:
-    return any(one["type"] == "Ready" and one["status"] == "True" for one in pod["status"].get("conditions", []))
 
 
 @pytest.fixture
@@ -171,7 +58,8 @@ def test_single_replicas_are_packed_without_downtime(tmp_path: pathlib.Path) -> 
     assert len({node for _, node in cluster.places()}) == 12
     pods, since = cluster.pods(), cluster.revision()
 
-    cluster.must("PATCH", POLICY, {"spec": {"strategy": "bin-packing", "rebalance": {"mode": "Apply"}}})
+    cluster.must("PATCH", POLICY, {"spec": {"strategy": "bin-packing"}})
+    cluster.rebalance(mode="Apply")
     cluster.await_phase("Balanced")
     assert len({node for _, node in cluster.places()}) <= 5
     cluster.assert_always_ready(pods, since)
@@ -185,11 +73,43 @@ def test_a_drain_waits_for_the_replacement_of_a_single_replica(cluster: Cluster)
     [pod], since = cluster.pods(), cluster.revision()
     kubectl = Kubectl(KUBECTLS["new"], cluster.plane)
     kubectl("create", "poddisruptionbudget", "web", "--selector=app=web", "--min-available=1")
-    cluster.rebalance(surgeOnCordon=True)
+    cluster.rebalance(surgeOnCordon=True, probation="1h")
     kubectl("drain", pod["spec"]["nodeName"], "--ignore-daemonsets")
-    [new] = cluster.pods()
+    # The ReplicaSet has a pod too many until the replacement is handed over.
+    [new] = eventually(lambda: len(pods := cluster.pods()) == 1 and pods)
     assert new["spec"]["nodeName"] != pod["spec"]["nodeName"]
     cluster.assert_always_ready([pod], since)
+
+
+def test_a_node_that_karpenter_removes_is_drained_within_the_quota_and_with_reasons(cluster: Cluster) -> None:
+    nodes = [node["metadata"]["name"] for node in cluster.must("GET", "/api/v1/nodes")["items"]]
+    kubectl = Kubectl(KUBECTLS["new"], cluster.plane)
+    kubectl("cordon", *nodes[1:])
+    for name in "ab":
+        cluster.run(name, "500m", kind="deployments")
+    cluster.run("cache", "500m", kind="deployments", spec={"volumes": [{"name": "tmp", "emptyDir": {}}]})
+    kubectl("uncordon", *nodes[1:])
+    kubectl("create", "quota", "team", "--hard=pods=4")
+    eventually(lambda: kubectl.json("get", "quota", "team")["status"]["used"] == {"pods": "3"})
+    cluster.rebalance(surgeOnCordon=True)
+    kubectl("taint", "node", nodes[0], "karpenter.sh/disrupted:NoSchedule")
+    eventually(lambda: [name for name, node in cluster.places() if node == nodes[0]] == ["cache"])
+    eventually(lambda: [kept["reason"] for kept in cluster.status()["keptNodes"]] == ["LocalData"])
+    eventually(lambda: any("emptyDir" in event["message"] for event in cluster.events("PodNotMoved")))
+
+
+def test_no_extra_pod_makes_an_autoscaler_scale(cluster: Cluster) -> None:
+    for name in "ab":
+        cluster.run(name, "500m", kind="deployments", annotations={"simulated.martlet.dev/memory": "64Mi"})
+        metric = {"name": "memory", "target": {"type": "AverageValue", "averageValue": "80Mi"}}
+        spec = {
+            "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "Deployment", "name": name},
+            "maxReplicas": 5,
+            "metrics": [{"type": "Resource", "resource": metric}],
+        }
+        path = "/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers"
+        cluster.must("POST", path, {"metadata": {"name": name}, "spec": spec})
+    eventually(lambda: ["autoscaler" in kept["message"] for kept in cluster.plan()["keptNodes"]] == [True, True])
 
 
 def test_a_replacement_that_cannot_start_pauses_rebalancing_across_a_crash(cluster: Cluster) -> None:
@@ -267,7 +187,7 @@ def test_off_stops_at_once(cluster: Cluster) -> None:
 
 @pytest.mark.parametrize("verb", ["apply", "apply --server-side --force-conflicts", "replace"])
 def test_off_needs_no_quotes_in_yaml(plane: ControlPlane, verb: str) -> None:
-    Cluster(plane).rebalance(mode="Plan")
+    Cluster(plane).rebalance(mode="Plan", probation=None)
     head = "apiVersion: scheduling.martlet.dev/v1\nkind: SchedulingPolicy\nmetadata: {name: default}\n"
     kubectl = Kubectl(KUBECTLS["new"], plane)
     kubectl(*verb.split(), "-f-", stdin=head + "spec: {strategy: spread, rebalance: {mode: Off}}")
@@ -377,6 +297,7 @@ def test_a_new_leader_gives_the_replacement_its_reserved_place(tmp_path: pathlib
     ("method", "path", "spec", "field"),
     [
         ("PATCH", POLICY, {"rebalance": {"mode": "On"}}, "spec.rebalance.mode"),
+        ("PATCH", POLICY, {"rebalance": {"probation": "-1s"}}, "spec.rebalance.probation"),
         ("PATCH", POLICY, {"rebalance": {"maxEvictionsPerHour": -1}}, "spec.rebalance.maxEvictionsPerHour"),
         ("PATCH", POLICY, {"rebalance": {"windows": [{"schedule": "nightly", "duration": "1h"}]}}, r"0\].schedule"),
         ("PATCH", POLICY, {"rebalance": {"windows": [{"schedule": "0 1 * * *"}]}}, r"0\].duration"),
@@ -410,8 +331,6 @@ def test_it_rebalances_with_the_api_server_and_the_controllers_of_kubernetes(tmp
         for name in "ab":
             cluster.run(name, "500m", kind="deployments")
         cluster.rebalance(mode="Apply", windows=[{"schedule": "* * * * *", "duration": "1h"}])
-        assert cluster.await_phase("Balanced")["evictions"] == 0, "these controllers cannot surge"
-        cluster.rebalance(options={"allow": ["SingleReplicas"]})
         mixed.until(lambda: "apply the manifest rebalancing.yaml" in cluster.status()["message"])
         cluster.rebalance(mode="Plan")
         mixed.apply((ROOT / "packaging/kubernetes/rebalancing.yaml").read_text())

@@ -3,7 +3,9 @@ import json
 import subprocess
 from pathlib import Path
 
-from plane import BIN, ROOT
+from conftest import eventually
+from moving import POLICY, request
+from plane import BIN, ROOT, ControlPlane
 
 
 def scheduler(directory: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -35,6 +37,31 @@ def test_a_new_strategy_is_built_and_tested(tmp_path: Path) -> None:
     tested = build_and_test(tmp_path, "most-cpu")
     assert tested.returncode != 0
     assert "strategy most-cpu crashes with signal" in tested.stderr
+
+
+def test_a_strategy_that_rejects_every_node_is_not_used(tmp_path: Path) -> None:
+    assert scheduler(tmp_path, "new", "picky").returncode == 0
+    source = tmp_path / "picky" / "picky.c"
+    function = """
+static int32_t filter(void *instance, const struct martlet_nodes *nodes,
+                      const struct martlet_pod *pod, uint8_t *feasible) {
+    memset(feasible, 0, nodes->node_count);
+    return MARTLET_OK;
+}
+"""
+    text = source.read_text().replace(".score = score,", ".score = score, .filter = filter,")
+    source.write_text(text.replace("\nextern const struct", function + "\nextern const struct"))
+    tested = build_and_test(tmp_path, "picky")
+    assert tested.returncode == 1 and "rejects every node" in tested.stderr
+
+    plane = ControlPlane(tmp_path, "--simulated-nodes", "1", "--plugin-dir", tmp_path / "picky").start()
+    eventually(lambda: plane.get(POLICY)["status"]["active"]["id"] == "spread")
+    request(plane, "PATCH", POLICY, {"spec": {"strategy": "picky"}})
+    eventually(lambda: any("rejects every node" in one["message"] for one in plane.get(POLICY)["status"]["conditions"]))
+    # The directory hides none of the included strategies.
+    request(plane, "PATCH", POLICY, {"spec": {"strategy": "bin-packing"}})
+    eventually(lambda: plane.get(POLICY)["status"]["active"]["id"] == "bin-packing")
+    assert plane.stop() == 0
 
 
 def test_the_example_for_shared_gpus_is_better_than_spreading(tmp_path: Path) -> None:

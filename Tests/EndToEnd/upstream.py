@@ -114,9 +114,9 @@ class MixedCluster(Machine):
         except OSError:
             return False
 
-    def start_nodes(self):
+    def start_nodes(self, count=2):
         self.running["nodes"] = self.launch(
-            "martlet-nodes", "martlet", "--kubeconfig", self.folder / "admin.conf", "--count", "2"
+            "martlet-nodes", "martlet", "--kubeconfig", self.folder / "admin.conf", "--count", str(count)
         )
 
     def holder(self, name):

@@ -59,6 +59,11 @@ import Testing
             for count in 2...7 {
                 let answers = try play(
                     nodes + rule.lines("web", count: count, milliCPU: 500) + ["consolidate all allow=SingleReplicas"])
+                // Three members of a quorum need three nodes. Only a plan knows that an even number has followed.
+                if rule == .customController, [4, 6].contains(count) {
+                    #expect(answers.count { $0[0] == "move" } == 1, "\(rule) \(count): \(answers)")
+                    continue
+                }
                 let reasons: [String] = answers.filter { $0[0] == "keep" }.map { $0[2] }
                 #expect(
                     reasons.count > 1 && Set(reasons).isSubset(of: ["Redundancy:", "SoftRule:"]),

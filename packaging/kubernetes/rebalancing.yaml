@@ -7,8 +7,8 @@ metadata:
 rules:
 # To taint a node while it is emptied.
 - {apiGroups: [""], resources: [nodes], verbs: [patch]}
-# To try a replacement as a dry run. RBAC cannot limit a verb to dry runs.
-- {apiGroups: [""], resources: [pods], verbs: [create]}
+# To start a replacement, and to hand it over to its ReplicaSet.
+- {apiGroups: [""], resources: [pods], verbs: [create, patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -38,6 +38,7 @@ spec:
                 description: Whether running pods are moved to free nodes.
                 properties:
                   surgeOnCordon: {type: boolean}
+                  probation: {type: string, pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'}
                   windows:
                     type: array
                     items:
@@ -90,6 +91,7 @@ spec:
                       podSelector: *selector
                       minAge: {type: string, pattern: '^([0-9]{1,6}(\.[0-9]+)?(ms|s|m|h))+$'}
                       headroomPercent: {type: integer, format: int32, minimum: 0, maximum: 99}
+                      surviveNodeLoss: {type: boolean}
                       allow:
                         type: array
                         items: {type: string, enum: [CriticalPods, EmptyDir, Jobs, SingleReplicas, SoftRules]}
@@ -103,6 +105,7 @@ rules:
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get, list, watch, update, patch]}
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [update, patch]}
 - {apiGroups: [apps], resources: [deployments], verbs: [get, list, watch]}
+- {apiGroups: [autoscaling], resources: [horizontalpodautoscalers], verbs: [get, list, watch]}
 - {apiGroups: [""], resources: [pods/eviction], verbs: [create]}
 - {apiGroups: [metrics.k8s.io], resources: [pods], verbs: [list]}
 ---
@@ -115,14 +118,13 @@ subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: User, name: "system:kube-scheduler"}
 - {kind: ServiceAccount, namespace: kube-system, name: martlet-scheduler}
 ---
-# Lets Martlet's controller manager announce that it can start replacements first. Kubernetes' own does not use it.
+# Lets Martlet's controller manager delete a pod that is being moved first in a scale-down. Kubernetes' own does not use it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
   name: martlet-surge
 rules:
 - {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies], verbs: [get]}
-- {apiGroups: [scheduling.martlet.dev], resources: [schedulingpolicies/status], verbs: [patch]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

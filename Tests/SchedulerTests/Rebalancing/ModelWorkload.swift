@@ -2,6 +2,7 @@ import APIClient
 import APIErrors
 @testable import Controllers
 import Kubernetes
+@testable import Scheduler
 import Wire
 
 /// A Deployment with its ReplicaSets and pods, which the real controllers reconcile.
@@ -12,16 +13,22 @@ final class ModelWorkload {
     private(set) var pods: [CoreV1.Pod] = []
     /// Pods that the scheduler has not seen in this state; nil for a deleted one.
     var podChanges: [(name: String, pod: CoreV1.Pod?)] = []
-    /// Ready pods that the ReplicaSet controller deleted although their set needed them.
+    /// Ready pods that were deleted although their set needed them.
     private(set) var lostPods: [String] = []
+    /// The number of pods that the ReplicaSet controller deleted at the end of a surge.
+    private(set) var retiredPods = 0
+    /// Pods that are created from now on restart after this time.
+    var crashDelay: Duration?
+    /// By the UID of the pod.
+    private(set) var crashDelays: [String: Duration] = [:]
     var hasFullQuota = false { didSet { isDirty = true } }
     var hasFailingImage = false
     /// A pod whose eviction the controller sees late, as it was before.
     private var stale: (pod: CoreV1.Pod, until: Timestamp)?
-    private var surges: [String: String] = [:]
     private var evictions: Set<String> = []
     private var isDirty = true
     private var podsEver = 0
+    private var revision = 0
 
     init(_ name: String, replicas: Int, cpu: String, allowsSurge: Bool, minReadySeconds: Int = 0) throws {
         self.name = name
@@ -58,6 +65,8 @@ final class ModelWorkload {
     func change(pod name: String, _ change: (inout CoreV1.Pod) -> Void) {
         guard let index = pods.firstIndex(where: { $0.metadata.name == name }) else { return }
         change(&pods[index])
+        revision += 1
+        pods[index].metadata.resourceVersion = "\(revision)"
         podChanges.append((name, pods[index]))
         isDirty = true
     }
@@ -74,13 +83,9 @@ final class ModelWorkload {
     }
 
     /// Runs each controller once, and returns whether they had a reason to.
-    ///
-    /// - Parameter status: nil for a controller that does not read the policy.
     func reconcile(_ status: MartletSchedulingV1.RebalanceStatus?, now: Timestamp) throws -> Bool {
-        let current = RebalancePolicy.surges(in: status).filter { $0.key.hasPrefix("\(name)-") }
-        guard isDirty || current != surges || stale != nil else { return false }
+        guard isDirty || stale != nil else { return false }
         isDirty = false
-        surges = current
         evictions = RebalancePolicy.evictions(in: status)
         if stale?.until ?? now <= now { stale = nil }
         let selector = try LabelSelector(checked: deployment.objectSelector)
@@ -99,7 +104,7 @@ final class ModelWorkload {
         return ObservedReplicaSet(
             owner: set, selector: try LabelSelector(checked: set.objectSelector),
             pods: seen.filter { $0.metadata.controllerReference?.uid == set.metadata.uid }.map { PodDigest($0) },
-            orphans: [], surges: surges, evictions: evictions, now: now)
+            orphans: [], evictions: evictions, now: now)
     }
 
     private func perform(_ decision: Decision, _ now: Timestamp) {
@@ -127,13 +132,19 @@ final class ModelWorkload {
             set.metadata.creationTimestamp = now
             sets.append(set)
             isDirty = true
-        } else if var pod = CoreV1.Pod(object), !hasFullQuota {
-            podsEver += 1
-            pod.metadata.name = "\(name)-\(podsEver)"
-            pod.metadata.uid = pod.metadata.name
-            pods.append(pod)
-            change(pod: pod.metadata.name) { $0.metadata.creationTimestamp = now }
+        } else if let pod = CoreV1.Pod(object), !hasFullQuota {
+            add(pod, now)
         }
+    }
+
+    func add(_ new: CoreV1.Pod, _ now: Timestamp) {
+        var pod: CoreV1.Pod = new
+        podsEver += 1
+        pod.metadata.uid = "\(name)-\(podsEver)"
+        if pod.metadata.name.isEmpty { pod.metadata.name = pod.metadata.uid }
+        crashDelays[pod.metadata.uid] = crashDelay
+        pods.append(pod)
+        change(pod: pod.metadata.name) { $0.metadata.creationTimestamp = now }
     }
 
     private func update(_ object: Message) {
@@ -146,12 +157,15 @@ final class ModelWorkload {
         sets[index] = set
     }
 
-    private func delete(_ pod: CoreV1.Pod, _ now: Timestamp) {
+    func delete(_ pod: CoreV1.Pod, _ now: Timestamp) {
         guard pods.contains(where: { $0.metadata.uid == pod.metadata.uid && $0.isActive }) else { return }
         change(pod: pod.metadata.name) { $0.metadata.deletionTimestamp = now }
-        let owner: String? = pod.metadata.controllerReference?.uid
+        let isExtra: Bool = pod.metadata.controllerReference?.kind == "Deployment"
+        if !isExtra, SurgeRecord(on: pod) != nil { retiredPods += 1 }
+        let owner: String? = SurgeRecord(on: pod)?.setUID ?? pod.metadata.controllerReference?.uid
         let ready: Int = pods.count { $0.isActive && $0.isReady && $0.metadata.controllerReference?.uid == owner }
         let needed: Int = sets.first { $0.metadata.uid == owner }?.size ?? 0
-        if pod.isReady, ready < needed { lostPods.append(pod.metadata.name) }
+        // An extra pod is not owed to the set, unless it is the only one that serves.
+        if pod.isReady, ready < (isExtra ? min(needed, 1) : needed) { lostPods.append(pod.metadata.name) }
     }
 }

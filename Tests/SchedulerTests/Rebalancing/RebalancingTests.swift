@@ -9,17 +9,13 @@ import Wire
 
 @Suite("Rebalancing")
 struct RebalancingTests {
-    private static let seeds: UInt64 =
+    static let seeds: UInt64 =
         ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? (Seeds.areAll ? 12 : 2)
 
-    /// Deployments that are spread evenly over the nodes. Nine pods fit on a node.
-    private func world(
-        nodes: Int, workloads: Int, replicas: Int = 1, controllerSurges: Bool = true
-    ) async throws -> RebalancingWorld {
-        let all = try (0..<workloads).map {
-            try ModelWorkload("w\($0)", replicas: replicas, cpu: "850m", allowsSurge: true)
-        }
-        return try await RebalancingWorld(seed: 1, nodes: nodes, all, controllerSurges: controllerSurges)
+    private func world(nodes: Int, workloads: Int, replicas: Int = 1, surges: Bool = true) async throws
+        -> RebalancingWorld
+    {
+        try await .even(nodes: nodes, workloads: workloads, replicas: replicas, surges: surges)
     }
 
     private func expect(
@@ -38,11 +34,11 @@ struct RebalancingTests {
                 try ModelWorkload(
                     "w\($0)", replicas: 1 + $0 % 3, cpu: "1", allowsSurge: $0 < 5, minReadySeconds: $0 % 2 * 4)
             }
-            let world = try await RebalancingWorld(seed: seed, nodes: 9, workloads, controllerSurges: seed % 4 != 0)
+            let world = try await RebalancingWorld(seed: seed, nodes: 9, workloads)
             world.rebalance { $0.maxEvictionsPerHour = 1000 }
             world.faultsPermille = 20
             try await world.run(seconds: 150)
-            evictionsDuringFaults += world.evictions.count
+            evictionsDuringFaults += world.removals
             world.faultsPermille = 0
             let rests: Bool = try await world.run(seconds: 900) {
                 $0.status.phase != "Moving" && $0.status.moves.isEmpty && $0.markedNodes.tainted.isEmpty
@@ -59,12 +55,12 @@ struct RebalancingTests {
         if Self.seeds >= 12 { #expect(evictionsDuringFaults >= 3 * Self.seeds) }
     }
 
-    @Test("packs 36 single replicas from twelve nodes onto at most five, and none is ever unavailable")
+    @Test("packs 36 single replicas from twelve nodes onto at most five in five minutes, and none is ever unavailable")
     func singleReplicas() async throws {
         let world = try await world(nodes: 12, workloads: 36)
         #expect(world.nodesInUse == 12)
-        world.rebalance()
-        try await world.run(seconds: 900) { !$0.isFullyAvailable || $0.status.phase == "Balanced" }
+        world.rebalance { $0.probation = nil }
+        try await world.run(seconds: 300) { !$0.isFullyAvailable || $0.status.phase == "Balanced" }
         #expect(world.isFullyAvailable)
         #expect(world.nodesInUse <= 5)
         try await expect("Balanced", of: world)
@@ -73,11 +69,11 @@ struct RebalancingTests {
     @Test("finishes after a crash before or after any write", arguments: [true, false])
     func crashes(surges: Bool) async throws {
         for point in 1... {
-            let world = try await world(nodes: 4, workloads: 2, replicas: 2, controllerSurges: surges)
+            let world = try await world(nodes: 4, workloads: 2, replicas: 2, surges: surges)
             world.crashPoint = point
             world.rebalance()
             try await expect("Balanced", of: world, "point \(point)")
-            #expect(world.nodesInUse == 2 && world.evictions.count == 2, "point \(point)")
+            #expect(world.nodesInUse == 2 && world.removals == 2, "point \(point)")
             if world.points < point { break }
         }
     }
@@ -96,7 +92,7 @@ struct RebalancingTests {
             world.rebalance()
             try await world.run(seconds: 60) { $0.points >= point }
             try await world.run(seconds: 15)
-            #expect(world.violations == [] && world.status.phase != "Paused", "point \(point)")
+            #expect(world.violations == [] && world.status.phase != "Paused", "point \(point): \(world.status.message)")
             if world.points < point { break }
         }
     }
@@ -108,7 +104,7 @@ struct RebalancingTests {
 
     @Test("pauses after one move if no new pod can start, whoever leads", arguments: [true, false])
     func failingImages(surges: Bool) async throws {
-        let world = try await world(nodes: 6, workloads: 3, replicas: 2, controllerSurges: surges)
+        let world = try await world(nodes: 6, workloads: 3, replicas: 2, surges: surges)
         for workload in world.workloads { workload.hasFailingImage = true }
         world.rebalance()
         try await expect("Paused", of: world)
@@ -117,24 +113,67 @@ struct RebalancingTests {
         world.skip(seconds: surges ? 3000 : 100_000)
         try await world.run(seconds: 30)
         #expect(world.stored.status.conditions.map(\.reason) == ["ReplacementNotAvailable"])
-        #expect(world.evictions.count == (surges ? 0 : 1))
+        #expect(world.removals == (surges ? 0 : 1))
         for workload in world.workloads { workload.hasFailingImage = false }
         world.rebalance()
         try await expect("Balanced", of: world)
         #expect(world.stored.status.conditions.isEmpty)
     }
 
-    @Test("evicts no single replica when a controller without surges takes over", arguments: [0, 1, 2])
-    func takeover(seconds: Int) async throws {
-        let world = try await world(nodes: 3, workloads: 3)
+    @Test("keeps the old pods if replacements restart during their probation", arguments: [true, false])
+    func probation(surges: Bool) async throws {
+        let world = try await world(nodes: 6, workloads: 3, replicas: 2, surges: surges)
+        for workload in world.workloads { workload.crashDelay = .seconds(10) }
+        world.rebalance { $0.probation = nil }
+        try await expect("Paused", of: world)
+        #expect(world.status.message.contains("has restarted"))
+        #expect(world.removals == (surges ? 0 : 1))
+    }
+
+    @Test("pauses if a replacement fails after its probation")
+    func laterFailure() async throws {
+        let world = try await world(nodes: 8, workloads: 8)
+        for workload in world.workloads { workload.crashDelay = .seconds(8) }
         world.rebalance()
-        try await world.run(seconds: seconds)
-        world.controllerSurges = false
-        try await world.run(seconds: 700) { $0.status.phase == "Paused" }
-        #expect(!world.stored.status.surgeSupported)
+        try await expect("Paused", of: world)
+        #expect(world.stored.status.conditions.map(\.reason) == ["ReplacementFailed"])
+        #expect(world.removals <= 3)
+    }
+
+    @Test("waits for a replacement as long as its Deployment does", arguments: [(1800, 1), (100, 0)])
+    func deadline(seconds: Int, removals: Int) async throws {
+        let world = try await world(nodes: 2, workloads: 2)
+        for workload in world.workloads { workload.changeSpec { $0.progressDeadlineSeconds = seconds } }
         world.rebalance()
-        try await expect("Balanced", of: world)
-        #expect(world.evictions.isEmpty)
+        try await world.run(seconds: 30) { $0.status.moves.first?.phase == "Surging" }
+        world.skip(seconds: 400)
+        try await expect(removals == 0 ? "Paused" : "Balanced", of: world)
+        #expect(world.removals == removals)
+    }
+
+    @Test("keeps the replacement if the cordoned node fails")
+    func failingSource() async throws {
+        let world = try await world(nodes: 2, workloads: 1)
+        let old: CoreV1.Pod = world.workloads[0].pods[0]
+        world.rebalance("Off") { $0.surgeOnCordon = true }
+        world.change(node: old.spec.nodeName) { $0.isUnschedulable = true }
+        try await world.run(seconds: 30) { $0.workloads[0].pods.count == 2 }
+        let new: String = world.workloads[0].pods[1].metadata.name
+        world.set(Taint("node.kubernetes.io/not-ready", "", .noSchedule), true, on: old.spec.nodeName)
+        try await expect("Off", of: world)
+        #expect(world.workloads[0].pods.map(\.metadata.name) == [new])
+    }
+
+    @Test("forgets a surge of an older member, whose extra pod the ReplicaSet deletes")
+    func surgeOfOlderMember() {
+        var message = MartletSchedulingV1.PodMove(move)
+        message.phase = "Surging"
+        message.startTime = .zero
+        message.controllerUID = "web"
+        #expect(RunningMove(message, now: .zero) == nil)
+        var surging: PodMove = move
+        surging.surges = true
+        #expect(RunningMove(move: surging, owner: "web", startedAt: .zero).message.controllerUID.isEmpty)
     }
 
     @Test("evicts nothing from a node if a webhook denies one of its evictions, and does not insist")
@@ -144,7 +183,7 @@ struct RebalancingTests {
         world.denied = Set(byNode.values.compactMap { $0.last?.name })
         world.rebalance()
         try await world.run(seconds: 120)
-        #expect(world.evictions.isEmpty && world.denials == 2)
+        #expect(world.removals == 0 && world.denials == 2)
         #expect(world.status.phase == "Waiting" && world.status.message.contains("cannot be evicted"))
     }
 
@@ -170,9 +209,9 @@ struct RebalancingTests {
         try await expect("Completed", of: world)
         world.crash()
         try await world.run(seconds: 30)
-        #expect(world.evictions.count == 3 && world.status.completedMoves == 3)
+        #expect(world.removals == 3 && world.status.completedMoves == 3)
         let targets = world.workloads.flatMap(\.pods).compactMap { pod in
-            pod.metadata.annotation(Surge.annotation).map { [$0, pod.spec.nodeName] }
+            pod.metadata.annotation(SurgeRecord.replacesAnnotation).map { [$0, pod.spec.nodeName] }
         }
         #expect(Set(targets) == Set(moves.map { [$0.uid, $0.to] }))
     }
@@ -188,7 +227,7 @@ struct RebalancingTests {
         window.duration = "4h"
         world.rebalance { $0.windows = [window] }
         try await world.run(seconds: 60)
-        #expect(world.evictions.count == evictions)
+        #expect(world.removals == evictions)
         #expect(world.status.message.contains("window") == (evictions == 0))
     }
 
@@ -208,7 +247,7 @@ struct RebalancingTests {
         world.rebalance { $0.maxEvictionsPerHour = 2 }
         for expected in [2, 2, 2, 4] {
             try await world.run(seconds: 60)
-            #expect(world.evictions.count == expected)
+            #expect(world.removals == expected)
             world.crash()
             world.skip(seconds: 1200)
         }
@@ -247,7 +286,8 @@ struct RebalancingTests {
     @Test(
         "pauses if a replacement is late or on another node",
         arguments: [
-            (MoveState.awaitsReplacement, 300, ""), (.awaitsReplacement, 301, "ReplacementNotAvailable"),
+            (MoveState.awaitsReplacement, 450, ""), (.awaitsReplacement, 451, "ReplacementNotAvailable"),
+            (.restarted, 1, "ReplacementNotAvailable"),
             (.complete(replacement: "web-2", node: "c", isSourceFree: true), 1, "WrongNode"),
         ])
     func failure(state: MoveState, seconds: Int, reason: String) {

@@ -12,8 +12,8 @@ import Wire
 /// kubelets are models.
 final class RebalancingWorld {
     let workloads: [ModelWorkload]
-    /// False for Kubernetes' controller manager, and for an older member.
-    var controllerSurges: Bool
+    /// The running commands. A crash kills them too.
+    private(set) var commands: [ModelCommand] = []
     /// The chance of each kind of fault in a second. A crash at a write is three times as likely.
     var faultsPermille = 0
     /// The leader crashes at this point. Each write has one point before and one after it.
@@ -25,8 +25,7 @@ final class RebalancingWorld {
     /// Workloads whose evictions a webhook denies.
     var denied: Set<String> = []
 
-    /// The second of each eviction.
-    private(set) var evictions: [Int] = []
+    private(set) var evictions = 0
     private(set) var denials = 0
     private(set) var points = 0
     private(set) var second = 0
@@ -39,18 +38,17 @@ final class RebalancingWorld {
     private var engine = SchedulerEngine()
     private var rebalancer: Rebalancer<RebalancingWorld>?
     private var hasCrashed = false
-    private var nodes: [NodeDescription]
+    private(set) var nodes: [NodeDescription]
     /// By node: when it failed.
     private var failures: [String: Int] = [:]
     private var sets: [String: [(String, ObservedOwner)]] = [:]
     private var rollouts: [String: ObservedRollout] = [:]
     /// By name, as the scheduler knows them.
-    private var pods: [String: PodDescription] = [:]
+    private(set) var pods: [String: PodDescription] = [:]
 
     /// Returns when all pods are available. The nodes have eight cores.
-    init(seed: UInt64, nodes count: Int, _ workloads: [ModelWorkload], controllerSurges: Bool = true) async throws {
+    init(seed: UInt64, nodes count: Int, _ workloads: [ModelWorkload]) async throws {
         self.workloads = workloads
-        self.controllerSurges = controllerSurges
         random = SeededRandom(seed: seed)
         let room = ResourceAmounts(milliCPU: 8000, memoryBytes: 1 << 35, pods: 110)
         nodes = (0..<count).map {
@@ -61,17 +59,34 @@ final class RebalancingWorld {
     }
 
     var status: MartletSchedulingV1.RebalanceStatus { stored.status.rebalance ?? MartletSchedulingV1.RebalanceStatus() }
+    /// The number of pods that have left their nodes, in either way.
+    var removals: Int { workloads.reduce(evictions) { $0 + $1.retiredPods } }
     var nodesInUse: Int { engine.use.nodesInUse.count }
     var violations: [String] { unsafeEvictions + workloads.flatMap(\.lostPods).map { "\($0) was deleted" } }
     var isFullyAvailable: Bool { workloads.allSatisfy { $0.availablePods(now: now).count >= $0.replicas } }
-    /// Whether no move, taint or extra pod is left.
+    /// Whether no move, taint, extra pod or record of a surge is left.
     var isClean: Bool {
-        markedNodes.tainted.isEmpty && status.moves.isEmpty && workloads.allSatisfy { $0.pods.count == $0.replicas }
+        let hasRecords: Bool = workloads.flatMap(\.pods).contains { pod in
+            !pod.metadata.annotations.keys.allSatisfy(["restarted", SurgeRecord.replacesAnnotation].contains)
+                || pod.metadata.label(SurgeRecord.moverLabel) != nil
+        }
+        return markedNodes.tainted.isEmpty && markedNodes.taintedByCommand.isEmpty && status.moves.isEmpty
+            && !hasRecords
+            && workloads.allSatisfy { $0.pods.count == $0.replicas }
+    }
+
+    /// - Parameter nodes: To drain; none to rebalance.
+    @discardableResult
+    func startCommand(draining nodes: [String] = [], probation: Int = 3) -> ModelCommand {
+        let command = ModelCommand(self, draining: nodes, probation: probation)
+        commands.append(command)
+        return command
     }
 
     func rebalance(_ mode: String = "Apply", _ change: (inout MartletSchedulingV1.RebalanceSpec) -> Void = { _ in }) {
         var spec = stored.spec.rebalance ?? MartletSchedulingV1.RebalanceSpec()
         spec.mode = mode
+        spec.probation = "3s"
         change(&spec)
         stored.spec.rebalance = spec
         stored.metadata.generation += 1
@@ -94,6 +109,7 @@ final class RebalancingWorld {
             var current: Rebalancer<RebalancingWorld>? = rebalancer
             await current?.step()
             rebalancer = current
+            for command in commands where !hasCrashed { await command.step() }
             if condition(self) { return true }
         }
         return false
@@ -133,22 +149,22 @@ final class RebalancingWorld {
         changes += 1
     }
 
-    private func set(_ taint: Taint, _ isSet: Bool, on name: String) {
+    func set(_ taint: Taint, _ isSet: Bool, on name: String) {
         change(node: name) { $0.taints = $0.taints.filter { $0 != taint } + (isSet ? [taint] : []) }
     }
 
     /// The controllers act at once, in the middle of the rebalancer's step.
     private func scaleDown(_ workload: ModelWorkload) {
-        guard controllerSurges, workload.replicas > 1 else { return }
+        guard workload.replicas > 1 else { return }
         let replicas: Int = workload.replicas - 1
         workload.changeSpec { $0.replicas = replicas }
         #expect(throws: Never.self) { try workload.reconcile(status, now: now) }
     }
 
     /// The leader may crash, or the request or its response may get lost.
-    private func write(_ effect: () -> Void) throws(APIError) {
+    func write(_ effect: () throws(APIError) -> Void) throws(APIError) {
         for isDone in [false, true] {
-            if isDone { effect() }
+            if isDone { try effect() }
             points += 1
             if points == scaleDownPoint { workloads.forEach(scaleDown) }
             if random.chance(permille: faultsPermille) { scaleDown(random.pick(workloads)) }
@@ -172,6 +188,17 @@ final class RebalancingWorld {
             failures[name] = nil
             set(Self.unreachable, false, on: name)
         }
+        for workload in workloads where !workload.crashDelays.isEmpty {
+            for pod in workload.pods where !pod.hasRestarted && !pod.isTerminating {
+                guard let delay = workload.crashDelays[pod.metadata.uid],
+                    let since = pod.readyCondition?.lastTransitionTime,
+                    now - since >= delay
+                else { continue }
+                workload.change(pod: pod.metadata.name) {
+                    $0.status.containerStatuses = [CoreV1.ContainerStatus { $0.restartCount = 1 }]
+                }
+            }
+        }
         let changing = pods.values.filter { !$0.mobility.isReady || $0.isTerminating || !failures.isEmpty }
         for pod in changing.sorted(by: { $0.uid < $1.uid }) {
             let workload: ModelWorkload = workload(of: pod.name)
@@ -182,17 +209,23 @@ final class RebalancingWorld {
             } else if pod.mobility.isReady ? down ?? 0 > 3 : canStart && random.chance(permille: 400) {
                 workload.change(pod: pod.name.name) {
                     $0.status.phase = "Running"
+                    if !$0.hasRestarted { $0.status.containerStatuses = [] }
                     $0.status.conditions.set("Ready", pod.mobility.isReady ? "False" : "True", reason: "", "", now: now)
                 }
+            } else if workload.hasFailingImage, !pod.mobility.isReady, pod.nodeName != nil,
+                workload.pods.contains(where: { $0.metadata.uid == pod.uid && $0.startFailure == nil })
+            {
+                var container = CoreV1.ContainerStatus()
+                container.state.waiting = CoreV1.ContainerStateWaiting { $0.reason = "ImagePullBackOff" }
+                workload.change(pod: pod.name.name) { $0.status.containerStatuses = [container] }
             }
         }
     }
 
     private func runControllers() throws {
-        if controllerSurges { stored.status.surgeSupported = true }
         var begun = MartletSchedulingV1.RebalanceStatus()
         begun.moves = status.moves.filter { $0.startTime != nil }
-        for workload in workloads where try workload.reconcile(controllerSurges ? begun : nil, now: now) {
+        for workload in workloads where try workload.reconcile(begun, now: now) {
             sets[workload.name] = workload.sets.map { ($0.metadata.uid, ObservedOwner($0)) }
             rollouts[workload.name] = ObservedRollout(workload.deployment)
             changes += 1
@@ -202,6 +235,7 @@ final class RebalancingWorld {
 
     private func deliverPods() {
         for (name, pod) in workloads.flatMap({ exchange(&$0.podChanges, with: []) }) {
+            changes += 1
             pods[name] = pod.map { PodDescription($0) }
             if let pod = pods[name] {
                 engine.upsert(pod, now: uptime)
@@ -212,6 +246,7 @@ final class RebalancingWorld {
     }
 
     private func changeLeader() async {
+        if hasCrashed { commands = [] }
         hasCrashed = false
         engine = SchedulerEngine()
         for node in nodes { engine.upsert(node) }
@@ -237,11 +272,15 @@ extension RebalancingWorld: RebalancedCluster {
     var uptime: Duration { .seconds(second) }
     /// Begins at midnight UTC.
     var now: Timestamp { Timestamp(seconds: 1_767_225_600) + uptime }
+    var client: any APIClient { ModelAPI(self) }
+    var request: RebalanceRequest { RebalanceRequest(stored) }
     var policy: MartletSchedulingV1.SchedulingPolicy? { stored }
 
-    func owners(canSurge: Bool) -> [String: OwnerDescription]? {
-        ObservedOwner.describe(Dictionary(uniqueKeysWithValues: sets.values.joined()), rollouts, canSurge: canSurge)
+    var owners: [String: OwnerDescription]? {
+        ObservedOwner.describe(Dictionary(uniqueKeysWithValues: sets.values.joined()), rollouts, [])
     }
+
+    static let quotaError = APIError(code: 403, reason: .forbidden, message: "exceeded quota")
 
     func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer? {
         body(&engine)
@@ -251,16 +290,16 @@ extension RebalancingWorld: RebalancedCluster {
         _ limits: ConsolidationLimits, for request: RebalanceRequest
     ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
         var snapshot = ClusterSnapshot(contents: engine.contents, volumes: VolumeBindings(), strategy: request.strategy)
-        snapshot.prepareForRebalancing(owners: owners(canSurge: request.canSurge) ?? [:])
+        snapshot.contents.owners = owners ?? [:]
+        snapshot.removeOwnTaints()
         let host = PluginHost(calls: StrategyCalls(), clock: { .zero }, wallSeconds: { 0 })
         return try snapshot.simulate(SimulationRequest(limits), with: host)
     }
 
     func tryReplacement(for move: PodMove) throws(APIError) -> PodDescription {
         let workload: ModelWorkload = workload(of: move.pod)
-        guard !workload.hasFullQuota, let pod = workload.pods.first(where: { $0.metadata.uid == move.uid }) else {
-            throw .badRequest("exceeded quota")
-        }
+        guard let pod = workload.pods.first(where: { $0.metadata.uid == move.uid }) else { throw .unknownPath }
+        if workload.hasFullQuota { throw Self.quotaError }
         return PodDescription(pod.replacement(from: workload.deployment.spec.template))
     }
 
@@ -278,17 +317,12 @@ extension RebalancingWorld: RebalancedCluster {
         func available() -> Int { workload.availablePods(now: now).count { failures[$0.spec.nodeName] == nil } }
         try write {
             let before: Int = available()
-            // Only a controller that reads the policy can make up for a late watch.
-            let delay: Int = controllerSurges ? (hasSlowControllers ? 4 : random.below(5)) : 0
+            let delay: Int = hasSlowControllers ? 4 : random.below(5)
             workload.evict(pod: move.pod.name, now: now, seenAfter: .seconds(delay))
-            evictions.append(second)
-            let needed: Int = max(1, workload.replicas - (workload.allowsSurge && controllerSurges ? 0 : 1))
+            evictions += 1
+            let needed: Int = max(1, workload.replicas - (workload.allowsSurge ? 0 : 1))
             if available() < min(before, needed) { unsafeEvictions.append("\(move.pod) was evicted at \(second)") }
         }
-    }
-
-    func startFailure(of pod: PodName) -> String? {
-        workload(of: pod).hasFailingImage && pods[pod.name]?.mobility.isReady == false ? "ImagePullBackOff" : nil
     }
 
     func setTaint(_ isTainted: Bool, on node: String) throws(APIError) {
@@ -303,4 +337,16 @@ extension RebalancingWorld: RebalancedCluster {
 
     func report(_ outcome: RebalanceProgress.Outcome) {}
     func warn(_ message: String) {}
+}
+
+extension RebalancingWorld {
+    /// Deployments that are spread evenly over the nodes. Nine pods fit on a node.
+    static func even(
+        seed: UInt64 = 1, nodes: Int, workloads: Int, replicas: Int = 1, surges: Bool = true
+    ) async throws -> RebalancingWorld {
+        let all = try (0..<workloads).map {
+            try ModelWorkload("w\($0)", replicas: replicas, cpu: "850m", allowsSurge: surges)
+        }
+        return try await RebalancingWorld(seed: seed, nodes: nodes, all)
+    }
 }

@@ -7,7 +7,8 @@ import StrategyHost
 //     pod NAMESPACE/NAME [ready kind=StatefulSet daemon static local-data opted-out runs-once long-running expendable]
 //         [empty-dir=NAME one-node=CLAIM protected-until=1100]
 //     consolidate all [evictions=3 per-node=2 spared=UID price=NODE:2]: prints a plan, and changes nothing
-//         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied]
+//         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied survive]
+//         [drain=NODE selects=UID:HOST]
 //         [surge=UID unsettled=UID template=UID:CPU uses=NAMESPACE/NAME:CPU risks obstacles losses]
 //     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME]
 //     resume NAMESPACE/NAME from=NODE to=NODE owner=UID [replacement=NAME]
@@ -47,6 +48,7 @@ extension Script {
             evictionsPerNodeMax: try words.amount("per-node").map { Int($0) })
         limits.sparedOwners = Set(words.list("spared"))
         limits.options = try words.planOptions()
+        limits.drainedNodes = Set(words.list("drain"))
         var prices: [String: Double] = [:]
         for parts in words.all("price").map({ $0.split(separator: ":") }) {
             prices[String(parts[0])] = try required(Double(parts[1]))
@@ -82,6 +84,10 @@ extension Script {
         for uid in words.list("unsettled") { contents.owners[uid] = OwnerDescription(replicas: 1, isSettled: false) }
         for (uid, amounts) in try words.cores("template") {
             contents.owners[uid] = OwnerDescription(replicas: 1, templateRequests: PodRequests(exact: amounts))
+        }
+        for parts in words.all("selects").map({ $0.split(separator: ":").map(String.init) }) {
+            contents.owners[parts[0], default: OwnerDescription(replicas: 1)].templateDemand =
+                NodeDemand(nodeSelector: [NodeDescription.hostnameLabel: parts[1]])
         }
         for (name, amounts) in try words.cores("uses") { contents.usage[podName(name)] = amounts }
         return contents
@@ -126,6 +132,7 @@ extension Words {
         if let text = all("pods").last { options.pods = try Self.selector(text[...]) }
         options.ageSecondsMin = try amount("min-age") ?? 0
         options.headroomPercent = Int(try amount("headroom") ?? 0)
+        options.survivesNodeLoss = says("survive")
         options.assumesRemedies = says("remedied")
         return options
     }

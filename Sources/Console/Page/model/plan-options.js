@@ -3,7 +3,7 @@ import { parseSelector, selectorText } from "../lib/selector.js";
 
 /** @typedef {import("../lib/selector.js").Selector} Selector */
 /** @typedef {{nodeSelector?: Selector, namespaceSelector?: Selector, podSelector?: Selector, minAge?: string,
- *   headroomPercent?: number, allow?: string[]}} Options */
+ *   headroomPercent?: number, surviveNodeLoss?: boolean, allow?: string[]}} Options */
 /** @typedef {{schedule?: string, duration?: string, timeZone?: string}} TimeWindow */
 /** Two fields of spec.rebalance.
  * @typedef {{options?: Options, windows?: TimeWindow[]}} Scope */
@@ -32,6 +32,7 @@ export function scopeOf(form) {
     ...Object.fromEntries(selectors.map(([name]) => [name, parseSelector(text(name) ?? "")])),
     minAge: text("minAge"),
     headroomPercent: Number(text("headroomPercent")) || undefined,
+    surviveNodeLoss: form.has("surviveNodeLoss") || undefined,
     allow: allow.length ? allow : undefined,
   };
   const windows = form.getAll("schedule").map((_, row) => (
@@ -54,6 +55,7 @@ export function summaryOf({ options = {}, windows = [] }) {
     ...selectors.map(([name, title]) => selectorText(options[name]) && `${title}: ${selectorText(options[name])}`),
     options.minAge && `Minimum age: ${options.minAge}`,
     options.headroomPercent && `Headroom: ${options.headroomPercent}\u00a0%`,
+    options.surviveNodeLoss && "Survives a node loss",
     options.allow?.length && `Allowed: ${options.allow.join(", ")}`,
     ...windows.map(({ schedule, duration, timeZone = "UTC" }) => `Window: ${schedule} ${timeZone}, for ${duration}`),
   ].flatMap((text) => text || []);

@@ -5,6 +5,8 @@ import ControlPlane
 import Glibc
 import KubeClient
 import Posix
+import Scheduler
+import StrategyHost
 import Transport
 
 /// `martlet console`: the cluster in the browser.
@@ -44,7 +46,7 @@ struct ConsoleCommand: AsyncParsableCommand {
         let signals = Signals(endsAtHangup: true)
         let settings = ConsoleServer.Settings(
             cluster: config, address: host, port: port, isReadOnly: isReadOnly, version: Martlet.version,
-            pluginDirectory: pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory),
+            pluginDirectory: pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory),
             pageFolder: pageFolder)
         let console: ConsoleServer
         do throws(TLSError) { console = try ConsoleServer(settings) } catch {

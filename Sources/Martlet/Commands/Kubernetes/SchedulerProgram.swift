@@ -4,6 +4,7 @@ import ControlPlane
 import Logging
 import Posix
 import Scheduler
+import StrategyHost
 
 /// The program `kube-scheduler`, with the flags of kubeadm's manifest.
 struct SchedulerProgram: AsyncParsableCommand {
@@ -34,7 +35,7 @@ struct SchedulerProgram: AsyncParsableCommand {
             flags.leaderElect = flags.leaderElect ?? configuration.electsLeader
             let component = try Component(Self.name, flags, port: securePort, lease: configuration.lease)
             let metrics = SchedulerMetrics()
-            let plugins = pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory)
+            let plugins = pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
             if let strategy, strategy != "spread", !Files.exists("\(plugins)/libmartlet-\(strategy).so") {
                 throw SettingError(
                     "--strategy", "names no library in \(plugins): install it there, or set --plugin-dir")

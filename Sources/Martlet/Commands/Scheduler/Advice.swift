@@ -75,6 +75,7 @@ struct Advice {
         gaps = read.gaps
         gaps = gaps(in: read, Array(pods.values)) + gaps
         notes = Self.notes(on: pods, read)
+        if let note = Self.leftovers(in: read) { notes.insert(note, at: 0) }
         if expectsPrices, let note = missingPrices(simulator.pricedNodes) {
             notes.append(note)
             isCostComplete = false
@@ -142,6 +143,18 @@ struct Advice {
         return notes + ["\(subject). Set requests, or \(remedy)."]
     }
 
+    /// What `martlet drain` or `martlet rebalance` has not finished.
+    private static func leftovers(in read: ClusterObjects) -> String? {
+        let moved: [String] = Set(read.objects.compactMap { CoreV1.Pod($0)?.podMovedByCommand?.description }).sorted()
+        let tainted: Int = read.objects.count { CoreV1.Node($0)?.isTaintedByCommand == true }
+        var parts: [String] =
+            moved.first.map { ["\(moved.count.counting("open move")), such as that of pod \($0)"] } ?? []
+        if tainted > 0 { parts.append("a taint on \(tainted.counting("node"))") }
+        guard !parts.isEmpty else { return nil }
+        return "martlet drain or martlet rebalance has left \(parts.joined(separator: ", and ")). "
+            + "If it was interrupted, run either command again to clean up."
+    }
+
     /// What the objects suggest is missing.
     private func gaps(in read: ClusterObjects, _ pods: [CoreV1.Pod]) -> [String] {
         let kinds = Set(read.objects.map(\.type))
@@ -155,13 +168,15 @@ struct Advice {
                 "All pods are in the namespace \(only). If the dump was made without -A, the nodes are fuller than shown."
             )
         }
-        if !kinds.isSuperset(of: [AppsV1.Deployment.messageType, AppsV1.ReplicaSet.messageType]),
+        // With one node, nothing can move whatever the dump lacks.
+        let mayMove: Bool = instanceTypes.count > 1
+        if mayMove, !kinds.isSuperset(of: [AppsV1.Deployment.messageType, AppsV1.ReplicaSet.messageType]),
             pods.contains(where: { $0.metadata.label("pod-template-hash") != nil })
         {
             notes.append(
                 "Deployments or ReplicaSets are missing, so single replicas stay. Add deploy and rs to the dump.")
         }
-        if !kinds.contains(PolicyV1.PodDisruptionBudget.messageType) {
+        if mayMove, !kinds.contains(PolicyV1.PodDisruptionBudget.messageType) {
             notes.append("The dump has no PodDisruptionBudgets. If the cluster has some, add pdb to it.")
         }
         if !kinds.isSuperset(of: [CoreV1.PersistentVolume.messageType, CoreV1.PersistentVolumeClaim.messageType]),

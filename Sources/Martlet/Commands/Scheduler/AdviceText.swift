@@ -58,7 +58,12 @@ struct AdviceText {
         if let withRemedies { lines.append(withRemedies) }
         let idle: Int = advice.idleNodes
         if idle > 0 { lines.append("\(idle.counting("node")) already \(idle == 1 ? "has" : "have") no workload.") }
-        return lines + ["The pods' requests alone need \(plan.summary.minNodes.counting("node"))."]
+        lines.append("The pods' requests alone need \(plan.summary.minNodes.counting("node")).")
+        guard !plan.moves.isEmpty else { return lines }
+        let survival: String = plan.nodeLoss?.survives == true ? "" : " --no-survive-node-loss"
+        return lines + [
+            "To execute the plan, run martlet rebalance --strategy \(advice.best.strategy)\(survival) with the same options."
+        ]
     }
 
     private var freeing: String {
@@ -68,12 +73,16 @@ struct AdviceText {
         return "With \(advice.best.strategy), \(evictions) would free \(nodes)."
     }
 
+    /// Whether removing all obstacles would lower the cost or the number of nodes.
+    private var remediesSave: Bool {
+        guard let after: Use = advice.remedied?.summary.after else { return false }
+        let planned: Use = plan.summary.after
+        return (Double(after.cost) ?? 0, after.nodesInUse) < (Double(planned.cost) ?? 0, planned.nodesInUse)
+    }
+
     private var withRemedies: String? {
-        guard let after: Use = advice.remedied?.summary.after else { return nil }
+        guard remediesSave, let after: Use = advice.remedied?.summary.after else { return nil }
         let cost: Double = Double(after.cost) ?? 0
-        guard (cost, after.nodesInUse) < (Double(plan.summary.after.cost) ?? 0, plan.summary.after.nodesInUse) else {
-            return "The remedies below would save nothing more."
-        }
         let nodes = "\(advice.remedied?.freedNodes.count ?? 0) of \(advice.now.nodesInUse.counting("node"))"
         let saving: String = Double(advice.now.cost).map { ", and the cost would fall by \(price($0 - cost))" } ?? ""
         return "With the remedies below, \(nodes) could be freed\(saving)."
@@ -102,14 +111,15 @@ struct AdviceText {
         let plans: [MartletSchedulingV1.SimulationSummary] = advice.forecasts.map(\.plan.summary)
         let fresh: [MartletSchedulingV1.SimulationSummary] = advice.forecasts.map(\.fresh.summary)
         let blank: [String] = Array(repeating: "", count: names.count + 2)
-        let rows: [[String]] =
-            [["AFTER CONSOLIDATION", "NOW"] + names] + figures(plans, withUtilization: true)
-            + [
-                ["evictions needed", "-"] + plans.map { "\($0.moved)" }, blank,
-                ["IF ALL PODS WERE RECREATED", "NOW"] + names,
-            ]
-            + figures(fresh, withUtilization: false)
-        return Self.table(rows, indent: "")
+        let evictions: [String] = ["evictions needed", "-"] + plans.map { "\($0.moved)" }
+        let tables: [(title: String, rows: [[String]], footer: [[String]])] = [
+            ("AFTER CONSOLIDATION", figures(plans, withUtilization: true), [evictions]),
+            ("IF ALL PODS WERE RECREATED", figures(fresh, withUtilization: false), []),
+        ]
+        // A table whose columns are equal compares nothing.
+        let shown: [[[String]]] = tables.filter { $0.rows.contains { Set($0.dropFirst()).count > 1 } }
+            .map { [[$0.title, "NOW"] + names] + $0.rows + $0.footer }
+        return Self.table(Array(shown.joined(separator: [blank])), indent: "")
     }
 
     private func figures(_ results: [MartletSchedulingV1.SimulationSummary], withUtilization: Bool) -> [[String]] {
@@ -150,7 +160,7 @@ struct AdviceText {
 
     private var obstacles: [String] {
         let all: [MartletSchedulingV1.PlanObstacle] = plan.obstacles
-        guard !all.isEmpty else { return [] }
+        guard !all.isEmpty, remediesSave || listsAll else { return [] }
         var lines: [String] = ["Obstacles, by what removing them would save"]
         let byWorkload = Dictionary(grouping: all, by: \.workload)
         var seen: Set<String> = []
@@ -244,7 +254,7 @@ struct AdviceText {
         listsAll || count <= Self.shownMax ? [] : ["  and \(count - Self.shownMax) more (--moves lists all)"]
     }
 
-    private static func table(_ rows: [[String]], indent: String = "  ") -> [String] {
+    static func table(_ rows: [[String]], indent: String = "  ") -> [String] {
         TextTable.lines(rows).map { line in
             var text: String = indent + line
             while text.last == " " { text.removeLast() }

@@ -17,7 +17,7 @@ import Wire
 struct ClusterObjects {
     /// Writes all that is read of a cluster.
     static let dumpCommand =
-        "kubectl get nodes,namespaces,pods,deploy,rs,sts,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
+        "kubectl get nodes,namespaces,pods,deploy,rs,sts,hpa,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
 
     /// The files or the server.
     let source: String

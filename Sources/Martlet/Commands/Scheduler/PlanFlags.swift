@@ -22,15 +22,21 @@ struct PlanFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp("Also plan these moves: \(permissions). Takes a comma-separated list.", valueName: "moves"))
     var allow: [String] = []
+    @Flag(
+        inversion: .prefixedNo,
+        help:
+            "Keep room for the pods of any one node on the others that stay in use. (default: only for martlet rebalance)"
+    )
+    var surviveNodeLoss: Bool?
 
     var isSet: Bool {
-        maxEvictions != nil || headroomPercent != nil || !allow.isEmpty
+        maxEvictions != nil || headroomPercent != nil || !allow.isEmpty || surviveNodeLoss != nil
             || [nodeSelector, namespaceSelector, podSelector, minAge].contains { $0 != nil }
     }
 
     func validate() throws { _ = try spec() }
 
-    func spec() throws -> MartletSchedulingV1.ConsolidationSpec {
+    func spec(survivingByDefault: Bool = false) throws -> MartletSchedulingV1.ConsolidationSpec {
         if let maxEvictions, maxEvictions < 0 { throw ValidationError("--max-evictions must not be negative") }
         var options = MartletSchedulingV1.PlanOptions()
         options.nodeSelector = try Self.selector(nodeSelector, flag: "--node-selector")
@@ -38,6 +44,7 @@ struct PlanFlags: ParsableArguments {
         options.podSelector = try Self.selector(podSelector, flag: "--pod-selector")
         options.minAge = minAge
         options.headroomPercent = headroomPercent
+        options.surviveNodeLoss = surviveNodeLoss ?? survivingByDefault
         options.allow = allow.flatMap { $0.split(separator: ",") }.map { String($0) }
         if let problem = options.problems.first {
             let flag: String = problem.field.runes.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
@@ -49,7 +56,7 @@ struct PlanFlags: ParsableArguments {
         }
     }
 
-    private static func selector(_ text: String?, flag: String) throws -> MetaV1.LabelSelector? {
+    static func selector(_ text: String?, flag: String) throws -> MetaV1.LabelSelector? {
         guard let text else { return nil }
         let parsed: Wire.LabelSelector
         do throws(SelectorError) { parsed = try Wire.LabelSelector(parsing: text) } catch {

@@ -7,6 +7,7 @@ import Kubernetes
 import Posix
 import Scheduler
 import SchedulerEngine
+import StrategyHost
 import Wire
 
 extension SchedulerCommand {
@@ -43,9 +44,7 @@ extension SchedulerCommand {
                 "Configuration of the strategies, as in spec.config of a SchedulingPolicy.", valueName: "json"))
         var config: String?
         @OptionGroup var plan: PlanFlags
-        @Option(help: ArgumentHelp("Price of an instance type, in any unit. May be repeated.", valueName: "type=price"))
-        var price: [String] = []
-        @Option(help: ArgumentHelp("Node label that has the node's price.", valueName: "label")) var priceLabel: String?
+        @OptionGroup var prices: PriceFlags
         @Option(help: ArgumentHelp("Also move the pods with this schedulerName. May be repeated.", valueName: "name"))
         var schedulerName: [String] = []
         @Option(help: ArgumentHelp("Only explain on which nodes this pod fits.", valueName: "namespace/name")) var pod:
@@ -60,10 +59,9 @@ extension SchedulerCommand {
             if config != nil, strategy.isEmpty {
                 throw ValidationError("--config needs --strategy to name its strategy")
             }
-            if pod != nil, !strategy.isEmpty || plan.isSet || !price.isEmpty || priceLabel != nil || moves {
+            if pod != nil, !strategy.isEmpty || plan.isSet || prices.isSet || moves {
                 throw ValidationError("--pod makes no plan, so it excludes the flags for strategies, prices and moves")
             }
-            _ = try pricing()
         }
 
         func run() async throws {
@@ -73,17 +71,17 @@ extension SchedulerCommand {
             read.objects = read.objects.map(adopted)
             let stored = StoredCluster(
                 time: SystemTime(),
-                pluginDirectory: pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory))
+                pluginDirectory: pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory))
             for object in read.objects { stored.add(object) }
             let lines: [String]
             if let pod {
                 lines = try explanation(of: pod, in: stored, read.source)
             } else {
-                let simulator: StoredCluster.Simulator = stored.simulator(pricing: try pricing())
+                let simulator: StoredCluster.Simulator = stored.simulator(pricing: try prices.pricing())
                 StatusLine.show("Planning")
                 var advice = Advice(
                     of: read, try await forecasts(simulator), stored, simulator,
-                    expectsPrices: !price.isEmpty || priceLabel != nil)
+                    expectsPrices: prices.isSet)
                 if !advice.best.plan.obstacles.isEmpty {
                     advice.remedied = try await simulate(
                         advice.best.strategy, try plan.spec(), simulator, assumingRemedies: true
@@ -96,19 +94,6 @@ extension SchedulerCommand {
             // A dump may have any characters in its names.
             for line in lines { try output.line(line) }
             try output.flush()
-        }
-
-        private func pricing() throws -> NodePricing {
-            var pricing = NodePricing(label: priceLabel)
-            for entry in price {
-                let parts: [String] = entry.split(separator: "=").map(String.init)
-                guard parts.count == 2, let amount = NodePricing.price(parts[1]) else {
-                    throw ValidationError(
-                        "--price takes an instance type and a number, such as m5.large=0.096, not \(entry)")
-                }
-                pricing.byInstanceType[parts[0]] = amount
-            }
-            return pricing
         }
 
         /// Gives the pods of `--scheduler-name` to the default scheduler.

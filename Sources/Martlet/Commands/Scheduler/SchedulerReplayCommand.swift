@@ -5,6 +5,7 @@ import ControlPlane
 import Kubernetes
 import Posix
 import Scheduler
+import StrategyHost
 import Wire
 
 extension SchedulerCommand {
@@ -34,7 +35,7 @@ extension SchedulerCommand {
         func run() throws {
             let cluster = StoredCluster(
                 time: SystemTime(),
-                pluginDirectory: pluginDir ?? Settings.pluginDirectory(ofProgramIn: Files.programDirectory))
+                pluginDirectory: pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory))
             let read = try ClusterObjects(from: from)
             if read.isDump { try read.checkNotEmpty() }
             for object in read.objects { cluster.add(object) }

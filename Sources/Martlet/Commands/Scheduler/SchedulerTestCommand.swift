@@ -13,7 +13,7 @@ extension SchedulerCommand {
             abstract: "Test a strategy's library on generated clusters, and compare its placements with Martlet's.",
             discussion: """
                 Does not need a server. The library must have the name libmartlet-ID.so. The test fails if the strategy \
-                crashes, returns errors, or decides differently in a second run.
+                crashes, returns errors, places no pod, or decides differently in a second run.
 
                     martlet scheduler test plugins/libmartlet-most-cpu.so
                 """)
@@ -42,6 +42,7 @@ extension SchedulerCommand {
             let report = trial.run()
             let second = report.failure == nil ? trial.run() : report
             if let failure = second.failure { throw StoreCommandError(description: failure.reason) }
+            if report.placesNothing { throw StoreCommandError(description: PluginRefusal.placesNothing(id).reason) }
             guard second.nodes == report.nodes else {
                 throw StoreCommandError(
                     description: "strategy \(id) does not decide the same again for the same nodes and pods")
@@ -57,7 +58,8 @@ extension SchedulerCommand {
             except id: String, clock: @escaping () -> Duration
         ) throws(PluginRefusal) -> [Column] {
             var columns: [Column] = id == "spread" ? [] : [("spread", StrategyTrial(nil, clock: clock).run().quality)]
-            let installed = PluginLoader(directory: Settings.pluginDirectory(ofProgramIn: Files.programDirectory))
+            let installed = PluginLoader(
+                directory: PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory))
             let packing = "bin-packing"
             if id != packing, installed.available().contains(packing) {
                 columns.append((packing, StrategyTrial(try installed.load(packing), clock: clock).run().quality))

@@ -51,7 +51,7 @@ final class MemberDirectory: OtherMembers {
         records = backend.makeMemberRecords()
         self.settings = SharedSettings(flags: settings.flags, authorityPEM: identity?.authorityPEM)
         encryption = settings.encryption?.encryption
-        strategies = InstalledLibraries(directory: settings.pluginDirectory)
+        strategies = InstalledLibraries(.martlet(directory: settings.pluginDirectory))
         self.time = time
     }
 

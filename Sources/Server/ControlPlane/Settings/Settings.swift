@@ -16,6 +16,7 @@ import Registry
 import Scheduler
 import SimulatedNodes
 import Store
+import StrategyHost
 import Transport
 import Wire
 
@@ -56,7 +57,7 @@ package struct Settings: Sendable {
     /// Whether a server with controllers connects to the nodes' addresses for their resource usage.
     package var readsKubeletMetrics = true
     package var nodeTemplate = NodeTemplate()
-    package var pluginDirectory = Self.pluginDirectory(ofProgramIn: Files.programDirectory)
+    package var pluginDirectory = PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
     package var runsControllers = true
     /// Whether flow schemas get their status although no controllers run, as from kube-apiserver.
     package var alwaysChecksFlowSchemas = false
@@ -178,16 +179,6 @@ package struct Settings: Sendable {
         let isEverywhere = ["0.0.0.0", "::"].contains(host)
         return [isNameGiven ? name : Self.hostName, services.kubernetesService]
             + (isEverywhere ? Files.hostAddresses : [host]) + [endpoint?.host].compactMap { $0 } + extraServingNames
-    }
-
-    /// Where strategies are: beside a program that was just built, or in the prefix that it was installed under.
-    package static func pluginDirectory(ofProgramIn directory: String) -> String {
-        let beside = directory + "/lib/martlet/plugins"
-        let parent = directory.lastIndex(of: "/").map { String(directory[..<$0]) } ?? directory + "/.."
-        let installed = parent + "/lib/martlet/plugins"
-        if Files.exists(beside) { return beside }
-        // `swift build` leaves them next to the binary.
-        return !Files.exists(installed) && Files.exists(directory + "/libmartlet-spread.so") ? directory : installed
     }
 
     package static var hostName: String {

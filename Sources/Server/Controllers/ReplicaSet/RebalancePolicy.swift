@@ -5,14 +5,12 @@ import Logging
 import Synchronization
 import Wire
 
-/// Follows what the SchedulingPolicy asks of ReplicaSets, and announces there that they can surge.
+/// Follows what the SchedulingPolicy asks of ReplicaSets.
 final class RebalancePolicy: Sendable {
     private typealias Policy = MartletSchedulingV1.SchedulingPolicy
 
     private struct State {
         var isApplying = false
-        var needsAnnouncement = false
-        var surges: [String: String]?
         var isAbsent = false
         var status: MartletSchedulingV1.RebalanceStatus?
     }
@@ -29,14 +27,6 @@ final class RebalancePolicy: Sendable {
     }
 
     var isApplying: Bool { state.withLock { $0.isApplying } }
-
-    /// The UID of the pod that is being replaced, by the UID of its set; nil until the policy has been read.
-    var surges: [String: String]? { state.withLock { $0.surges } }
-
-    static func surges(in status: MartletSchedulingV1.RebalanceStatus?) -> [String: String] {
-        let moves = (status?.moves ?? []).filter { [Surge.startingPhase, Surge.retiringPhase].contains($0.phase) }
-        return Dictionary(moves.map { ($0.controllerUID, $0.uid) }) { first, _ in first }
-    }
 
     /// Reads the UIDs of the pods that rebalancing may have evicted, as ``EvictionFirst`` describes.
     func currentEvictions() async -> Set<String> {
@@ -55,23 +45,17 @@ final class RebalancePolicy: Sendable {
     }
 
     /// Runs until the task is cancelled. Other API servers than Martlet's may not have the policy.
-    ///
-    /// - Parameter wake: Gets the UID of a set whose surge has begun or ended.
-    func run(wake: @escaping @Sendable (String) -> Void) async {
-        let (changes, notifier) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
-        async let announcing: Void = announce(after: changes)
+    func run() async {
         await policies.runOrReportEmpty { [self] effect throws(APIError) in
             switch effect {
             case .page(let objects, let isFirst, _):
                 let policy: Policy? = try Self.policy(among: objects)
-                if isFirst || policy != nil { follow(policy, wake) }
-            case .put(let object): if let policy = try Self.policy(among: [object]) { follow(policy, wake) }
-            case .remove(let object): if try Self.policy(among: [object]) != nil { follow(nil, wake) }
+                if isFirst || policy != nil { follow(policy) }
+            case .put(let object): if let policy = try Self.policy(among: [object]) { follow(policy) }
+            case .remove(let object): if try Self.policy(among: [object]) != nil { follow(nil) }
             case .advance: return
             }
-            notifier.yield()
         }
-        await announcing
     }
 
     private static func policy(among objects: [StoredObject]) throws(APIError) -> Policy? {
@@ -81,33 +65,14 @@ final class RebalancePolicy: Sendable {
         return nil
     }
 
-    private func follow(_ policy: Policy?, _ wake: (String) -> Void) {
+    private func follow(_ policy: Policy?) {
         let new = State(
-            isApplying: policy?.spec.rebalance?.mode == "Apply",
-            needsAnnouncement: policy?.status.surgeSupported == false,
-            surges: Self.surges(in: policy?.status.rebalance), isAbsent: policy == nil, status: policy?.status.rebalance
-        )
-        let old: State = state.withLock { exchange(&$0, with: new) }
-        let sets = Set([old, new].flatMap { ($0.surges ?? [:]).keys })
-        for uid in sets where old.surges?[uid] != new.surges?[uid] { wake(uid) }
+            isApplying: policy?.spec.rebalance?.mode == "Apply", isAbsent: policy == nil,
+            status: policy?.status.rebalance)
+        state.withLock { $0 = new }
     }
 
     private func warn(_ error: APIError) {
         if !Task.isCancelled { context.failures.warn("SchedulingPolicy default", error, context.logger) }
-    }
-
-    private func announce(after changes: AsyncStream<Void>) async {
-        let patch = Patch(.merge, json: #"{"status":{"surgeSupported":true}}"#)
-        for await _ in changes {
-            while state.withLock({ $0.needsAnnouncement }) {
-                do throws(APIError) {
-                    _ = try await context.client.patch(Policy.self, name: Self.name, subresource: "status", patch)
-                } catch {
-                    warn(error)
-                }
-                // An older API server accepts the patch and drops the field.
-                do { try await context.time.sleep(for: .seconds(10)) } catch { return }
-            }
-        }
     }
 }

@@ -42,19 +42,13 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
     }
 
     func run() async {
-        async let following: Void? = policy?.run { uid in
-            let pod: PodDigest? = pods.objects.digests(PodDigest.self, .controller, uid).first
-            if let key = pod?.tree.controller(of: Owner.messageType) { loop.add(key) }
-        }
+        async let following: Void? = policy?.run()
         await loop.run { key throws(APIError) in try await reconcile(key) }
         await following
     }
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
-        // Read before the pods: a surge ends only after they show its eviction.
-        let surges: [String: String]? = policy == nil ? [:] : policy?.surges
         guard var observed = try observe(key) else { return nil }
-        observed.surges = surges
         if observed.wanted > 0, observed.pods.count(where: \.isActive) > observed.wanted {
             observed.evictions = await policy?.currentEvictions() ?? []
             observed.relatives = relatives(of: observed.owner)

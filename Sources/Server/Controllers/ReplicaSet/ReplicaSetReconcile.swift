@@ -15,8 +15,6 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
     var relatives: [CoreV1.Pod] = []
     /// Nodes that are free once their pods of this set are deleted.
     var nodesToFree: Set<String> = []
-    /// The UID of the pod whose replacement starts first, by the UID of its set; nil while that is not known.
-    var surges: [String: String]? = [:]
     /// UIDs of pods that may have been evicted, although they look active.
     var evictions: Set<String> = []
     var now: Timestamp
@@ -32,49 +30,26 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         var decision = Decision(writes: claim.writes)
         guard !owner.tree.objectMeta.isBeingDeleted else { return decision }
         let active = claim.owned.filter(\.isActive)
-        let leaving: String? = surges?[owner.tree.objectMeta.uid].flatMap { uid in
-            wanted > 0 && active.contains { $0.uid == uid } ? uid : nil
-        }
-        let lacking = wanted + (leaving == nil ? 0 : 1) - active.count
+        let lacking = wanted - active.count
         if lacking > 0, let pause = backoff(claim.owned, lacking: lacking) {
             decision.requeue(after: pause)
         } else if lacking > 0 {
-            decision.writes.append(.together(creations(min(lacking, Self.burstMax), replacing: leaving)))
+            let pod = CoreV1.Pod(from: owner.template, for: owner.tree)
+            let creation = Write.create(pod.tree, .podCreation(by: owner.tree))
+            decision.writes.append(.together(Array(repeating: creation, count: min(lacking, Self.burstMax))))
         } else if lacking < 0 {
-            guard let surplus = surplus(PodRanking.burst(surplus: -lacking), among: active) else {
-                decision.requeue(after: .seconds(1))
-                return decision
-            }
+            let surplus = surplus(PodRanking.burst(surplus: -lacking), among: active)
             let deletions = surplus.map { Write.delete($0.tree, DeleteOptions(), .podDeletion(by: owner.tree)) }
             decision.writes = [.together(deletions)].after(claim.writes)
         }
         return decision
     }
 
-    /// - Parameter uid: The pod that the last of the new pods replaces in a surge.
-    private func creations(_ count: Int, replacing uid: String?) -> [Write] {
-        var pod = CoreV1.Pod(from: owner.template, for: owner.tree)
-        var writes = Array(repeating: Write.create(pod.tree, .podCreation(by: owner.tree)), count: count)
-        guard let uid else { return writes }
-        pod.metadata.annotations[Surge.annotation] = uid
-        writes[count - 1] = .create(pod.tree, .podCreation(by: owner.tree))
-        return writes
-    }
-
-    /// Returns the pods to delete; nil if one may belong to a surge that is not known yet.
-    private func surplus(_ count: Int, among active: [PodDigest]) -> [CoreV1.Pod]? {
+    /// Returns the pods to delete.
+    private func surplus(_ count: Int, among active: [PodDigest]) -> [CoreV1.Pod] {
         if wanted == 0 { return active.prefix(count).map(\.pod) }
-        var pods: [CoreV1.Pod] = active.map(\.pod)
-        var extra: [CoreV1.Pod] = []
-        let uids = Set(active.map(\.uid))
-        let replacements: [Int] = pods.indices.filter { pods[$0].predecessor.map(uids.contains) ?? false }
-        if let index = replacements.max(by: { active[$0].created < active[$1].created }) {
-            guard surges != nil else { return nil }
-            // The ranking could prefer a replacement that is ready, but not yet available, to its predecessor.
-            if !active[index].isReady || active.allSatisfy(\.isReady) { extra = [pods.remove(at: index)] }
-        }
-        let ranking = PodRanking(active: pods, relatives: relatives, nodesToFree: nodesToFree, now: now)
-        var chosen: [CoreV1.Pod] = extra + ranking.first(count - extra.count)
+        let ranking = PodRanking(active: active.map(\.pod), relatives: relatives, nodesToFree: nodesToFree, now: now)
+        var chosen: [CoreV1.Pod] = ranking.first(count)
         if let evicted = active.first(where: { evictions.contains($0.uid) }),
             !chosen.contains(where: { $0.metadata.uid == evicted.uid }), let spared = chosen.lastIndex(where: \.isReady)
         {
@@ -149,11 +124,6 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
             }
             .filter { $0 > .zero }.min()
     }
-}
-
-extension CoreV1.Pod {
-    /// The UID of the pod that it was created to replace.
-    fileprivate var predecessor: String? { metadata.annotation(Surge.annotation) }
 }
 
 extension [String: String] {

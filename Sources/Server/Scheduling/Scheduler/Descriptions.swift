@@ -98,7 +98,7 @@ extension PodDescription {
                 disks: volumes.compactMap { InlineDisk($0.volumeSource) }))
         images = traits.images
         alwaysRestarts = isReplica || ["Always", ""].contains(spec.restartPolicy) && owner?.kind != "Job"
-        replaces = meta.annotation(Surge.annotation)
+        replaces = meta.annotation(SurgeRecord.replacesAnnotation)
         group = spec.schedulingGroup?.podGroupName
         deviceClaims = PodDeviceClaims(pod)
         containerDevices = traits.containerDevices
@@ -211,7 +211,7 @@ private func requirements(
 }
 
 extension NodeDemand {
-    fileprivate init(_ spec: CoreV1.PodSpec) {
+    init(_ spec: CoreV1.PodSpec) {
         let affinity = spec.affinity?.nodeAffinity
         let required = affinity?.requiredDuringSchedulingIgnoredDuringExecution
         let preferred = affinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []

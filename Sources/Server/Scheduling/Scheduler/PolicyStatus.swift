@@ -36,6 +36,7 @@ struct PolicyStatus: StatusWrite, Equatable {
 
     func write(into policy: inout MartletSchedulingV1.SchedulingPolicy, now: Timestamp) {
         policy.status.observedGeneration = generation
+        policy.status.surgeSupported = true
         policy.status.active = MartletSchedulingV1.ActiveStrategy {
             $0.id = active.id
             $0.version = active.version

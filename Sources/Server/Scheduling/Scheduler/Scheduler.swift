@@ -46,7 +46,7 @@ public final class Scheduler: Sendable {
             }
         }
         self.members = members
-        plugins = PluginLoader(directory: pluginDirectory, worker: worker)
+        plugins = .martlet(directory: pluginDirectory, worker: worker)
         HostServices.shared.setLog { level, line, strategy in
             logger.log(level: level.logLevel, "\(line)", metadata: ["strategy": "\(strategy)"])
         }

@@ -12,7 +12,7 @@ public final class InstalledLibraries: Sendable {
     private let loader: PluginLoader
     private let entries = Mutex<[String: Entry]>([:])
 
-    public init(directory: String) { loader = PluginLoader(directory: directory) }
+    public init(_ loader: PluginLoader) { self.loader = loader }
 
     /// The SHA-256 of each strategy's file. A file that the loader would reject counts as missing.
     public func digests() -> [String: String] {

@@ -11,6 +11,8 @@ public import SchedulerEngine
     private var image: PluginImage { copy.image }
     private let instance: UnsafeMutableRawPointer?
     public let isConfigured: Bool
+    /// Whether its configuration has the setting `replicas` of the included strategies.
+    let setsReplicas: Bool
     public let isContained = false
     public let fault: String? = nil
     public let chargedTime: Duration? = nil
@@ -24,6 +26,7 @@ public import SchedulerEngine
     /// - Parameter config: JSON.
     init(_ copy: LibraryCopy, config: [UInt8]) throws(PluginRefusal) {
         (self.copy, isConfigured) = (copy, config != Array("{}".utf8))
+        setsReplicas = config.firstRange(of: Array(#""replicas""#.utf8)) != nil
         let image = copy.image
         let table = unsafe image.table
         var instance: UnsafeMutableRawPointer?

@@ -13,6 +13,12 @@ public struct PluginRefusal: Error, Equatable, Sendable, CustomStringConvertible
 }
 
 extension PluginRefusal {
+    /// A strategy whose filter would stop all scheduling.
+    public static func placesNothing(_ id: String) -> PluginRefusal {
+        PluginRefusal(
+            id: id, reason: "strategy \(id) rejects every node for every pod when it is tried; fix its filter")
+    }
+
     /// A strategy that did not return from a call.
     public static func hung(_ id: String, _ role: StrategyCalls.Role) -> PluginRefusal {
         PluginRefusal(id: id, "does not answer", role)

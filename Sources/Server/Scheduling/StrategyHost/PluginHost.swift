@@ -141,6 +141,14 @@ extension PluginHost {
 
     public var decidesWith: UInt64 { strategy?.reads ?? 0 }
 
+    /// True unless the strategy, or its configuration, decides how replicas are kept apart.
+    public var separatesQuorums: Bool {
+        if let loaded = strategy as? LoadedStrategy, PluginLoader.included.contains(loaded.id) {
+            return !loaded.setsReplicas
+        }
+        return decidesWith & (MARTLET_READS_PEERS | MARTLET_READS_SOFT_RULES) == 0
+    }
+
     /// Those of the shadow follow those of the active strategy.
     public var labelKeys: LabelKeys {
         let keys = [strategy, shadowStrategy].compactMap { $0?.labelKeys }

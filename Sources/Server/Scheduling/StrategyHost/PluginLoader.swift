@@ -9,11 +9,15 @@ public struct PluginLoader: Sendable {
     static let included: Set = ["spread", "bin-packing", "affinity"]
 
     public let directory: String
+    /// Has the included strategies that `directory` lacks.
+    private let includedDirectory: String?
     private let worker: WorkerProgram?
 
     /// - Parameter worker: For strategies that did not come with Martlet; nil to run all in this process.
-    public init(directory: String, worker: WorkerProgram? = nil) {
-        (self.directory, self.worker) = (directory, worker)
+    public init(directory: String, includedDirectory: String? = nil, worker: WorkerProgram? = nil) {
+        self.directory = directory
+        self.includedDirectory = includedDirectory
+        self.worker = worker
     }
 
     /// Loads a strategy. One that did not come with Martlet gets a confined process of its own.
@@ -52,24 +56,30 @@ public struct PluginLoader: Sendable {
     /// of the real one.
     ///
     /// - Parameter clock: Time since any fixed moment.
-    /// - Throws: If it crashes or does not answer. Other faults are those of ``load(_:config:prepare:)``.
+    /// - Throws: If it crashes, does not answer or places no pod. Other faults are those of ``load(_:config:prepare:)``.
     public func tryContained(
         _ id: String, config: [UInt8]? = nil, on cluster: ClusterContents? = nil, clock: @escaping () -> Duration
     ) throws(PluginRefusal) {
         guard worker != nil, Self.needsTrial(id) else { return }
         let strategy = try loadContained(id, config: config)
         let trial = StrategyTrial(strategy, clock: clock)
-        if let cluster { trial.run(on: cluster) }
-        _ = trial.run()
+        let placed: Int? = cluster.map(trial.run(on:))
+        let report: StrategyTrial.Report = trial.run()
         if let fault = strategy.fault {
             throw PluginRefusal(
                 id: id,
                 reason: "strategy \(id) \(fault) when it is tried, so it is not used; "
                     + "choose another strategy, or fix its library and choose it again")
         }
+        // It may be made for nodes or pods that only one of the two clusters has.
+        if report.placesNothing, placed ?? 0 == 0 { throw .placesNothing(id) }
     }
 
-    func path(of id: String) -> String { "\(directory)/libmartlet-\(id).so" }
+    func path(of id: String) -> String {
+        let own = "\(directory)/libmartlet-\(id).so"
+        guard let includedDirectory, Self.included.contains(id), unsafe access(own, F_OK) != 0 else { return own }
+        return "\(includedDirectory)/libmartlet-\(id).so"
+    }
 
     func file(of id: String) throws(PluginRefusal) -> PluginFile {
         guard Self.isValid(id) else {
@@ -89,8 +99,13 @@ public struct PluginLoader: Sendable {
         return try PluginFile(path: path, id: id)
     }
 
-    /// Returns the sorted ids of the libraries in the directory, without loading them.
+    /// Returns the sorted ids of the libraries, without loading them.
     public func available() -> [String] {
+        let installed: [String] = Self.included.filter { unsafe access(path(of: $0), F_OK) == 0 }
+        return Set(installed + ids(in: directory)).sorted()
+    }
+
+    private func ids(in directory: String) -> [String] {
         guard let stream = unsafe opendir(directory) else { return [] }
         defer { unsafe _ = closedir(stream) }
         var ids: [String] = []
@@ -104,7 +119,7 @@ public struct PluginLoader: Sendable {
             let id = String(name.dropFirst(11).dropLast(3))
             if Self.isValid(id) { ids.append(id) }
         }
-        return ids.sorted()
+        return ids
     }
 
     /// Whether a strategy may have this name.

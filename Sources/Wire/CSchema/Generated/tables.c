@@ -4955,7 +4955,8 @@ static const martlet_field martlet__scheduling__v1__rebalance_spec_fields[] = {
   {"options", 0, 0, 4, 1, 0, 0, "The scope and the margin of plans."},
   {"windows", 0, 0, 5, 0, 1, 0, "Times at which moves may begin. If empty, they may begin at any time."},
   {"plan", 0, 0, 6, 1, 0, 0, "The only moves that may run. If absent, plans are made continuously."},
-  {"surgeOnCordon", 0, 0, 7, 0, 0, 0, "Whether pods that can surge are moved off cordoned nodes. Applies in every mode."},
+  {"surgeOnCordon", 0, 0, 7, 0, 0, 0, "Whether pods that can surge are moved off nodes that are cordoned, or that an autoscaler is removing. Applies in every mode."},
+  {"probation", 0, 0, 8, 1, 0, 0, "How long a replacement must stay ready without a restart before its workload loses another pod. Defaults to 30s."},
 };
 
 static const martlet_field martlet__scheduling__v1__rebalance_window_fields[] = {
@@ -4974,7 +4975,7 @@ static const martlet_field martlet__scheduling__v1__scheduling_policy_status_fie
   {"shadow", 0, 0, 3, 1, 0, 0, "Comparison of the strategy with the shadow."},
   {"observedGeneration", 0, 0, 4, 0, 0, 0, "The generation of the spec that this status describes."},
   {"rebalance", 0, 0, 5, 1, 0, 0, "Progress of rebalancing. Absent until it is switched on."},
-  {"surgeSupported", 0, 0, 10, 0, 0, 0, "Whether the ReplicaSet controller can start a replacement before a pod is evicted. Martlet's controller sets it."},
+  {"surgeSupported", 0, 0, 10, 0, 0, 0, "Whether a replacement can start before its pod is removed. The scheduler sets it."},
   {"libraries", 0, 0, 6, 0, 1, 0, "Each member's library of the strategy and of the shadow. The default strategy needs none."},
 };
 
@@ -5002,6 +5003,7 @@ static const martlet_field martlet__scheduling__v1__rebalance_status_fields[] = 
   {"nodeLoss", 0, 0, 14, 1, 0, 0, "Whether the result of the current plan survives the loss of any one node."},
   {"zoneLoss", 0, 0, 15, 1, 0, 0, "Whether it survives the loss of any one zone. Absent unless the cluster has several zones."},
   {"skipped", 0, 0, 16, 0, 1, 0, "Workloads whose pods stay for a while, because a move has failed or was rejected. At most 100."},
+  {"keptNodes", 0, 0, 17, 0, 1, 0, "Why pods stay on cordoned nodes, and why the current plan does not free other nodes. At most 100."},
 };
 
 static const martlet_field martlet__scheduling__v1__skipped_workload_fields[] = {
@@ -5025,7 +5027,7 @@ static const martlet_field martlet__scheduling__v1__pod_move_fields[] = {
   {"makesRoomFor", 0, 0, 6, 0, 0, 0, "Namespace and name of the pending pod that the move makes room for. Empty if the move helps to free a node."},
   {"phase", 0, 0, 7, 0, 0, 0, "In a SchedulingPolicy: Planned; then Evicting and Starting, or for a surge, Surging and Retiring."},
   {"startTime", 0, 0, 8, 0, 0, 0, "Time at which the move began."},
-  {"controllerUID", 0, 0, 9, 0, 0, 0, "UID of the pod's controller, once the move has begun."},
+  {"controllerUID", 0, 0, 9, 0, 0, 0, "UID of the pod's controller, once the move has begun. Empty for a surge."},
   {"replacement", 0, 0, 10, 0, 0, 0, "Name of the replacement, once it has a node."},
   {"surge", 0, 0, 11, 0, 0, 0, "Whether the replacement starts before the pod is removed."},
   {"opensNode", 0, 0, 20, 0, 0, 0, "Whether the target had no workload when the plan was made."},
@@ -5122,6 +5124,7 @@ static const martlet_field martlet__scheduling__v1__plan_options_fields[] = {
   {"minAge", 0, 0, 4, 1, 0, 0, "Pods that are younger than this, such as 30m, are not moved, and younger nodes are not emptied."},
   {"headroomPercent", 0, 0, 5, 1, 0, 0, "Part of the CPU and memory of each target that moves leave free, from 0 to 99 percent. Defaults to 0."},
   {"allow", 0, 0, 6, 0, 1, 0, "Moves that are not planned by default: CriticalPods, EmptyDir, Jobs, SingleReplicas or SoftRules."},
+  {"surviveNodeLoss", 0, 0, 7, 0, 0, 0, "Whether the nodes that stay in use keep room for the pods of any one of them."},
 };
 
 static const martlet_field martlet__scheduling__v1__simulated_pods_fields[] = {
@@ -5158,7 +5161,7 @@ static const martlet_field martlet__scheduling__v1__plan_risk_fields[] = {
 
 static const martlet_field martlet__scheduling__v1__loss_check_fields[] = {
   {"survives", 0, 0, 1, 2, 0, 0, "Whether they would fit after the plan, whichever node or zone is lost."},
-  {"survivesBefore", 0, 0, 2, 2, 0, 0, "Whether they would fit without the plan."},
+  {"survivesBefore", 0, 0, 2, 2, 0, 0, "Whether they would fit without the plan, on the other nodes including the empty ones."},
   {"worst", 0, 0, 3, 0, 0, 0, "The node or zone whose loss leaves the most pods pending after the plan. Empty if none does."},
   {"pendingPods", 0, 0, 4, 2, 0, 0, "Number of those pods."},
   {"message", 0, 0, 5, 2, 0, 0, "The result as text."},
@@ -6602,7 +6605,7 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_policy_fields, 0, &martlet__scheduling__v1__scheduling_policy_resource, "SchedulingPolicy selects the scheduling strategy of the cluster. Only the object named default has an effect."},
   {&martlet__scheduling__v1__scheduling_policy_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 5, 0,
    martlet__scheduling__v1__scheduling_policy_spec_fields, 0, 0, "SchedulingPolicySpec selects the strategy and its configuration."},
-  {&martlet__scheduling__v1__rebalance_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
+  {&martlet__scheduling__v1__rebalance_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 8, 0,
    martlet__scheduling__v1__rebalance_spec_fields, 0, 0, "RebalanceSpec configures the moving of running pods."},
   {&martlet__scheduling__v1__rebalance_window__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__rebalance_window_fields, 0, 0, "RebalanceWindow is a recurring period in which moves may begin."},
@@ -6612,7 +6615,7 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_policy_status_fields, 0, 0, "SchedulingPolicyStatus describes the strategy in use."},
   {&martlet__scheduling__v1__member_library__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__member_library_fields, 0, 0, "MemberLibrary is the library of a strategy in one member's plugin directory."},
-  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 16, 0,
+  {&martlet__scheduling__v1__rebalance_status__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 17, 0,
    martlet__scheduling__v1__rebalance_status_fields, 0, 0, "RebalanceStatus is the progress of rebalancing. A new leader continues from it."},
   {&martlet__scheduling__v1__skipped_workload__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 4, 0,
    martlet__scheduling__v1__skipped_workload_fields, 0, 0, "SkippedWorkload is a workload that rebalancing does not move for a while."},
@@ -6642,7 +6645,7 @@ const martlet_message martlet_messages[] = {
    martlet__scheduling__v1__scheduling_simulation_spec_fields, 0, 0, "SchedulingSimulationSpec describes the changes to simulate."},
   {&martlet__scheduling__v1__consolidation_spec__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__consolidation_spec_fields, 0, 0, "ConsolidationSpec limits a consolidation plan."},
-  {&martlet__scheduling__v1__plan_options__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 6, 0,
+  {&martlet__scheduling__v1__plan_options__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 7, 0,
    martlet__scheduling__v1__plan_options_fields, 0, 0, "PlanOptions select the pods that a plan may move, and the room that it leaves."},
   {&martlet__scheduling__v1__simulated_pods__descriptor, "scheduling.martlet.dev", "v1", 0, 0, 3, 0,
    martlet__scheduling__v1__simulated_pods_fields, 0, 0, "SimulatedPods are pods to create in a simulation."},

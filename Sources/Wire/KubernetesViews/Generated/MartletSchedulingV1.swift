@@ -84,6 +84,10 @@ extension MartletSchedulingV1 {
             get { tree.get(7) }
             set { tree.set(7, newValue) }
         }
+        @_alwaysEmitIntoClient public var probation: String? {
+            get { tree.optional(8) }
+            set { tree.set(8, optional: newValue) }
+        }
     }
 
     /// The tree of a `martlet.scheduling.v1.RebalanceWindow`, by the names of its fields.
@@ -242,6 +246,10 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var skipped: [MartletSchedulingV1.SkippedWorkload] {
             get { tree.views(16) }
             set { tree.set(16, views: newValue) }
+        }
+        @_alwaysEmitIntoClient public var keptNodes: [MartletSchedulingV1.KeptNode] {
+            get { tree.views(17) }
+            set { tree.set(17, views: newValue) }
         }
     }
 
@@ -623,6 +631,10 @@ extension MartletSchedulingV1 {
         @_alwaysEmitIntoClient public var allow: [String] {
             get { tree.get(6) }
             set { tree.set(6, newValue) }
+        }
+        @_alwaysEmitIntoClient public var surviveNodeLoss: Bool {
+            get { tree.get(7) }
+            set { tree.set(7, newValue) }
         }
     }
 

@@ -120,14 +120,14 @@ extension BootstrapPolicy {
           create,patch,read,update scheduling.martlet.dev: schedulingpolicies
           patch,update scheduling.martlet.dev: schedulingpolicies/status
           create core: pods/eviction
-          create core: pods
+          create,patch core: pods
           patch core: nodes
           read apps: deployments
+          read autoscaling: horizontalpodautoscalers
           read resource.k8s.io: resourceclaimtemplates
           list metrics.k8s.io: pods
         clusterrole system:scheduling.martlet.dev:surge
           get scheduling.martlet.dev: schedulingpolicies
-          patch scheduling.martlet.dev: schedulingpolicies/status
         clusterrole system:scheduling.martlet.dev:view
           label view
           get scheduling.martlet.dev: podplacements

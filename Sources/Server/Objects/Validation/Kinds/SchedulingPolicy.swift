@@ -28,6 +28,9 @@ enum SchedulingPolicyRules {
         if !rebalance.mode.isEmpty { errors.oneOf(["Apply", "Off", "Plan"], "spec.rebalance.mode", rebalance.mode) }
         errors.atLeast(0, "spec.rebalance.maxEvictionsPerHour", rebalance.maxEvictionsPerHour)
         errors.atLeast(0, "spec.rebalance.maxEvictionsPerNode", rebalance.maxEvictionsPerNode)
+        if let probation = rebalance.probation, ((try? GoDuration(parsing: probation))?.nanoseconds ?? -1) < 0 {
+            errors.invalid("spec.rebalance.probation", probation, "must be a non-negative duration, such as 30s")
+        }
         for (index, window) in rebalance.windows.enumerated() {
             errors.at("spec.rebalance.windows[\(index)]") { checkWindow(window, &$0) }
         }

@@ -7,7 +7,7 @@ import Wire
 
 /// A copy of the scheduler's view of the cluster that answers questions and places no pods. Used on one thread only.
 final class AdvisorEngine {
-    private var engine: SchedulerEngine
+    var engine: SchedulerEngine
     private let host: PluginHost
     private let plugins: PluginLoader
     private let calls: StrategyCalls
@@ -16,7 +16,6 @@ final class AdvisorEngine {
     private let selectors = DeviceSelectors()
     private var volumes = VolumeBindings()
     private var owners: OwnerFeeds?
-    private var canSurge = false
     private var namespaces: [String: Labels] = [:]
     private var services: [PodName: Labels] = [:]
     /// What claims ask for that are made from templates, by namespace and name of the template.
@@ -36,10 +35,13 @@ final class AdvisorEngine {
     }
 
     /// Applies the changes since the last call.
-    func applyUpdates(from feeds: ClusterFeeds) {
-        let input = feeds.drain(&volumes)
+    func applyUpdates(from feeds: ClusterFeeds) { apply(from: feeds) { _ in } }
+
+    /// - Parameter prepare: Sees the changes first.
+    func apply(from feeds: ClusterFeeds, prepare: (inout EngineDriver.Input) -> Void) {
+        var input = feeds.drain(&volumes)
+        prepare(&input)
         owners = feeds.owners
-        if let policy = input.policy { canSurge = policy.description?.status.surgeSupported ?? false }
         for namespace in input.namespaces { namespaces[namespace.name] = namespace.description }
         for service in input.services { services[service.name] = service.description }
         for template in input.devices.templates { claimTemplates[template.name] = template.description }
@@ -127,7 +129,7 @@ final class AdvisorEngine {
     /// For simulations, which use engines of their own.
     var snapshot: ClusterSnapshot {
         var contents = engine.contents
-        contents.owners = owners?.descriptions(canSurge: canSurge) ?? [:]
+        contents.owners = owners?.descriptions ?? [:]
         (contents.namespaces, contents.services) = (namespaces, services)
         return ClusterSnapshot(
             contents: contents, volumes: volumes, claimTemplates: claimTemplates, strategy: strategy)

@@ -57,7 +57,7 @@ public final class PlacementAdvisor: Sendable {
     ) {
         schedulerNames = Set(configuration.profiles.keys)
         (self.time, self.logger) = (time, logger)
-        plugins = PluginLoader(directory: pluginDirectory, worker: worker)
+        plugins = .martlet(directory: pluginDirectory, worker: worker)
         simulations = SimulationQueue(SimulatedStrategies(plugins: plugins, time: time))
         (notifications, notifier) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     }

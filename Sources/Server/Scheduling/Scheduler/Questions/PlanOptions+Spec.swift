@@ -17,6 +17,7 @@ extension PlanOptions {
         pods = Self.selector(spec.podSelector)
         ageSecondsMin = spec.ageSecondsMin ?? 0
         headroomPercent = spec.headroomPercent ?? 0
+        survivesNodeLoss = spec.surviveNodeLoss
         permissions = Set(spec.allow.compactMap(Permission.init))
     }
 

@@ -69,7 +69,7 @@ extension PodMove {
 }
 
 extension MartletSchedulingV1.KeptNode {
-    fileprivate init(_ node: KeptNode) {
+    init(_ node: KeptNode) {
         self.init()
         name = node.name
         reason = node.cause.reason.rawValue

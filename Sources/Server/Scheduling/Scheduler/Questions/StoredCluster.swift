@@ -16,7 +16,7 @@ public final class StoredCluster {
     public static let kinds = ClusterFeeds.kinds + [MetricsV1beta1.PodMetrics.messageType]
 
     public init(time: any TimeSource, pluginDirectory: String) {
-        let plugins = PluginLoader(directory: pluginDirectory, worker: .martlet())
+        let plugins = PluginLoader.martlet(directory: pluginDirectory)
         strategies = SimulatedStrategies(plugins: plugins, time: time)
         engine = AdvisorEngine(time: time, plugins: plugins, calls: StrategyCalls(), mayLoad: true)
     }
@@ -30,8 +30,7 @@ public final class StoredCluster {
     public func simulator(pricing: NodePricing = NodePricing()) -> Simulator {
         engine.applyUpdates(from: feeds)
         var snapshot: ClusterSnapshot = engine.snapshot
-        // Advice shows what Martlet's controllers could do.
-        snapshot.contents.owners = feeds.owners?.descriptions(canSurge: true) ?? [:]
+        snapshot.removeOwnTaints()
         snapshot.pricing = pricing
         snapshot.contents.nowSeconds = strategies.time.now.seconds
         snapshot.add(metrics)

@@ -13,9 +13,8 @@ struct MoveFailures {
 
     enum Cause: String {
         case notAvailable = "ReplacementNotAvailable"
+        case failedLater = "ReplacementFailed"
         case wrongNode = "WrongNode"
-        /// Another controller manager may have taken over.
-        case noSurge = "SurgeNotStarted"
     }
 
     private(set) var pause: MetaV1.Condition?
@@ -30,6 +29,8 @@ struct MoveFailures {
     }
 
     var skippedOwners: Set<String> { Set(skipped.map(\.controllerUID)) }
+
+    var lastFailure: String? { skipped.last { $0.reason == Self.failedReason }?.message }
 
     /// Ends what has expired. A change of the policy's spec ends everything.
     ///

@@ -7,13 +7,15 @@ import Wire
 /// A status without `observedGeneration` was not written by a controller, as in a dump made from manifests, and is ignored.
 struct ObservedOwner: Sendable {
     private var description: OwnerDescription
-    /// For a ReplicaSet: the UID of its controller.
-    private var parent: String?
+    /// The time that the probes of a new pod allow for its start.
+    private var probeSeconds = 0
+    /// Whether a new pod can run without a scheduler, as far as its template shows.
+    private var mayNameNode = true
 
     init(_ set: AppsV1.ReplicaSet) {
         let status: AppsV1.ReplicaSetStatus = set.status
         self.init(set.metadata, set.spec.replicas, set.spec.template, minReadySeconds: set.spec.minReadySeconds)
-        parent = set.metadata.ownerReferences.first { $0.controller == true }?.uid
+        description.parent = set.metadata.ownerReferences.first { $0.controller == true }?.uid
         guard status.observedGeneration > 0 else { return }
         count(status.replicas, ready: status.readyReplicas, available: status.availableReplicas)
         if status.observedGeneration < set.metadata.generation { description.isSettled = false }
@@ -45,7 +47,23 @@ struct ObservedOwner: Sendable {
         description.generation = metadata.generation
         description.isSuperseded = metadata.deletionTimestamp != nil
         description.minReadySeconds = max(0, minReadySeconds)
-        if replicas != 0, let template { description.templateRequests = Self.requests(of: template.spec) }
+        guard replicas != 0, let spec = template?.spec else { return }
+        description.templateRequests = Self.requests(of: spec)
+        description.templateDemand = NodeDemand(spec)
+        description.templateDemand?.nodeName = spec.nodeName.isEmpty ? nil : spec.nodeName
+        probeSeconds = (spec.initContainers + spec.containers).map(Self.startSeconds).max() ?? 0
+        description.startSecondsMax = max(description.startSecondsMax, probeSeconds)
+        mayNameNode = spec.schedulingGates.isEmpty
+    }
+
+    private static func startSeconds(of container: CoreV1.Container) -> Int {
+        func seconds(_ probe: CoreV1.Probe?) -> Int {
+            guard let probe else { return 0 }
+            // Only a dump can have negative numbers. A year is as good as forever.
+            let year: Int = 365 * 24 * 3600
+            return min(year, max(0, probe.initialDelaySeconds + probe.periodSeconds * probe.failureThreshold))
+        }
+        return seconds(container.startupProbe) + seconds(container.readinessProbe)
     }
 
     private mutating func count(_ replicas: Int, ready: Int, available: Int) {
@@ -69,20 +87,24 @@ struct ObservedOwner: Sendable {
         return PodRequests(pod)
     }
 
-    /// Combines sets with their Deployments. All are keyed by UID.
+    /// Combines sets with their Deployments and autoscalers. Sets and Deployments are keyed by UID.
     static func describe(
-        _ sets: [String: ObservedOwner], _ deployments: [String: ObservedRollout], canSurge: Bool
+        _ sets: [String: ObservedOwner], _ deployments: [String: ObservedRollout], _ autoscalers: [ObservedAutoscaling]
     ) -> [String: OwnerDescription] {
+        let byTarget = Dictionary(grouping: autoscalers, by: \.deployment)
         var activeSets: [String: Int] = [:]
         for set in sets.values where set.description.replicas > 0 {
-            if let parent = set.parent { activeSets[parent, default: 0] += 1 }
+            if let parent = set.description.parent { activeSets[parent, default: 0] += 1 }
         }
         return sets.mapValues { set in
             var owner: OwnerDescription = set.description
             // This also detects the rollouts of other controllers, such as Argo Rollouts.
-            if let parent = set.parent, activeSets[parent, default: 0] > 1 { owner.isSuperseded = true }
-            if let rollout = set.parent.flatMap({ deployments[$0] }) {
-                owner.canSurge = canSurge && rollout.allowsSurge
+            if let parent = owner.parent, activeSets[parent, default: 0] > 1 { owner.isSuperseded = true }
+            if let rollout = owner.parent.flatMap({ deployments[$0] }) {
+                owner.canSurge = rollout.allowsSurge && set.mayNameNode
+                owner.startSecondsMax = max(rollout.progressDeadlineSeconds, set.probeSeconds)
+                owner.autoscalesUntilSeconds =
+                    byTarget[rollout.name]?.map { $0.endOfRisk(replicas: rollout.replicas) }.max() ?? .min
                 if rollout.replacesPods { owner.isSuperseded = true }
                 if !rollout.isObserved || rollout.replicas != owner.replicas { owner.isSettled = false }
             }
@@ -94,7 +116,9 @@ struct ObservedOwner: Sendable {
 
 /// What a Deployment means for the pods of its ReplicaSets.
 struct ObservedRollout: Sendable {
+    let name: PodName
     let replicas: Int
+    let progressDeadlineSeconds: Int
     let allowsSurge: Bool
     /// Whether its controller has seen the current spec.
     let isObserved: Bool
@@ -105,7 +129,9 @@ struct ObservedRollout: Sendable {
         let status: AppsV1.DeploymentStatus = deployment.status
         let strategy: AppsV1.DeploymentStrategy = deployment.spec.strategy
         let hasStatus: Bool = status.observedGeneration > 0
+        name = PodName(deployment.metadata.namespace, deployment.metadata.name)
         replicas = deployment.spec.replicas ?? 1
+        progressDeadlineSeconds = deployment.spec.progressDeadlineSeconds ?? 600
         // The default is 25 %, rounded up. Only a dump can have an invalid value.
         let surge: Int = strategy.rollingUpdate?.maxSurge.map { (try? $0.scaled(to: 1, roundingUp: true)) ?? 0 } ?? 1
         allowsSurge = strategy.type != "Recreate" && surge > 0

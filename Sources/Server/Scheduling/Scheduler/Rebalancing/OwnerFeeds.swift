@@ -10,13 +10,14 @@ final class OwnerFeeds: Sendable {
     private struct State {
         var sets: [String: ObservedOwner] = [:]
         var deployments: [String: ObservedRollout] = [:]
-        var described: (canSurge: Bool, owners: [String: OwnerDescription])?
+        var autoscalers: [String: ObservedAutoscaling] = [:]
+        var described: [String: OwnerDescription]?
         var changes: UInt64 = 0
     }
 
     static let kinds = [
         AppsV1.ReplicaSet.messageType, AppsV1.StatefulSet.messageType, CoreV1.ReplicationController.messageType,
-        AppsV1.Deployment.messageType,
+        AppsV1.Deployment.messageType, AutoscalingV2.HorizontalPodAutoscaler.messageType,
     ]
 
     private let replicaSets = ResourceFeed<AppsV1.ReplicaSet, String, ObservedOwner>(
@@ -25,9 +26,11 @@ final class OwnerFeeds: Sendable {
         name: \.uid, describe: { ObservedOwner($0) })
     private let controllers = ResourceFeed<CoreV1.ReplicationController, String, ObservedOwner>(
         name: \.uid, describe: { ObservedOwner($0) })
-    /// kube-scheduler's role cannot read them.
+    /// kube-scheduler's role cannot read these two.
     private let deployments = ResourceFeed<AppsV1.Deployment, String, ObservedRollout>(
         name: \.uid, describe: { ObservedRollout($0) }, isOptional: true)
+    private let autoscalers = ResourceFeed<AutoscalingV2.HorizontalPodAutoscaler, String, ObservedAutoscaling>(
+        name: \.uid, describe: { ObservedAutoscaling($0) }, isOptional: true)
     private let state = Mutex(State())
 
     /// Watches until the task is cancelled. Calls `notify` when there are updates.
@@ -43,11 +46,13 @@ final class OwnerFeeds: Sendable {
             group.addTask { [self] in await statefulSets.run(client, time, logger, notify: receive) }
             group.addTask { [self] in await controllers.run(client, time, logger, notify: receive) }
             group.addTask { [self] in await deployments.run(client, time, logger, notify: receive) }
+            group.addTask { [self] in await autoscalers.run(client, time, logger, notify: receive) }
         }
     }
 
     var isComplete: Bool {
         replicaSets.isComplete && statefulSets.isComplete && controllers.isComplete && deployments.isComplete
+            && autoscalers.isComplete
     }
 
     /// Increases with each change.
@@ -59,17 +64,16 @@ final class OwnerFeeds: Sendable {
         statefulSets.add(object)
         controllers.add(object)
         deployments.add(object)
+        autoscalers.add(object)
     }
 
-    /// Returns the controllers by UID.
-    ///
-    /// - Parameter canSurge: Whether the cluster's ReplicaSet controller can.
-    func descriptions(canSurge: Bool) -> [String: OwnerDescription] {
+    /// The controllers by UID.
+    var descriptions: [String: OwnerDescription] {
         applyUpdates()
         return state.withLock { state in
-            if let known = state.described, known.canSurge == canSurge { return known.owners }
-            let owners = ObservedOwner.describe(state.sets, state.deployments, canSurge: canSurge)
-            state.described = (canSurge, owners)
+            if let known = state.described { return known }
+            let owners = ObservedOwner.describe(state.sets, state.deployments, Array(state.autoscalers.values))
+            state.described = owners
             return owners
         }
     }
@@ -78,7 +82,9 @@ final class OwnerFeeds: Sendable {
         state.withLock { state in
             let sets = replicaSets.drain() + statefulSets.drain() + controllers.drain()
             let rollouts = deployments.drain()
-            if sets.isEmpty, rollouts.isEmpty { return }
+            let scalers = autoscalers.drain()
+            if sets.isEmpty, rollouts.isEmpty, scalers.isEmpty { return }
+            for update in scalers { state.autoscalers[update.name] = update.description }
             for update in sets { state.sets[update.name] = update.description }
             for update in rollouts { state.deployments[update.name] = update.description }
             state.described = nil

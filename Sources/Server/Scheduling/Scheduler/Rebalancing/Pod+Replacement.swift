@@ -1,4 +1,5 @@
 import Kubernetes
+import SchedulerEngine
 import Wire
 
 extension CoreV1.Pod {
@@ -6,6 +7,19 @@ extension CoreV1.Pod {
         "ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError",
         "CreateContainerError", "RunContainerError", "CrashLoopBackOff",
     ]
+
+    /// nil if it is not ready.
+    var readyCondition: CoreV1.PodCondition? { status.conditions.first { $0.type == "Ready" && $0.status == "True" } }
+
+    var hasRestarted: Bool { status.containerStatuses.contains { $0.restartCount > 0 } }
+
+    var hasEnded: Bool { ["Succeeded", "Failed"].contains(status.phase) }
+
+    var isTerminating: Bool { metadata.deletionTimestamp != nil }
+
+    var controller: MetaV1.OwnerReference? { metadata.ownerReferences.first { $0.controller == true } }
+
+    var name: PodName { PodName(metadata.namespace, metadata.name) }
 
     /// Why the kubelet cannot start one of its containers.
     var startFailure: String? {

@@ -15,7 +15,9 @@ extension PodMobility {
         ownerKind = owner?.kind ?? ""
         ownerName = owner?.name ?? ""
         isReady =
-            described.nodeName != nil && pod.status.conditions.contains { $0.type == "Ready" && $0.status == "True" }
+            described.nodeName != nil && pod.readyCondition != nil
+        hasRestarted = described.nodeName != nil && pod.hasRestarted
+        hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }
         let annotations: [String: String] = pod.metadata.annotations
         isSafeToEvict = annotations[NodeTenancy.safeToEvictAnnotation] == "true"
         if let value = annotations[NodeTenancy.doNotDisruptAnnotation], value != "false" {

@@ -23,8 +23,10 @@ final class RebalanceMetrics: Sendable {
         switch outcome {
         case .freed: freedNodes.increment()
         case .failed: moves.withLock { $0["failed", default: 0] += 1 }
+        case .stays: break
         case .moved(let move, _, let node):
-            moves.withLock { $0[node == move.to || move.isDrain ? "as_planned" : "other_node", default: 0] += 1 }
+            if move.surges { recordEviction() }
+            moves.withLock { $0[node == move.to ? "as_planned" : "other_node", default: 0] += 1 }
         }
     }
 

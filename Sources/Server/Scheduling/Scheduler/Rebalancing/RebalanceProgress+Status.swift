@@ -3,7 +3,7 @@ import SchedulerEngine
 import Wire
 
 extension RebalanceProgress {
-    /// Largest number of moves, skipped workloads and risks in the status.
+    /// Largest number of moves, skipped workloads, risks and kept nodes in the status.
     private static let listedMax = 100
 
     var report: RebalanceReport { RebalanceReport(status: status, pause: failures.pause) }
@@ -31,6 +31,7 @@ extension RebalanceProgress {
         status.recentEvictions = ledger.counts
         status.skipped = failures.skipped.suffix(Self.listedMax)
         status.risks = Array((plan?.risks ?? []).prefix(Self.listedMax))
+        status.keptNodes = Array((drain.kept + (plan?.keptNodes ?? [])).prefix(Self.listedMax))
         status.nodeLoss = plan?.nodeLoss
         status.zoneLoss = plan?.zoneLoss
         return status
@@ -40,7 +41,7 @@ extension RebalanceProgress {
         if let pause = failures.pause { return ("Paused", pause.message) }
         let drains: Int = running.count(where: \.move.isDrain)
         if drains > 0 { return ("Moving", "\(drains.counting("move")) from cordoned nodes") }
-        if request.mode == .off { return ("Off", "") }
+        if request.mode == .off { return ("Off", drain.kept.first.map { "on \($0.name), \($0.message)" } ?? "") }
         if let message = hold ?? obstacle?.message, running.isEmpty { return ("Waiting", message) }
         guard let plan else { return (running.isEmpty ? "Waiting" : "Moving", "a plan is being made") }
         let isReviewed: Bool = request.reviewedMoves != nil

@@ -20,8 +20,20 @@ struct RebalanceProgress {
     static let skipDuration = Duration.seconds(600)
     /// How long a free node keeps its taint, so that an autoscaler can notice it and add its own.
     static let handoverDuration = Duration.seconds(30)
-    /// Time that a ReplicaSet controller has to announce that it can surge, before pods are moved without a surge.
-    static let announcementWait = Duration.seconds(12)
+    /// For how long after its move a pod that fails pauses rebalancing.
+    static let watchDuration = Duration.seconds(600)
+    /// For how long after a surge its old pod is assumed to hold quota.
+    private static let quotaReleaseMax = Duration.seconds(120)
+
+    /// The replacement of a move that is complete.
+    struct MovedPod: Equatable, Sendable {
+        var name: PodName
+        var move: PodMove
+        var owner: String
+        var until: Timestamp
+        /// Set when it is first seen in good health. A later pod may have the same name.
+        var uid: String?
+    }
 
     /// What is known about the current plan.
     struct Plan {
@@ -38,6 +50,7 @@ struct RebalanceProgress {
         var risks: [MartletSchedulingV1.PlanRisk] = []
         var nodeLoss: MartletSchedulingV1.LossCheck?
         var zoneLoss: MartletSchedulingV1.LossCheck?
+        var keptNodes: [MartletSchedulingV1.KeptNode] = []
     }
 
     /// What a plan depends on besides the request.
@@ -52,6 +65,8 @@ struct RebalanceProgress {
         case moved(PodMove, replacement: String, node: String)
         case failed(PodMove, String)
         case freed(node: String)
+        /// A pod on a cordoned node cannot be moved.
+        case stays(node: String, String)
     }
 
     private(set) var request = RebalanceRequest(nil)
@@ -59,6 +74,8 @@ struct RebalanceProgress {
     /// The moves of the plan that have not begun.
     private(set) var planned: [PodMove] = []
     private(set) var running: [RunningMove] = []
+    var drain = DrainPlan()
+    private(set) var moved: [MovedPod] = []
     private(set) var failures: MoveFailures
     private(set) var ledger = EvictionLedger()
     private(set) var evictions = 0
@@ -71,13 +88,14 @@ struct RebalanceProgress {
     private var begun: Set<String> = []
     /// Until when free nodes keep their taint.
     private var handovers: [String: Timestamp] = [:]
-    /// How many moves may run at a time. Each plan begins with one, and each success adds one.
+    /// How many moves may run at a time. It is one after a rest or a failure, and each success adds one.
     private var concurrency = 1
     private var owners: [String: OwnerDescription] = [:]
     /// nil for an invalid one.
     private var windows: [RebalanceWindow?] = []
     private var isWindowOpen = true
-    private var cannotSurgeSince: Timestamp?
+    /// By namespace: when it last had an extra pod.
+    private var lastSurges: [String: Timestamp] = [:]
 
     /// Continues where another leader has stopped.
     ///
@@ -96,11 +114,13 @@ struct RebalanceProgress {
         ledger.advance(to: now)
         failures.advance(to: now, generation: new.generation, owners: owners)
         handovers = handovers.filter { $0.value > now && new.mode == .apply }
-        cannotSurgeSince = new.canSurge ? nil : cannotSurgeSince ?? now
+        moved.removeAll { $0.until <= now || new.mode != .apply && new.mover == .policy }
+        lastSurges = lastSurges.filter { now - $0.value < Self.quotaReleaseMax }
         if new != request {
             request = new
             windows = new.windows.map(RebalanceWindow.init)
             dropPlan()
+            drain = DrainPlan()
             nextPlanAt = now
             nextMoveAt = now
         }
@@ -136,16 +156,26 @@ struct RebalanceProgress {
         plan = nil
         planned = []
         obstacle = nil
+        concurrency = 1
+    }
+
+    var limits: ConsolidationLimits {
+        var limits = ConsolidationLimits(evictionsMax: evictionsLeft, evictionsPerNodeMax: request.evictionsPerNodeMax)
+        limits.sparedOwners = failures.skippedOwners
+        limits.movablePods = request.movablePods
+        limits.evictablePods = request.evictablePods
+        limits.drainedNodes = request.drainedNodes ?? []
+        limits.options = request.options
+        return limits
     }
 
     /// Returns what a new plan is to be made with; nil if none is due.
     mutating func duePlan(changes: UInt64, now: Timestamp) -> Basis? {
-        if request.mode == .apply, let plan, now - plan.madeAt > Self.planAgeMax, changes != plan.basis.changes {
+        if request.mode == .apply, request.mover == .policy, let plan, now - plan.madeAt > Self.planAgeMax,
+            changes != plan.basis.changes
+        {
             planned.removeAll { !begun.contains($0.from) }
         }
-        var limits = ConsolidationLimits(evictionsMax: evictionsLeft, evictionsPerNodeMax: request.evictionsPerNodeMax)
-        limits.sparedOwners = failures.skippedOwners
-        limits.options = request.options
         let basis = Basis(changes: changes, limits: limits)
         let isWanted: Bool = request.mode == .plan || request.mode == .apply && planned.isEmpty
         guard isWanted, hold == nil, running.allSatisfy(\.move.isDrain), now >= nextPlanAt else { return nil }
@@ -155,6 +185,20 @@ struct RebalanceProgress {
         return isCurrent && now - (plan?.madeAt ?? now) <= Self.planAgeMax ? nil : basis
     }
 
+    /// The same for the nodes that are leaving. Selectors, ages and limits do not apply to the policy's drains.
+    mutating func dueDrain(of nodes: Set<String>, changes: UInt64, now: Timestamp) -> Basis? {
+        guard request.problem == nil, !nodes.isEmpty else {
+            drain = DrainPlan()
+            return nil
+        }
+        var limits = ConsolidationLimits()
+        limits.drainedNodes = nodes
+        limits.sparedOwners = failures.skippedOwners
+        limits.options.permissions = request.options.permissions
+        let basis = Basis(changes: changes, limits: request.mover == .command ? self.limits : limits)
+        return drain.isDue(basis, now: now) ? basis : nil
+    }
+
     /// - Parameter began: When planning began. It takes at most a tenth of the time.
     mutating func adopt(
         _ result: Result<MartletSchedulingV1.SchedulingSimulationStatus, APIError>, _ basis: Basis, began: Timestamp,
@@ -162,28 +206,29 @@ struct RebalanceProgress {
     ) {
         nextPlanAt = now + max(Self.planInterval, (now - began) * 9)
         begun = []
-        concurrency = 1
         switch result {
         case .failure(let error):
             dropPlan()
             obstacle = ("no plan can be made: \(error.message)", now)
         case .success(let status):
-            planned = status.moves.map(PodMove.init)
+            planned = status.moves.map { PodMove($0) }
+            if planned.isEmpty { concurrency = 1 }
             obstacle = nil
             plan = Plan(
                 madeAt: began, basis: basis, nodesInUse: status.summary.before.nodesInUse,
                 nodesToFree: status.freedNodes.count, moves: planned.count,
                 isLimited: basis.limits.evictionsMax < basis.limits.evictionsPerNodeMax
                     && status.keptNodes.contains { $0.reason == KeptNode.Reason.evictionLimit.rawValue },
-                isEmpty: planned.isEmpty, risks: status.risks, nodeLoss: status.nodeLoss, zoneLoss: status.zoneLoss)
+                isEmpty: planned.isEmpty, risks: status.risks, nodeLoss: status.nodeLoss, zoneLoss: status.zoneLoss,
+                keptNodes: status.keptNodes)
         }
     }
 
     mutating func adopt(_ rest: ReviewedMoves, _ basis: Basis, now: Timestamp) {
         nextPlanAt = now + Self.planInterval
         begun = []
-        concurrency = 1
         planned = rest.possible
+        if planned.isEmpty { concurrency = 1 }
         obstacle = planned.isEmpty ? rest.obstacle.map { ($0, now) } : nil
         plan = Plan(
             madeAt: now, basis: basis, moves: request.reviewedMoves?.count ?? 0, completedMoves: rest.done,
@@ -197,7 +242,6 @@ extension RebalanceProgress {
     func candidates(now: Timestamp) -> MoveCandidates? {
         let countMax: Int = min(concurrency - running.count { !$0.move.isDrain }, evictionsLeft)
         guard request.mode == .apply, countMax > 0, !planned.isEmpty, now >= nextMoveAt else { return nil }
-        if let since = cannotSurgeSince, now - since < Self.announcementWait { return nil }
         var sources: Set<String> = []
         let moves: ArraySlice<PodMove> = planned.prefix { move in
             sources.insert(move.from)
@@ -210,9 +254,10 @@ extension RebalanceProgress {
     }
 
     /// A cordon is an operator's request, so windows, pauses and the hourly limit do not apply.
-    func candidates(draining moves: [PodMove], now: Timestamp) -> MoveCandidates? {
+    func drainCandidates(now: Timestamp) -> MoveCandidates? {
         let countMax: Int = Self.runningMax - running.count(where: \.move.isDrain)
-        guard countMax > 0, !moves.isEmpty, request.problem == nil, now >= nextMoveAt else { return nil }
+        let moves: [PodMove] = drain.moves.filter(isWanted)
+        guard countMax > 0, !moves.isEmpty, now >= nextMoveAt else { return nil }
         return MoveCandidates(moves: moves, countMax: countMax, skippedOwners: failures.skippedOwners)
     }
 
@@ -223,7 +268,8 @@ extension RebalanceProgress {
         for (move, verdict) in verdicts {
             switch verdict {
             case .possible: moves.append(move)
-            case .outdated where !move.isDrain:
+            case .outdated where move.isDrain: drain.drop(move)
+            case .outdated:
                 planned = []
                 return []
             case .blocked(let message) where !move.isDrain: blocker = blocker ?? message
@@ -255,6 +301,7 @@ extension RebalanceProgress {
             moves.append(move)
             running.append(RunningMove(move: move, owner: owner, startedAt: now))
             if !surges { evictions += 1 }
+            drain.moves.removeAll { $0.uid == move.uid }
             if move.isDrain { continue }
             planned.removeAll { $0.uid == move.uid }
             begun.insert(move.from)
@@ -271,29 +318,40 @@ extension RebalanceProgress {
     /// Records that the Eviction API has accepted an eviction.
     mutating func confirmEviction() { obstacle = nil }
 
-    /// Takes back the last step of a move, whose pod was not evicted. It is tried again later.
+    /// Lets some time pass before the next moves begin.
+    mutating func delay(now: Timestamp) { nextMoveAt = now + .seconds(2) }
+
+    /// Whether a quota has rejected an extra pod, and other surges will return their part of it.
+    func awaitsQuota(_ move: PodMove, after error: APIError, now: Timestamp) -> Bool {
+        error.isOfQuota && lastSurges[move.pod.namespace] != nil
+    }
+
+    /// Takes back a move that has had no effect. It is tried again later.
     mutating func postpone(_ move: PodMove, because message: String, now: Timestamp) {
         guard let index = running.firstIndex(where: { $0.move == move }) else { return }
-        nextMoveAt = now + .seconds(2)
-        if move.surges {
-            // The status may have been written, so the surge goes on.
-            if running[index].evictedAt.take() != nil { evictions -= 1 }
-            return
-        }
+        delay(now: now)
         running.remove(at: index)
+        if !move.surges { evictions -= 1 }
+        guard !move.isDrain else { return drain.moves.insert(move, at: 0) }
         ledger.removeLast()
-        evictions -= 1
         planned.insert(move, at: 0)
-        block(message, now: now)
+        if running.allSatisfy(\.move.isDrain) { block(message, now: now) }
     }
 
     /// Records that the Eviction API has rejected an eviction.
     mutating func fail(_ move: PodMove, with error: APIError, now: Timestamp) -> [Outcome] {
-        let owner: String? = running.first { $0.move == move }?.owner
         let message = "pod \(move.pod) cannot be evicted: \(error.message)"
+        guard error.isOfDisruptionBudget || error.isNotFound || error.isConflict else {
+            return abandon(move, message, now: now)
+        }
         postpone(move, because: message, now: now)
-        if error.isOfDisruptionBudget || error.isNotFound || error.isConflict { return [] }
-        running.removeAll { $0.move == move }
+        return []
+    }
+
+    /// Takes back a move whose first request was rejected, and skips its workload.
+    mutating func abandon(_ move: PodMove, _ message: String, now: Timestamp) -> [Outcome] {
+        let owner: String? = running.first { $0.move == move }?.owner
+        postpone(move, because: message, now: now)
         return reject(move, owner: owner, message, now: now)
     }
 
@@ -303,9 +361,11 @@ extension RebalanceProgress {
     mutating func reject(
         _ move: PodMove, owner: String?, _ message: String, for duration: Duration = skipDuration, now: Timestamp
     ) -> [Outcome] {
-        planned = []
+        if move.isDrain { drain.drop(move) } else { planned = [] }
         guard let owner else { return [] }
-        failures.skip(owner, message, until: now + duration)
+        // A command tries again only after a passing change, so that it ends.
+        let isFinal: Bool = request.mover == .command && duration >= Self.skipDuration
+        failures.skip(owner, message, until: now + (isFinal ? .seconds(365 * 24 * 3600) : duration))
         return [.failed(move, message)]
     }
 
@@ -329,57 +389,102 @@ extension RebalanceProgress {
         if let index = running.firstIndex(where: { $0.move == move }) { running[index].startFailure = startFailure }
     }
 
-    /// Ends the moves that are complete or cannot go on.
+    /// Ends the moves that began with an eviction, if they are complete or cannot go on.
     ///
     /// - Parameter states: By the UID of the old pod.
-    /// - Returns: Also the surges whose old pods are to be evicted.
-    mutating func observe(_ states: [String: MoveState], now: Timestamp) -> ([Outcome], retired: [PodMove]) {
+    mutating func observe(_ states: [String: MoveState], now: Timestamp) -> [Outcome] {
         var outcomes: [Outcome] = []
-        var retired: [PodMove] = []
-        for var entry in running {
+        for var entry in running where !entry.move.surges {
             guard let index = running.firstIndex(of: entry) else { continue }
             let step: RunningMove.Step = entry.step(
-                states[entry.move.uid] ?? .abandoned, isWanted: isWanted(entry.move),
-                minReadySeconds: owners[entry.owner]?.minReadySeconds ?? 0, now: now)
-            if running[index].evictedAt != nil, entry.evictedAt == nil { evictions -= 1 }
+                states[entry.move.uid] ?? .abandoned, owners[entry.owner], probation: request.probation, now: now)
             running[index] = entry
-            if step == .evict, now >= nextMoveAt {
-                running[index].evictedAt = now
-                evictions += 1
-                retired.append(entry.move)
-            } else if step != .evict, step != .wait {
-                running.remove(at: index)
-                outcomes += end(entry, with: step, now: now)
-            }
+            if step != .wait { outcomes += end(running.remove(at: index), with: step, now: now) }
         }
-        return (outcomes, retired)
+        return outcomes
     }
 
-    private func isWanted(_ move: PodMove) -> Bool {
+    /// Follows a surge that another process has begun.
+    mutating func adopt(_ surge: Surge) {
+        let record: SurgeRecord = surge.record
+        guard !running.contains(where: { $0.surge?.record == record }) else { return }
+        running.append(
+            RunningMove(
+                move: record.move, owner: record.setUID, startedAt: surge.startedAt, replacement: record.replacement,
+                surge: surge))
+    }
+
+    /// Stores the new state of a surge, or the first one of a move that has begun.
+    mutating func update(_ surge: Surge, now: Timestamp) {
+        let record: SurgeRecord = surge.record
+        guard let index = running.firstIndex(where: { $0.move == record.move && $0.surge?.record ?? record == record })
+        else { return }
+        if running[index].surge == nil { obstacle = nil }
+        running[index].surge = surge
+        running[index].replacement = record.replacement
+        lastSurges[record.move.pod.namespace] = now
+    }
+
+    mutating func end(_ surge: Surge, with step: RunningMove.Step, now: Timestamp) -> [Outcome] {
+        guard let index = running.firstIndex(where: { $0.surge == surge }) else { return [] }
+        if case .complete = step { evictions += 1 }
+        return end(running.remove(at: index), with: step, now: now)
+    }
+
+    /// Pauses rebalancing if a pod has failed after its move.
+    ///
+    /// - Parameter health: For each element of ``moved``.
+    mutating func observeMovedPods(_ health: [(uid: String, isGood: Bool)?], now: Timestamp) -> [Outcome] {
+        var outcomes: [Outcome] = []
+        for (index, pod) in moved.enumerated() {
+            guard let (uid, isGood) = health[index] else { continue }
+            if isGood, pod.uid == nil { moved[index].uid = uid }
+            guard !isGood, pod.uid == uid else { continue }
+            let message = "pod \(pod.name), the replacement of \(pod.move.pod.name), has failed after its probation"
+            failures.fail(pod.owner, .failedLater, message, now: now)
+            outcomes.append(.failed(pod.move, message))
+        }
+        guard !outcomes.isEmpty else { return [] }
+        moved = []
+        dropPlan()
+        return outcomes
+    }
+
+    /// Whether a surge should go on. After a failure, the others may have the same cause.
+    func isWanted(_ move: PodMove) -> Bool {
+        if request.mover == .command { return !request.isStopping && failures.pause == nil }
         if move.isDrain { return request.surgesOnCordon }
-        return request.mode == .apply && request.reviewedMoves?.contains { $0.uid == move.uid } != false
+        return request.mode == .apply && failures.pause == nil
+            && request.reviewedMoves?.contains { $0.uid == move.uid } != false
     }
 
     private mutating func end(_ entry: RunningMove, with step: RunningMove.Step, now: Timestamp) -> [Outcome] {
         let move: PodMove = entry.move
         switch step {
         case .complete(let replacement, let node, let isSourceFree):
-            let moved = Outcome.moved(move, replacement: replacement, node: node)
-            if move.isDrain { return [moved] }
-            if node == move.to { return [moved] + complete(move, isSourceFree: isSourceFree, now: now) }
-            let message = "the replacement of pod \(move.pod) runs on \(node), not on \(move.to)"
-            failures.fail(entry.owner, .wrongNode, message, now: now)
-            dropPlan()
-            return [moved]
+            let outcome = Outcome.moved(move, replacement: replacement, node: node)
+            if move.isDrain, request.mover == .policy { return [outcome] }
+            guard node == move.to || request.mover == .command else {
+                let message = "the replacement of pod \(move.pod) runs on \(node), not on \(move.to)"
+                failures.fail(entry.owner, .wrongNode, message, now: now)
+                dropPlan()
+                return [outcome]
+            }
+            // The cluster's scheduler has chosen another node, which the rest of the plan does not expect.
+            if node != move.to { planned = [] }
+            let name = PodName(move.pod.namespace, replacement)
+            moved.append(MovedPod(name: name, move: move, owner: entry.owner, until: now + Self.watchDuration))
+            return [outcome] + complete(move, isSourceFree: isSourceFree, now: now)
         case .giveUp(let message, let duration):
             return reject(move, owner: entry.owner, message, for: duration, now: now)
         case .fail(let cause, let message):
-            if move.isDrain { return reject(move, owner: entry.owner, message, now: now) }
+            // The old pod of a failed surge still runs, and the other pods have to leave in any case.
+            if move.isDrain, move.surges { return reject(move, owner: entry.owner, message, now: now) }
             failures.fail(entry.owner, cause, message, now: now)
             dropPlan()
             return [.failed(move, message)]
-        case .forget, .wait, .evict:
-            planned = []
+        case .forget, .wait:
+            if !move.isDrain { planned = [] }
             return []
         }
     }

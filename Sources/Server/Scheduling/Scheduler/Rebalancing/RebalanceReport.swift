@@ -8,7 +8,9 @@ struct RebalanceReport: Sendable {
 
     /// A new plan with the same content is no difference.
     func differs(from policy: MartletSchedulingV1.SchedulingPolicy) -> Bool {
-        guard let written = policy.status.rebalance else { return status.phase != "Off" || !status.skipped.isEmpty }
+        guard let written = policy.status.rebalance else {
+            return status.phase != "Off" || !status.skipped.isEmpty || !status.keptNodes.isEmpty
+        }
         var status: MartletSchedulingV1.RebalanceStatus = status
         status.planTime = written.planTime
         return status != written || pause != Self.pause(in: policy)
@@ -18,10 +20,7 @@ struct RebalanceReport: Sendable {
         policy.status.rebalance = status
         guard pause != Self.pause(in: policy) else { return }
         policy.status.conditions.removeAll { $0.type == MoveFailures.conditionType }
-        guard let pause else { return }
-        policy.status.conditions.append(pause)
-        // If Martlet's controller still runs, it sets the field again.
-        if pause.reason == MoveFailures.Cause.noSurge.rawValue { policy.status.surgeSupported = false }
+        if let pause { policy.status.conditions.append(pause) }
     }
 
     private static func pause(in policy: MartletSchedulingV1.SchedulingPolicy) -> MetaV1.Condition? {

@@ -4,7 +4,7 @@ import SchedulerEngine
 import StrategyHost
 import Wire
 
-/// What a SchedulingPolicy asks of rebalancing. A change makes a plan invalid.
+/// What a SchedulingPolicy or a command asks of rebalancing. A change makes a plan invalid.
 struct RebalanceRequest: Equatable, Sendable {
     enum Mode: String, Sendable {
         case off = "Off"
@@ -13,6 +13,7 @@ struct RebalanceRequest: Equatable, Sendable {
     }
 
     static let defaultEvictionsPerHour = 60
+    static let defaultProbation = Duration.seconds(30)
 
     var mode: Mode
     var evictionsPerHourMax: Int
@@ -25,8 +26,16 @@ struct RebalanceRequest: Equatable, Sendable {
     /// The only moves that may run; nil to make plans.
     var reviewedMoves: [PodMove]?
     var surgesOnCordon: Bool
-    /// Whether the cluster's ReplicaSet controller can start a replacement first.
-    var canSurge: Bool
+    var probation: Duration = defaultProbation
+    /// A command follows one plan, and has no control over the scheduler.
+    var mover = SurgeRecord.Mover.policy
+    /// Whether a command is undoing its open moves.
+    var isStopping = false
+    /// For `martlet drain`: the nodes to drain, instead of all that are leaving.
+    var drainedNodes: Set<String>?
+    /// What the user of a command has confirmed, as in ``ConsolidationLimits``.
+    var movablePods: Set<String>?
+    var evictablePods: Set<String>?
     var generation: Int
     /// Why the spec is invalid, which a CRD cannot always check.
     var problem: String?
@@ -41,10 +50,14 @@ struct RebalanceRequest: Equatable, Sendable {
         let isDefault: Bool = named == PolicyStatus.defaultStrategy && strategy.strategy == PluginHost.builtInID
         awaitsStrategy = strategy.strategy != named && !isDefault
         windows = spec?.windows ?? []
-        reviewedMoves = spec?.plan?.moves.map(PodMove.init)
+        reviewedMoves = spec?.plan?.moves.map { PodMove($0) }
         surgesOnCordon = spec?.surgeOnCordon ?? false
-        canSurge = policy?.status.surgeSupported ?? false
         generation = policy?.metadata.generation ?? 0
+        if let text = spec?.probation {
+            let nanoseconds: Int64 = (try? GoDuration(parsing: text))?.nanoseconds ?? -1
+            probation = .nanoseconds(max(0, nanoseconds))
+            if nanoseconds < 0 { problem = "spec.rebalance.probation must be a non-negative duration" }
+        }
         do throws(APIError) { options = try PlanOptions(spec?.options, at: "spec.rebalance.options") } catch {
             problem = error.message
         }

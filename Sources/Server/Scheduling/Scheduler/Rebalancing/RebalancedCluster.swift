@@ -1,20 +1,23 @@
+import APIClient
 import APIErrors
 import Kubernetes
 import SchedulerEngine
 import Wire
 
-/// Everything that ``Rebalancer`` reads and writes. The server implements it with its API client, and tests with a model.
+/// Everything that ``Rebalancer`` reads and writes. The scheduler and the commands implement it, and tests with a model.
 protocol RebalancedCluster {
     var now: Timestamp { get }
     /// The engine's clock.
     var uptime: Duration { get }
+    var client: any APIClient { get }
+    var request: RebalanceRequest { get }
+    /// Has the status; nil for a command.
     var policy: MartletSchedulingV1.SchedulingPolicy? { get }
     /// Increases with each change of the objects that a plan depends on.
     var changes: UInt64 { get }
     var markedNodes: MarkedNodes { get }
-
-    /// Returns the controllers of pods by UID; nil until they are listed.
-    func owners(canSurge: Bool) -> [String: OwnerDescription]?
+    /// The controllers of pods by UID; nil until they are listed.
+    var owners: [String: OwnerDescription]? { get }
 
     /// Runs `body` between two decisions of the engine. Returns nil if the scheduler is stopping.
     func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) async -> Answer?
@@ -26,13 +29,10 @@ protocol RebalancedCluster {
     /// Creates a pod's replacement as a dry run, and returns it as admission has changed it.
     func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription
 
-    /// Reads the generation of a pod's controller from the API server; nil for a kind that ``owners(canSurge:)`` lacks.
+    /// Reads the generation of a pod's controller from the API server; nil for a kind that ``owners`` lacks.
     func ownerGeneration(of pod: PodName) async throws(APIError) -> Int?
 
     func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError)
-
-    /// Returns why the kubelet cannot start a pod; nil if it reports no such error.
-    func startFailure(of pod: PodName) async throws(APIError) -> String?
 
     /// Adds or removes ``MarkedNodes/taint``.
     func setTaint(_ isTainted: Bool, on node: String) async throws(APIError)
@@ -51,21 +51,34 @@ protocol RebalancedCluster {
 struct MarkedNodes: Equatable, Sendable {
     /// Marks a node that is being emptied. It is only a preference, so that it can never keep a pod pending.
     static let taint = Taint("scheduling.martlet.dev/emptying", "", .preferNoSchedule)
+    /// The same for `martlet rebalance`, whose taints the policy must leave alone.
+    static let commandTaint = Taint("scheduling.martlet.dev/rebalancing", "", .preferNoSchedule)
 
     private(set) var tainted: Set<String> = []
-    private(set) var cordoned: Set<String> = []
+    private(set) var taintedByCommand: Set<String> = []
+    /// The nodes that are cordoned, or that an autoscaler is removing.
+    private(set) var leaving: Set<String> = []
 
     /// - Parameter node: nil if it was deleted.
     mutating func update(_ name: String, _ node: NodeDescription?) {
-        if node?.taints.contains(Self.taint) == true { tainted.insert(name) } else { tainted.remove(name) }
-        if node?.isUnschedulable == true { cordoned.insert(name) } else { cordoned.remove(name) }
+        func set(_ nodes: inout Set<String>, _ isMember: Bool?) {
+            if isMember == true { nodes.insert(name) } else { nodes.remove(name) }
+        }
+        set(&tainted, node?.taints.contains(Self.taint))
+        set(&taintedByCommand, node?.taints.contains(Self.commandTaint))
+        set(&leaving, node?.isLeaving)
     }
 }
 
 extension ClusterSnapshot {
-    /// Adds the controllers, and removes the taints of the previous plan.
-    mutating func prepareForRebalancing(owners: [String: OwnerDescription]) {
-        contents.owners = owners
-        for index in contents.nodes.indices { contents.nodes[index].taints.removeAll { $0 == MarkedNodes.taint } }
+    /// Removes the taints of earlier plans.
+    mutating func removeOwnTaints() {
+        for index in contents.nodes.indices {
+            contents.nodes[index].taints.removeAll { $0 == MarkedNodes.taint || $0 == MarkedNodes.commandTaint }
+        }
     }
+}
+
+extension CoreV1.Node {
+    package var isTaintedByCommand: Bool { spec.taints.contains { $0.key == MarkedNodes.commandTaint.key } }
 }

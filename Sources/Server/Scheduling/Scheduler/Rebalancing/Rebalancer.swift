@@ -1,15 +1,21 @@
+import APIClient
 import APIErrors
+import ByteText
 import Kubernetes
 import SchedulerEngine
 import Wire
 
-/// Executes consolidation plans. ``RebalanceProgress`` decides.
+/// Executes plans, for the policy and for commands. ``RebalanceProgress`` and ``Surge`` decide.
 ///
 /// A move is tried as a dry run, reserved in the engine, and written to the policy's status before it has any effect. So
 /// another leader knows all reservations and all evictions of the last hour.
 struct Rebalancer<Cluster: RebalancedCluster> {
-    private let cluster: Cluster
-    private(set) var progress = RebalanceProgress()
+    let cluster: Cluster
+    var progress = RebalanceProgress()
+    var lastSurroundings: [SurgeSurroundings] = []
+    var nextSurgeReadAt = Timestamp.zero
+    /// Whether an earlier process may have left surges that this one does not follow yet.
+    private(set) var needsAdoption = false
     /// Whether the engine may have reservations.
     private var hasReservations = false
     /// Whether the last write of the status has failed.
@@ -19,17 +25,18 @@ struct Rebalancer<Cluster: RebalancedCluster> {
 
     init(_ cluster: Cluster) { self.cluster = cluster }
 
-    private var now: Timestamp { cluster.now }
+    var now: Timestamp { cluster.now }
 
     /// The time until the next step, if nothing happens.
     var interval: Duration? {
         if progress.isActive || hasReservations || !cluster.markedNodes.tainted.isEmpty { return .seconds(1) }
-        if isUnpublished { return .seconds(10) }
+        if isUnpublished || needsAdoption { return .seconds(10) }
         return progress.ledger.count > 0 || !progress.failures.skipped.isEmpty ? .seconds(60) : nil
     }
 
-    /// Continues where another leader has stopped. Call before the engine's first decision.
+    /// Continues where another process has stopped. Call before the engine's first decision.
     mutating func resume() async {
+        needsAdoption = true
         guard let status = cluster.policy?.status, let moves = status.rebalance?.moves else { return }
         let recorded: [RunningMove] = moves.compactMap { RunningMove($0, now: now) }
         let running: [RunningMove]? = await cluster.ask { [uptime = cluster.uptime] engine in
@@ -44,12 +51,14 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     }
 
     mutating func step() async {
-        let request = RebalanceRequest(cluster.policy)
-        let owners: [String: OwnerDescription]? = cluster.owners(canSurge: request.canSurge)
-        progress.follow(request, owners: owners, now: now)
-        if owners != nil {
+        let owners: [String: OwnerDescription]? = cluster.owners
+        progress.follow(cluster.request, owners: owners, now: now)
+        if needsAdoption, await adoptSurges() { needsAdoption = false }
+        if owners != nil, !needsAdoption {
+            await advanceSurges()
             if hasReservations { await observe() }
-            if request.surgesOnCordon { await drain() }
+            await watchMovedPods()
+            await drain()
             if let basis = progress.duePlan(changes: cluster.changes, now: now) { await plan(basis) }
             if let candidates = progress.candidates(now: now) { await begin(candidates) }
         }
@@ -64,18 +73,19 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     }
 
     /// Like ``RebalancedCluster/ask(_:)``, but first ends the reservations that are no longer needed.
-    private func ask<Answer: Sendable>(
+    func ask<Answer: Sendable>(
         _ body: @escaping @Sendable (inout SchedulerEngine, MoveConditions) -> Answer
     ) async -> Answer? {
-        guard let owners = cluster.owners(canSurge: progress.request.canSurge) else { return nil }
-        let conditions = MoveConditions(options: progress.request.options, owners: owners, nowSeconds: now.seconds)
-        return await cluster.ask { [needed = progress.reservations] engine in
+        guard let owners = cluster.owners else { return nil }
+        var conditions = MoveConditions(options: progress.request.options, owners: owners, nowSeconds: now.seconds)
+        conditions.probation = progress.request.probation
+        return await cluster.ask { [needed = progress.reservations, conditions] engine in
             engine.keepReservations(of: needed.uids, roomFor: needed.rooms)
             return body(&engine, conditions)
         }
     }
 
-    private func report(_ outcomes: [RebalanceProgress.Outcome]) { outcomes.forEach(cluster.report) }
+    func report(_ outcomes: [RebalanceProgress.Outcome]) { outcomes.forEach(cluster.report) }
 
     // MARK: Moves in progress
 
@@ -83,27 +93,31 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         await inspectSlowReplacements()
         guard let states = await ask({ [uptime = cluster.uptime] in $0.moveStates($1, now: uptime) }) else { return }
         hasReservations = !progress.running.isEmpty || !progress.reservations.rooms.isEmpty
-        let (outcomes, retired) = progress.observe(states, now: now)
-        report(outcomes)
-        await record(retired, thenEvict: retired)
+        report(progress.observe(states, now: now))
+    }
+
+    private mutating func watchMovedPods() async {
+        let names: [PodName] = progress.moved.map(\.name)
+        guard !names.isEmpty, let health = await ask({ engine, _ in names.map { engine.health(of: $0) } }) else {
+            return
+        }
+        report(progress.observeMovedPods(health, now: now))
     }
 
     private mutating func inspectSlowReplacements() async {
         guard now >= nextInspectionAt else { return }
         nextInspectionAt = now + .seconds(5)
         for entry in progress.running where now - entry.startedAt >= RunningMove.responseDurationMax {
-            guard let name = entry.replacement else { continue }
+            guard !entry.move.surges, let name = entry.replacement else { continue }
             do throws(APIError) {
-                let failure: String? = try await cluster.startFailure(of: PodName(entry.move.pod.namespace, name))
-                progress.note(startFailure: failure, of: entry.move)
-            } catch {
-                if error.code != 404 { cluster.warn("the replacement \(name) could not be read: \(error.message)") }
-            }
+                let pod: CoreV1.Pod? = try await cluster.client.pod(named: PodName(entry.move.pod.namespace, name))
+                progress.note(startFailure: pod?.startFailure, of: entry.move)
+            } catch { cluster.warn("the replacement \(name) could not be read: \(error.message)") }
         }
     }
 
     private mutating func updateTaints() async {
-        guard now >= nextTaintAt else { return }
+        guard progress.request.mover == .policy, now >= nextTaintAt else { return }
         let wanted: Set<String> = progress.nodesToTaint
         for node in wanted.symmetricDifference(cluster.markedNodes.tainted).sorted() {
             do throws(APIError) { try await cluster.setTaint(wanted.contains(node), on: node) } catch {
@@ -129,11 +143,20 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     }
 
     private mutating func drain() async {
-        let nodes: Set<String> = cluster.markedNodes.cordoned
-        guard !nodes.isEmpty, let moves = await ask({ engine, _ in engine.drains(of: nodes) }),
-            let candidates = progress.candidates(draining: moves, now: now)
-        else { return }
-        await begin(candidates)
+        var nodes: Set<String> = progress.request.drainedNodes ?? cluster.markedNodes.leaving
+        if !progress.request.surgesOnCordon { nodes = [] }
+        if !nodes.isEmpty, await ask({ [nodes] engine, _ in engine.isAnyInUse(nodes) }) != true { nodes = [] }
+        let began: Timestamp = now
+        if let basis = progress.dueDrain(of: nodes, changes: cluster.changes, now: now) {
+            do throws(APIError) {
+                let status = try await cluster.plan(basis.limits, for: progress.request)
+                report(progress.drain.adopt(status, basis, began: began, now: now))
+            } catch {
+                progress.drain.retry(after: now)
+                cluster.warn("no plan can be made for the cordoned nodes: \(error.message)")
+            }
+        }
+        if let candidates = progress.drainCandidates(now: now) { await begin(candidates) }
     }
 
     private mutating func begin(_ candidates: MoveCandidates) async {
@@ -143,46 +166,45 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         guard !chosen.moves.isEmpty, let replacements = await dryRun(progress.movesToTry(before: chosen.moves)) else {
             return
         }
+        chosen.moves.removeAll { replacements[$0.uid] == nil && $0.surges }
         hasReservations = true
         // The cluster may have changed during the dry runs.
         guard let reserved = await ask({ [chosen] in chosen.reserve(for: replacements, in: &$0, $1) }) else { return }
         let (outcomes, begun) = progress.begin(reserved, now: now)
         report(outcomes)
         await updateTaints()
-        await record(begun, thenEvict: begun.filter { !$0.surges })
+        await record(begun)
     }
 
-    /// Returns the replacements by the UID of the old pod; nil if one of the moves is rejected.
+    /// Returns the replacements by the UID of the old pod, except those that wait for quota; nil if a move is rejected.
     private mutating func dryRun(_ moves: [PodMove]) async -> [String: PodDescription]? {
         var replacements: [String: PodDescription] = [:]
         for move in moves {
-            var action = "replaced"
-            do throws(APIError) {
-                replacements[move.uid] = try await cluster.tryReplacement(for: move)
-                action = "evicted"
-                try await cluster.evict(move, isDryRun: true)
-            } catch {
-                // A budget counts when it is the pod's turn.
-                if error.isOfDisruptionBudget { continue }
+            do throws(MoveRejection) { replacements[move.uid] = try await cluster.dryRun(move) } catch {
+                if move.surges, progress.awaitsQuota(move, after: error.cause, now: now) {
+                    progress.delay(now: now)
+                    continue
+                }
                 guard let owner = await ask({ engine, _ in engine.owner(of: move) }) else { return nil }
-                let message = "pod \(move.pod) cannot be \(action): \(error.message)"
-                report(progress.reject(move, owner: owner, message, now: now))
+                // The pod may just have been deleted.
+                let duration: Duration = error.cause.isNotFound ? .seconds(10) : RebalanceProgress.skipDuration
+                report(progress.reject(move, owner: owner, error.message, for: duration, now: now))
                 return nil
             }
         }
         return replacements
     }
 
-    /// Writes the status with the new phase of `moves`. Evicts only if that succeeds and the policy is unchanged.
-    private mutating func record(_ moves: [PodMove], thenEvict evictions: [PodMove]) async {
+    /// Writes the status with the new moves. They take effect only if that succeeds and the request is unchanged.
+    private mutating func record(_ moves: [PodMove]) async {
         guard !moves.isEmpty else { return }
         var undone: [PodMove] = moves
         var obstacle = "the policy has changed"
         do throws(APIError) {
             if try await cluster.publish(progress.report, onlyIf: progress.request) {
-                undone = evictions
-                while !undone.isEmpty, RebalanceRequest(cluster.policy) == progress.request {
-                    await evict(undone.removeFirst())
+                while !undone.isEmpty, cluster.request == progress.request {
+                    let move: PodMove = undone.removeFirst()
+                    if move.surges { await openSurge(move) } else { await evict(move) }
                 }
             }
         } catch { obstacle = "the status cannot be written: \(error.message)" }
@@ -199,8 +221,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     }
 
     private mutating func evict(_ move: PodMove) async {
-        // During a surge, the controller keeps an extra pod however it is scaled.
-        if !move.surges, let change = await ownerChange(of: move) {
+        if let change = await ownerChange(of: move) {
             return progress.postpone(move, because: change, now: now)
         }
         do throws(APIError) {
@@ -213,12 +234,40 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     }
 }
 
+/// A dry run that has failed.
+struct MoveRejection: Error {
+    var cause: APIError
+    var message: String
+}
+
+extension RebalancedCluster {
+    /// Tries the creation of the replacement and the eviction. Returns the replacement as admission has changed it; nil
+    /// if only the eviction can make room for it in a quota.
+    func dryRun(_ move: PodMove) async throws(MoveRejection) -> PodDescription? {
+        var replacement: PodDescription?
+        do throws(APIError) { replacement = try await tryReplacement(for: move) } catch {
+            guard error.isOfQuota, move.isDrain, !move.surges else {
+                throw MoveRejection(cause: error, message: "pod \(move.pod) cannot be replaced: \(error.message)")
+            }
+        }
+        do throws(APIError) { try await evict(move, isDryRun: true) } catch {
+            // A budget counts when it is the pod's turn.
+            guard error.isOfDisruptionBudget else {
+                throw MoveRejection(cause: error, message: "pod \(move.pod) cannot be evicted: \(error.message)")
+            }
+        }
+        return replacement
+    }
+}
+
 extension APIError {
+    var isOfQuota: Bool { code == 403 && message.contains("exceeded quota") }
+
     /// Whether a budget forbids an eviction for now. A webhook may respond with 429 too.
     var isOfDisruptionBudget: Bool {
         code == 429 && details?.causes.contains { $0.reason == "DisruptionBudget" } == true
     }
 
     /// Whether the request certainly had no effect.
-    fileprivate var isRejection: Bool { (400..<500).contains(code) }
+    var isRejection: Bool { (400..<500).contains(code) }
 }

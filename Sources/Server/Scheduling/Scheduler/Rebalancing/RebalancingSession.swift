@@ -64,13 +64,12 @@ struct RebalancingSession: RebalancedCluster, Sendable {
 
     var now: Timestamp { writer.time.now }
     var uptime: Duration { writer.time.uptime }
+    var client: any APIClient { writer.client }
+    var request: RebalanceRequest { RebalanceRequest(policy) }
     var policy: MartletSchedulingV1.SchedulingPolicy? { link.policy }
     var changes: UInt64 { link.changes + ownerFeeds.changes }
     var markedNodes: MarkedNodes { link.markedNodes }
-
-    func owners(canSurge: Bool) -> [String: OwnerDescription]? {
-        ownerFeeds.isComplete ? ownerFeeds.descriptions(canSurge: canSurge) : nil
-    }
+    var owners: [String: OwnerDescription]? { ownerFeeds.isComplete ? ownerFeeds.descriptions : nil }
 
     func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) async -> Answer? {
         await link.ask { engine, _ in body(&engine) }
@@ -86,29 +85,28 @@ struct RebalancingSession: RebalancedCluster, Sendable {
             return ClusterSnapshot(contents: contents, volumes: surroundings.volumes, strategy: request.strategy)
         }
         guard var snapshot = taken else { throw .timeout() }
-        snapshot.prepareForRebalancing(owners: ownerFeeds.descriptions(canSurge: request.canSurge))
+        snapshot.contents.owners = ownerFeeds.descriptions
+        snapshot.removeOwnTaints()
         await snapshot.readUsage(from: writer.client, now: now)
         let status: Message = try await simulations.run(SimulationRequest(limits)) { snapshot }
         return MartletSchedulingV1.SchedulingSimulationStatus(unchecked: status)
     }
 
     func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription {
-        rules.described(try await writer.tryReplacement(of: move.pod), known: RecentReplicas()).pod
+        rules.described(try await writer.tryReplacement(for: move), known: RecentReplicas()).pod
     }
 
-    func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await writer.ownerGeneration(of: pod) }
+    func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await client.ownerGeneration(of: pod) }
 
     func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError) {
-        try await writer.evict(move, isDryRun: isDryRun)
-        if !isDryRun { metrics.recordEviction() }
-    }
-
-    func startFailure(of pod: PodName) async throws(APIError) -> String? {
-        try await writer.client.get(CoreV1.Pod.self, namespace: pod.namespace, name: pod.name).startFailure
+        try await client.evict(move, isDryRun: isDryRun)
+        if isDryRun { return }
+        metrics.recordEviction()
+        writer.reportRemoval(move)
     }
 
     func setTaint(_ isTainted: Bool, on node: String) async throws(APIError) {
-        try await writer.setTaint(isTainted, on: node)
+        try await client.set(MarkedNodes.taint, isTainted, on: node)
     }
 
     func publish(_ report: RebalanceReport, onlyIf request: RebalanceRequest?) async throws(APIError) -> Bool {

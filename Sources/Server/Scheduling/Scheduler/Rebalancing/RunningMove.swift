@@ -4,21 +4,31 @@ import Wire
 
 /// A move whose place is reserved, and its time limits.
 struct RunningMove: Equatable, Sendable {
-    /// A move that takes longer, apart from `minReadySeconds`, has failed.
-    static let durationMax = Duration.seconds(300)
-    /// Time within which an eviction, or the replacement of a surge, must show up.
+    /// Time that an evicted pod has to end, in addition to the time that its workload allows a new pod to start.
+    static let terminationMax = Duration.seconds(120)
+    /// Time within which the effect of a request must show up.
     static let responseDurationMax = Duration.seconds(30)
 
     enum Step: Equatable {
         case wait
-        /// The replacement of a surge is available.
-        case evict
         case complete(replacement: String, node: String, isSourceFree: Bool)
         /// The move ends, and its workload is skipped for this long.
         case giveUp(String, Duration)
         case fail(MoveFailures.Cause, String)
         /// The move ends without consequences.
         case forget
+
+        static func restarted(_ move: PodMove) -> Step {
+            .fail(.notAvailable, "the replacement of pod \(move.pod) has restarted")
+        }
+
+        static func cannotStart(_ move: PodMove, _ reason: String) -> Step {
+            .fail(.notAvailable, "the replacement of pod \(move.pod) cannot start: \(reason)")
+        }
+
+        static func late(_ move: PodMove, after limit: Duration) -> Step {
+            .fail(.notAvailable, "pod \(move.pod) has no ready replacement after \(limit.components.seconds) seconds")
+        }
     }
 
     var move: PodMove
@@ -27,79 +37,54 @@ struct RunningMove: Equatable, Sendable {
     var startedAt: Timestamp
     /// Its name, once it has a node.
     var replacement: String?
-    /// For a surge: since when the old pod may have been evicted.
-    var evictedAt: Timestamp?
-    /// Why the kubelet cannot start the replacement.
+    /// Why the kubelet cannot start the replacement of an evicted pod.
     var startFailure: String?
+    /// Set once the replacement of a surge has been requested.
+    var surge: Surge?
 
-    /// - Parameter isWanted: Whether the policy still asks for the move.
-    mutating func step(_ state: MoveState, isWanted: Bool, minReadySeconds: Int, now: Timestamp) -> Step {
-        let isOverdue: Bool = now - startedAt > Self.durationMax + .seconds(minReadySeconds)
-        if case .complete(let replacement, let node, let isSourceFree) = state {
-            return .complete(replacement: replacement, node: node, isSourceFree: isSourceFree)
-        }
-        if state == .retiring {
-            evictedAt = evictedAt ?? now
-            return now - (evictedAt ?? now) > Self.durationMax + .seconds(minReadySeconds) ? timeout : .wait
-        }
-        if let evictedAt {
-            // Ending the surge deletes the replacement, so wait for an eviction that may be under way.
-            if state == .abandoned { return .forget }
-            guard now - evictedAt > Self.responseDurationMax else { return .wait }
-            self.evictedAt = nil
-        }
-        if move.surges, !isWanted { return .forget }
+    /// For a move that begins with the eviction.
+    mutating func step(_ state: MoveState, _ owner: OwnerDescription?, probation: Duration, now: Timestamp) -> Step {
         switch state {
+        case .complete(let replacement, let node, let isSourceFree):
+            return .complete(replacement: replacement, node: node, isSourceFree: isSourceFree)
         case .requested where now - startedAt > Self.responseDurationMax:
-            guard move.surges else { return notEvicted }
-            return .fail(.noSurge, "the ReplicaSet controller has created no replacement for pod \(move.pod)")
+            return .giveUp("pod \(move.pod) could not be evicted", RebalanceProgress.skipDuration)
         case .starting(let name):
             replacement = name
-            if let startFailure {
-                return .fail(.notAvailable, "the replacement of pod \(move.pod) cannot start: \(startFailure)")
-            }
-        case .replaced(let name, let obstacle):
-            replacement = name
-            if isOverdue { return obstacle.map { .giveUp($0, RebalanceProgress.skipDuration) } ?? notEvicted }
-            return obstacle == nil ? .evict : .wait
-        case .cancelled(let reason):
-            return .giveUp("pod \(move.pod) stays, because \(reason)", .seconds(move.isDrain ? 10 : 60))
+            if let startFailure { return .cannotStart(move, startFailure) }
+        case .restarted: return .restarted(move)
         case .abandoned:
             return .giveUp("the move of pod \(move.pod) ended without a replacement", RebalanceProgress.skipDuration)
-        default: break
+        case .requested, .awaitsReplacement: break
         }
-        return isOverdue ? timeout : .wait
-    }
-
-    private var notEvicted: Step { .giveUp("pod \(move.pod) could not be evicted", RebalanceProgress.skipDuration) }
-
-    private var timeout: Step {
-        let minutes: Int64 = Self.durationMax.components.seconds / 60
-        return .fail(.notAvailable, "pod \(move.pod) has no ready replacement after \(minutes) minutes")
+        let workload: OwnerDescription = owner ?? OwnerDescription(replicas: 1)
+        let limit: Duration = Self.terminationMax + .seconds(workload.startSecondsMax)
+        let isOverdue: Bool = now - startedAt > limit + max(probation, .seconds(workload.minReadySeconds))
+        return isOverdue ? .late(move, after: limit) : .wait
     }
 }
 
 extension RunningMove {
-    /// Returns nil for a move that has not begun.
+    /// Returns nil for a move that has not begun, and for a surge, whose state is on its pods.
     init?(_ message: MartletSchedulingV1.PodMove, now: Timestamp) {
-        guard let startedAt = message.startTime, !message.controllerUID.isEmpty else { return nil }
+        guard let startedAt = message.startTime, !message.controllerUID.isEmpty,
+            ![Surge.startingPhase, Surge.retiringPhase].contains(message.phase)
+        else { return nil }
         self.init(
             move: PodMove(message), owner: message.controllerUID, startedAt: min(startedAt, now),
-            replacement: message.replacement.isEmpty ? nil : message.replacement,
-            evictedAt: message.phase == Surge.retiringPhase ? now : nil)
-        // An older member keeps the phase, but drops the field `surge`.
-        move.surges = message.phase == Surge.startingPhase || message.phase == Surge.retiringPhase
+            replacement: message.replacement.isEmpty ? nil : message.replacement)
     }
 
     var message: MartletSchedulingV1.PodMove {
         var message = MartletSchedulingV1.PodMove(move)
         if move.surges {
-            message.phase = evictedAt == nil ? Surge.startingPhase : Surge.retiringPhase
+            // Given the controller, the ReplicaSet controller of an older member would add a pod of its own.
+            message.phase = surge?.handedOverAt == nil ? Surge.startingPhase : Surge.retiringPhase
         } else {
             message.phase = replacement == nil ? EvictionFirst.phase : "Starting"
+            message.controllerUID = owner
         }
         message.startTime = startedAt.wholeSeconds
-        message.controllerUID = owner
         message.replacement = replacement ?? ""
         return message
     }

@@ -4,10 +4,18 @@ public struct OwnerDescription: Equatable, Sendable {
     public var replicas: Int
     /// It is not being deleted, rolled out or scaled, and its ready pods are available.
     public var isSettled: Bool
-    /// Its Deployment allows an extra pod, and its controller can create one.
+    /// Its Deployment allows an extra pod.
     public var canSurge: Bool
     /// The requests of a new pod before admission.
     public var templateRequests: PodRequests?
+    /// The node selector, required node affinity and node name of a new pod before admission.
+    public var templateDemand: NodeDemand?
+    /// UID of its own controller, such as a Deployment.
+    public var parent: String?
+    /// How long a new pod may take to become ready, by its Deployment's progress deadline and by its probes.
+    public var startSecondsMax = 300
+    /// Until this time, in seconds since 1970, an extra pod may make a HorizontalPodAutoscaler add a replica.
+    public var autoscalesUntilSeconds: Int64 = .min
     /// metadata.generation.
     public var generation = 0
     public var minReadySeconds = 0

@@ -21,6 +21,8 @@ public struct PodMobility: Hashable, Sendable {
     /// nil if none of the pod's own properties keeps it on its node.
     public var anchor: Anchor?
     public var isReady = false
+    /// Whether one of its containers has restarted.
+    public var hasRestarted = false
     /// Kind and name of its controller; empty without one.
     public var ownerKind = ""
     public var ownerName = ""
@@ -30,6 +32,8 @@ public struct PodMobility: Hashable, Sendable {
     public var localVolumes: [String] = []
     /// Names of its claims that only one node can mount at a time.
     public var singleNodeClaims: [String] = []
+    /// Whether it has a generic ephemeral volume, which each new pod gets anew.
+    public var hasEphemeralClaim = false
     /// Until this time, in seconds since 1970, Karpenter does not remove its node.
     public var protectedUntilSeconds: Int64 = .min
     /// An annotation permits its eviction.
@@ -68,6 +72,22 @@ extension PodDescription {
             && interPodRules.antiAffinity.allSatisfy { $0.topologyKey == NodeDescription.hostnameLabel }
     }
 
+    /// Whether it is the replacement of a surge that its ReplicaSet does not control yet.
+    var isExtra: Bool { replaces != nil && mobility.ownerKind == "Deployment" }
+
+    /// Why its replacement cannot start first, as a clause about the pod; nil if it can.
+    ///
+    /// Such a replacement names its node, so no scheduler binds volumes or allocates devices for it.
+    func surgeObstacle(_ owner: OwnerDescription?, nowSeconds: Int64) -> String? {
+        guard let owner, owner.canSurge else { return "it does not belong to a Deployment that allows an extra pod" }
+        if !canRunTwice { return "its volumes or its anti-affinity exclude a second pod" }
+        if mobility.hasEphemeralClaim || deviceClaims != nil || devices != nil {
+            return "it needs the scheduler for its volumes or devices"
+        }
+        if !mobility.isReady { return "it is not ready" }
+        return owner.autoscalesUntilSeconds > nowSeconds ? "an extra pod could make its autoscaler add a replica" : nil
+    }
+
     /// Whether it has the priority of `system-cluster-critical` or `system-node-critical`.
     var isCritical: Bool { priority >= 2_000_000_000 }
 
@@ -82,7 +102,7 @@ extension PodDescription {
     }
 
     /// `Deployment shop/web`
-    var workloadTitle: String {
+    public var workloadTitle: String {
         let (kind, name) = workload
         return "\(kind) \(name)"
     }

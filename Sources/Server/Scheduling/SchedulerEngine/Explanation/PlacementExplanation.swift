@@ -68,17 +68,22 @@ extension SchedulerEngine {
         let input = strategyInput(podClass, cache)
         let isScored = strategy.score(input)
         let added = isScored ? AddedRules(to: input, reads: strategy.decidesWith) : nil
+        let avoided: Set<Int> = isScored ? nodesWithMajority(after: podClass, cache) : []
         return (0..<table.slotCount).compactMap { node in
             guard cache.feasible[node] != 0, let name = table.nodes[node]?.description.name else { return nil }
             var explained = PlacementExplanation.Node(name: name, scores: strategy.explain(node, input) ?? [])
             if isScored { explained.score = Int(cache.strategyScores(table).scores[node]) }
-            guard let added else { return explained }
+            guard added != nil || avoided.contains(node) else { return explained }
             if explained.scores.isEmpty {
                 let own = explained.score
                 explained.scores = [ScorePart(name: "Strategy", weight: 1, raw: own, normalized: own)]
             }
-            explained.scores += added.parts(of: node)
-            explained.score += Int(added.score(of: node))
+            explained.scores += added?.parts(of: node) ?? []
+            explained.score += Int(added?.score(of: node) ?? 0)
+            if avoided.contains(node) {
+                explained.scores.append(ScorePart(name: "QuorumApart", weight: 1, raw: 1, normalized: -explained.score))
+                explained.score = 0
+            }
             return explained
         }
     }

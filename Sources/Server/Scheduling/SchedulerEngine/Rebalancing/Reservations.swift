@@ -21,12 +21,6 @@ struct Reservations {
         var readySince: Duration?
         /// Whether the controller has been among the known ones, so that its absence means its deletion.
         var hadOwner = false
-        /// For a surge: the replacement did not fit on the target.
-        var hasLostTarget = false
-        /// For a surge: the controller's status has counted the extra pod.
-        var isSurgeCounted = false
-        /// For a surge: when the old pod was first seen terminating.
-        var evictedAt: Duration?
 
         init(_ move: PodMove, owner: String, awaitsReadiness: Bool, lastPodNumber: UInt64) {
             self.move = move
@@ -35,15 +29,11 @@ struct Reservations {
             self.lastPodNumber = lastPodNumber
         }
 
-        /// Whether a pod of the same controller is new, and has the evicted pod's name if it needs that.
+        /// Whether a pod is new, and has the evicted pod's name if it needs that.
         func mayBeReplaced(by pod: PodEntry) -> Bool {
             if move.surges { return pod.number > lastPodNumber && pod.description.replaces == move.uid }
             return pod.number > lastPodNumber && pod.description.uid != move.uid
                 && (pod.description.mobility.ownerKind != "StatefulSet" || pod.description.name == move.pod)
-        }
-
-        func isAvailable(for owner: OwnerDescription?, now: Duration) -> Bool {
-            readySince.map { now - $0 >= .seconds(owner?.minReadySeconds ?? 0) } ?? false
         }
     }
 

@@ -7,6 +7,8 @@ public struct MoveConditions: Sendable {
     public var owners: [String: OwnerDescription]
     /// Seconds since 1970.
     public var nowSeconds: Int64
+    /// How long the replacement of a long-running pod must stay ready.
+    public var probation = Duration.zero
 
     public init(options: PlanOptions, owners: [String: OwnerDescription], nowSeconds: Int64) {
         self.options = options
@@ -31,11 +33,6 @@ public enum MoveVerdict: Equatable, Sendable {
     case outdated
 }
 
-extension PodMove {
-    /// Whether the pod leaves a cordoned node. Such a move has no target: its replacement is scheduled as any other pod.
-    public var isDrain: Bool { to.isEmpty }
-}
-
 extension SchedulerEngine {
     /// Checks a move against the current cluster.
     ///
@@ -51,12 +48,12 @@ extension SchedulerEngine {
         else { return .outdated }
         let pod: PodDescription = entry.description
         let owner: OwnerDescription? = conditions.owners[uid]
-        let surges: Bool = owner?.canSurge == true && pod.canRunTwice && pod.mobility.isReady
-        guard reservations.places[uid] == nil else { return .workloadBusy }
+        let surges: Bool = pod.surgeObstacle(owner, nowSeconds: conditions.nowSeconds) == nil
+        guard reservations.places[uid] == nil, !hasOpenSurge(pod, owner) else { return .workloadBusy }
         guard surges || !move.surges else { return .outdated }
         if let verdict = verdict(onOwnerOf: pod, uid, surges: surges, conditions) { return verdict }
         if !surges, let message = budgetObstacle(to: pod) { return .blocked(message) }
-        guard let target = table.indexByName[move.to] else { return .possible(owner: uid, surges: surges) }
+        guard let target = table.indexByName[move.to] else { return .outdated }
         guard fits(successor(of: entry, like: nil), on: target, without: entry) else {
             return .blocked("pod \(move.pod) does not fit on \(move.to) now")
         }
@@ -67,15 +64,9 @@ extension SchedulerEngine {
         return .possible(owner: uid, surges: surges)
     }
 
-    /// The moves that would take all workloads off these cordoned nodes. They are not checked yet.
-    public func drains(of nodes: Set<String>) -> [PodMove] {
-        nodes.sorted().flatMap { node in
-            pods(on: node).filter(\.keepsNodeInUse).map { pod in
-                var move = PodMove(pod: pod.name, uid: pod.uid, from: node, to: "")
-                move.surges = true
-                return move
-            }
-        }
+    /// Whether one of these nodes has a workload.
+    public func isAnyInUse(_ nodes: Set<String>) -> Bool {
+        nodes.contains { table.indexByName[$0].map { isInUse($0) } == true }
     }
 
     /// The UID of the controller of a move's pod; nil if the pod is gone or terminating.
@@ -87,10 +78,9 @@ extension SchedulerEngine {
             anchor(of: pod, options: conditions.options, nowSeconds: conditions.nowSeconds) == nil,
             let source = node(named: move.from)
         else { return false }
-        if move.isDrain {
-            return source.isUnschedulable && !pod.demand.tolerations.contains { $0.tolerates(.unschedulable) }
-        }
-        return source.anchor == nil && move.to != move.from && node(named: move.to)?.acceptsMoves == true
+        let options: PlanOptions = conditions.options
+        let mayLeave: Bool = options.isExplicitDrain || (move.isDrain ? source.expels(pod) : source.anchor == nil)
+        return mayLeave && move.to != move.from && node(named: move.to)?.acceptsMoves == true
     }
 
     private func isUseful(_ move: PodMove, leaving: Set<String>?, nowSeconds: Int64) -> Bool {
@@ -118,6 +108,7 @@ extension SchedulerEngine {
         }
         if surges || replicas > 1 { return nil }
         guard conditions.options.allows(.singleReplicas) else { return .outdated }
+        if conditions.options.isExplicitDrain { return nil }
         // Several single replicas may be one application, as a canary and its stable version are.
         let isAlone: Bool = reservations.places.values.allSatisfy {
             $0.move.surges || $0.move.pod.namespace != pod.name.namespace
@@ -133,7 +124,7 @@ extension SchedulerEngine {
         var statuses = EvictionBudgets(local)
         if let obstacle = statuses.obstacle(to: pod) { return obstacle.message }
         guard pod.mobility.isReady, let (name, budget) = local.first else { return nil }
-        let evicted = Set(reservations.places.values.filter { !$0.move.surges }.map(\.move.uid))
+        let evicted = Set(reservations.places.values.map(\.move.uid))
         let healthy: Int = pods.values.count {
             budget.selects($0.description) && isServing($0) && !evicted.contains($0.description.uid)
         }
@@ -151,7 +142,7 @@ extension SchedulerEngine {
 
     func servingPods(of owner: String) -> Int { table.podsByOwner[owner]?.count { isServing($0) } ?? 0 }
 
-    func node(named name: String) -> NodeDescription? {
+    public func node(named name: String) -> NodeDescription? {
         table.indexByName[name].flatMap { table.nodes[$0]?.description }
     }
 }

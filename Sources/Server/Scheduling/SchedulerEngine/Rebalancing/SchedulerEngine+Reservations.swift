@@ -18,7 +18,7 @@ extension SchedulerEngine {
         return verdict
     }
 
-    /// Keeps the place of a move that another leader began. Call before the first decision.
+    /// Keeps the place of a move that another leader began with an eviction. Call before the first decision.
     ///
     /// - Parameter replacement: Its name, if it is known.
     /// - Returns: false if the move has had no effect, or its replacement is gone.
@@ -26,21 +26,11 @@ extension SchedulerEngine {
         _ move: PodMove, owner: String, replacement: String?, startSeconds: Int64, now: Duration
     ) -> Bool {
         let evicted: PodEntry? = evictedPod(of: move)
-        guard move.surges || activePod(of: move) == nil, reservations.places[owner] == nil else { return false }
-        let place = Reservations.Place(
-            move, owner: owner, awaitsReadiness: true, lastPodNumber: move.surges ? podsEver : 0)
+        guard activePod(of: move) == nil, reservations.places[owner] == nil else { return false }
+        let place = Reservations.Place(move, owner: owner, awaitsReadiness: true, lastPodNumber: 0)
         let waiting: PodEntry? = pods.values.first { $0.description.owner == owner && $0.nominatedNode == move.to }
         if let waiting { nominate(waiting, to: nil) }
-        if move.surges {
-            // An earlier surge of the same pod may have left its replacement behind.
-            place.replacement = pods.values.filter {
-                let pod: PodDescription = $0.description
-                guard pod.owner == owner, pod.replaces == move.uid else { return false }
-                return replacement.map { $0 == pod.name.name } ?? (pod.createdAtSeconds >= startSeconds)
-            }.min { $0.number < $1.number }
-            guard replacement == nil || place.replacement != nil else { return false }
-            keep(place, like: place.replacement?.nodeName == nil ? place.replacement ?? evicted : nil)
-        } else if let replacement {
+        if let replacement {
             guard let pod = pods[PodName(move.pod.namespace, replacement)] else { return false }
             place.replacement = pod
             keep(place, like: nil)
@@ -115,7 +105,7 @@ extension SchedulerEngine {
 
     private mutating func keep(_ place: Reservations.Place, like pod: PodEntry?) {
         reservations.places[place.owner] = place
-        place.placeholder = place.move.isDrain ? nil : pod.map { placeholder(like: $0, on: place.move.to) }
+        place.placeholder = pod.map { placeholder(like: $0, on: place.move.to) }
         guard let name = place.move.makesRoomFor, reservations.rooms[name] == nil, let waiting = pods[name],
             waiting.isWaiting
         else { return }
@@ -148,20 +138,13 @@ extension SchedulerEngine {
             nominate(placeholder, to: node)
             return nil
         }
-        guard let owner = pod.description.owner, let place = reservations.places[owner],
+        guard let owner = pod.description.owner, let place = reservations.places[owner], !place.move.surges,
             place.replacement.map({ $0 === pod }) ?? place.mayBeReplaced(by: pod)
         else { return nil }
         place.replacement = pod
         if let placeholder = place.placeholder.take() { nominate(placeholder, to: nil) }
         let move: PodMove = place.move
-        if move.isDrain { return nil }
-        // Spread constraints hold again when the old pod has left.
-        if let step = bind(pod, to: move.to, without: move.surges ? evictedPod(of: move) : nil) { return step }
-        if move.surges, activePod(of: move) != nil {
-            // Elsewhere it would be of no use, and might preempt other pods.
-            place.hasLostTarget = true
-            return postpone(pod, "the place on \(move.to) is lost, so pod \(move.pod.name) stays", move, now: now)
-        }
+        if let step = bind(pod, to: move.to) { return step }
         // The evicted pod may exclude the node until it has ended, by anti-affinity or with a volume.
         guard let evicted = evictedPod(of: move), let node = table.indexByName[move.to],
             fits(pod, on: node, without: evicted)
@@ -192,9 +175,9 @@ extension SchedulerEngine {
                 schedulerName: pod.description.schedulerName))
     }
 
-    private mutating func bind(_ pod: PodEntry, to name: String, without other: PodEntry? = nil) -> SchedulingStep? {
+    private mutating func bind(_ pod: PodEntry, to name: String) -> SchedulingStep? {
         guard let node = table.indexByName[name], table.nodes[node]?.description.acceptsMoves == true,
-            fits(pod, on: node, without: other)
+            fits(pod, on: node, without: nil)
         else { return nil }
         assume(pod, on: node)
         return .bind(placement(of: pod))

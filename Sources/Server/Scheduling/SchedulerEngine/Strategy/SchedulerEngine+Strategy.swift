@@ -97,12 +97,45 @@ extension SchedulerEngine {
         guard strategy.score(input) else { return kubernetesTotals(pod, cache, ScoreWeights()) }
         let own = cache.strategyScores(table)
         own.markCurrent(scoresBasis, DeviceChanges.Position(deviceChanges, table))
-        guard let added = AddedRules(to: input, reads: strategy.decidesWith) else { return own.scores }
+        let added = AddedRules(to: input, reads: strategy.decidesWith)
+        let avoided: Set<Int> = nodesWithMajority(after: pod, cache)
+        guard added != nil || !avoided.isEmpty else { return own.scores }
         let totals = softRules.totals
         for node in 0..<table.slotCount where cache.feasible[node] != 0 {
-            totals[node] = own.scores[node] &+ added.score(of: node)
+            totals[node] = own.scores[node] &+ (added?.score(of: node) ?? 0)
+            if !avoided.isEmpty { totals[node] = avoided.contains(node) ? 0 : max(1, totals[node]) }
         }
         return totals
+    }
+
+    /// The nodes that would have more than half of a quorum with this pod; none if the pod fits on no other node.
+    mutating func nodesWithMajority(after pod: PodClass, _ cache: ClassCache) -> Set<Int> {
+        guard strategy.separatesQuorums else { return [] }
+        var found: Set<Int> = []
+        for workload in interPod.workloads(of: pod) {
+            let replicas: PodCounter = counters.counter(workload, table)
+            let count: Int = Int(replicas.total) + 1
+            // Such a node has half of them already, so there are few others.
+            guard replicas.nodeCount <= count / 2 + 1 else { continue }
+            var nodes: [Int] = []
+            replicas.forEachNode {
+                if replicas.count(on: $0) >= count / 2, cache.feasible[$0] != 0 { nodes.append($0) }
+            }
+            if !nodes.isEmpty, hasQuorum(workload, count: count) { found.formUnion(nodes) }
+        }
+        return found.count < cache.feasibleCount ? found : []
+    }
+
+    private func hasQuorum(_ workload: PodCounter.Key, count: Int) -> Bool {
+        switch workload {
+        case .owner(let uid, _):
+            let kinds: [String] = (table.podsByOwner[uid] ?? []).prefix(1).map(\.description.mobility.ownerKind)
+            return Workload.hasQuorum(count: count, ownerKinds: kinds, needed: 0)
+        case .spread(let selector, let namespace):
+            let own = budgets.values.filter { $0.namespace == namespace && $0.selector == selector }
+            return Workload.hasQuorum(count: count, ownerKinds: [], needed: own.map(\.desiredHealthy).max() ?? 0)
+        case .selected: return false
+        }
     }
 
     /// Shows the strategy which node was selected.

@@ -70,6 +70,8 @@ public protocol SchedulingStrategy: AnyObject {
     var reads: UInt64 { get }
     /// The part of ``reads`` that decisions use. The engine adds the soft rules that it does not cover.
     var decidesWith: UInt64 { get }
+    /// Whether the engine keeps the majority of a quorum off a single node, whatever the scores are.
+    var separatesQuorums: Bool { get }
     /// Changes only together with ``epoch``.
     var labelKeys: LabelKeys { get }
     /// Whether the engine must call ``order(_:)``. Changes only together with ``epoch``.
@@ -103,6 +105,7 @@ public protocol SchedulingStrategy: AnyObject {
 
 extension SchedulingStrategy {
     public var decidesWith: UInt64 { reads }
+    public var separatesQuorums: Bool { false }
     public var labelKeys: LabelKeys { LabelKeys() }
     public var orders: Bool { false }
     public var scoresDevices: Bool { false }

@@ -30,6 +30,9 @@ public struct StrategyTrial {
         public var nodes: [String?] = []
         /// The best node for one more pod, with the parts of its score.
         public var example: PlacementExplanation.Node?
+
+        /// Whether every pod stays pending. The built-in strategy places most of them.
+        public var placesNothing: Bool { nodes.allSatisfy { $0 == nil } }
     }
 
     /// Number of pods that arrive together, so that the strategy can order them.
@@ -71,10 +74,10 @@ public struct StrategyTrial {
         return report
     }
 
-    /// Schedules a sample of a real cluster's pods on its nodes.
-    public func run(on cluster: ClusterContents) {
+    /// Schedules a sample of a real cluster's pods on its nodes, and returns how many get a node.
+    public func run(on cluster: ClusterContents) -> Int {
         var simulation = PlacementSimulation(of: cluster.withSampleWaiting(), strategy: host())
-        _ = simulation.run()
+        return simulation.run().count { $0.node != nil }
     }
 
     private func host() -> PluginHost {

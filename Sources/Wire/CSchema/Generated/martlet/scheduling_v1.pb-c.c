@@ -161,7 +161,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__scheduling_policy_spec
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__field_descriptors[7] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__field_descriptors[8] =
 {
   {
     "mode",
@@ -247,6 +247,18 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_spec__f
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "probation",
+    8,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_MESSAGE,
+    0,   /* quantifier_offset */
+    offsetof(Martlet__Scheduling__V1__RebalanceSpec, probation),
+    &kubernetes__meta__v1__duration__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__rebalance_spec__field_indices_by_name[] = {
   1,   /* field[1] = maxEvictionsPerHour */
@@ -254,13 +266,14 @@ static const unsigned martlet__scheduling__v1__rebalance_spec__field_indices_by_
   0,   /* field[0] = mode */
   3,   /* field[3] = options */
   5,   /* field[5] = plan */
+  7,   /* field[7] = probation */
   6,   /* field[6] = surgeOnCordon */
   4,   /* field[4] = windows */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__rebalance_spec__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 7 }
+  { 0, 8 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descriptor =
 {
@@ -270,7 +283,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_spec__descri
   "Martlet__Scheduling__V1__RebalanceSpec",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__RebalanceSpec),
-  7,
+  8,
   martlet__scheduling__v1__rebalance_spec__field_descriptors,
   martlet__scheduling__v1__rebalance_spec__field_indices_by_name,
   1,  martlet__scheduling__v1__rebalance_spec__number_ranges,
@@ -573,7 +586,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__member_library__descri
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[16] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status__field_descriptors[17] =
 {
   {
     "phase",
@@ -767,12 +780,25 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__rebalance_status_
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "keptNodes",
+    17,
+    PROTOBUF_C_LABEL_REPEATED,
+    PROTOBUF_C_TYPE_MESSAGE,
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, n_keptnodes),
+    offsetof(Martlet__Scheduling__V1__RebalanceStatus, keptnodes),
+    &martlet__scheduling__v1__kept_node__descriptor,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_by_name[] = {
   6,   /* field[6] = completedMoves */
   8,   /* field[8] = evictions */
   10,   /* field[10] = evictionsLastHour */
   9,   /* field[9] = freedNodes */
+  16,   /* field[16] = keptNodes */
   1,   /* field[1] = message */
   7,   /* field[7] = moves */
   13,   /* field[13] = nodeLoss */
@@ -789,7 +815,7 @@ static const unsigned martlet__scheduling__v1__rebalance_status__field_indices_b
 static const ProtobufCIntRange martlet__scheduling__v1__rebalance_status__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 16 }
+  { 0, 17 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__descriptor =
 {
@@ -799,7 +825,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__rebalance_status__desc
   "Martlet__Scheduling__V1__RebalanceStatus",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__RebalanceStatus),
-  16,
+  17,
   martlet__scheduling__v1__rebalance_status__field_descriptors,
   martlet__scheduling__v1__rebalance_status__field_indices_by_name,
   1,  martlet__scheduling__v1__rebalance_status__number_ranges,
@@ -2078,7 +2104,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__consolidation_spec__de
   NULL, /* gen_init_helpers = false */
   NULL,NULL,NULL    /* reserved[123] */
 };
-static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_options__field_descriptors[6] =
+static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_options__field_descriptors[7] =
 {
   {
     "nodeSelector",
@@ -2152,6 +2178,18 @@ static const ProtobufCFieldDescriptor martlet__scheduling__v1__plan_options__fie
     0,             /* flags */
     0,NULL,NULL    /* reserved1,reserved2, etc */
   },
+  {
+    "surviveNodeLoss",
+    7,
+    PROTOBUF_C_LABEL_OPTIONAL,
+    PROTOBUF_C_TYPE_BOOL,
+    offsetof(Martlet__Scheduling__V1__PlanOptions, has_survivenodeloss),
+    offsetof(Martlet__Scheduling__V1__PlanOptions, survivenodeloss),
+    NULL,
+    NULL,
+    0,             /* flags */
+    0,NULL,NULL    /* reserved1,reserved2, etc */
+  },
 };
 static const unsigned martlet__scheduling__v1__plan_options__field_indices_by_name[] = {
   5,   /* field[5] = allow */
@@ -2160,11 +2198,12 @@ static const unsigned martlet__scheduling__v1__plan_options__field_indices_by_na
   1,   /* field[1] = namespaceSelector */
   0,   /* field[0] = nodeSelector */
   2,   /* field[2] = podSelector */
+  6,   /* field[6] = surviveNodeLoss */
 };
 static const ProtobufCIntRange martlet__scheduling__v1__plan_options__number_ranges[1 + 1] =
 {
   { 1, 0 },
-  { 0, 6 }
+  { 0, 7 }
 };
 const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_options__descriptor =
 {
@@ -2174,7 +2213,7 @@ const ProtobufCMessageDescriptor martlet__scheduling__v1__plan_options__descript
   "Martlet__Scheduling__V1__PlanOptions",
   "martlet.scheduling.v1",
   sizeof(Martlet__Scheduling__V1__PlanOptions),
-  6,
+  7,
   martlet__scheduling__v1__plan_options__field_descriptors,
   martlet__scheduling__v1__plan_options__field_indices_by_name,
   1,  martlet__scheduling__v1__plan_options__number_ranges,

@@ -105,10 +105,11 @@ struct  Martlet__Scheduling__V1__RebalanceSpec
   Martlet__Scheduling__V1__ReviewedPlan *plan;
   protobuf_c_boolean has_surgeoncordon;
   protobuf_c_boolean surgeoncordon;
+  Kubernetes__Meta__V1__Duration *probation;
 };
 #define MARTLET__SCHEDULING__V1__REBALANCE_SPEC__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_spec__descriptor) \
-    , NULL, 0, 0, 0, 0, NULL, 0,NULL, NULL, 0, 0 }
+    , NULL, 0, 0, 0, 0, NULL, 0,NULL, NULL, 0, 0, NULL }
 
 
 struct  Martlet__Scheduling__V1__RebalanceWindow
@@ -197,10 +198,12 @@ struct  Martlet__Scheduling__V1__RebalanceStatus
   Martlet__Scheduling__V1__LossCheck *zoneloss;
   size_t n_skipped;
   Martlet__Scheduling__V1__SkippedWorkload **skipped;
+  size_t n_keptnodes;
+  Martlet__Scheduling__V1__KeptNode **keptnodes;
 };
 #define MARTLET__SCHEDULING__V1__REBALANCE_STATUS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__rebalance_status__descriptor) \
-    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, NULL, NULL, 0,NULL }
+    , NULL, NULL, NULL, 0, 0, 0, 0, 0, 0, 0, 0, 0,NULL, 0, 0, 0, 0, 0, 0, 0,NULL, 0,NULL, NULL, NULL, 0,NULL, 0,NULL }
 
 
 struct  Martlet__Scheduling__V1__SkippedWorkload
@@ -445,10 +448,12 @@ struct  Martlet__Scheduling__V1__PlanOptions
   int32_t headroompercent;
   size_t n_allow;
   char **allow;
+  protobuf_c_boolean has_survivenodeloss;
+  protobuf_c_boolean survivenodeloss;
 };
 #define MARTLET__SCHEDULING__V1__PLAN_OPTIONS__INIT \
  { PROTOBUF_C_MESSAGE_INIT (&martlet__scheduling__v1__plan_options__descriptor) \
-    , NULL, NULL, NULL, NULL, 0, 0, 0,NULL }
+    , NULL, NULL, NULL, NULL, 0, 0, 0,NULL, 0, 0 }
 
 
 struct  Martlet__Scheduling__V1__SimulatedPods

@@ -65,6 +65,12 @@ struct Anchors {
             return [.init(.optedOut, pod: pod.name, text, remedy: "remove karpenter.sh/do-not-disrupt")]
         }
         if pod.nodeName == nil { return [.init(.pendingPod, pod: pod.name, "is pending, and will run on this node")] }
+        if engine.hasOpenSurge(pod, facts.owner(of: pod)) {
+            return [.init(.moving, pod: pod.name, "belongs to a workload with a move in progress")]
+        }
+        guard limits.movablePods?.contains(pod.uid) != false,
+            facts.surges(pod) || limits.evictablePods?.contains(pod.uid) != false
+        else { return [.init(.outOfScope, pod: pod.name, "cannot move in the way that was confirmed")] }
         guard isInScope(pod) else { return [.init(.outOfScope, pod: pod.name, "does not match the selectors")] }
         var causes: [KeptNode.Cause] = engine.anchors(of: pod, options: limits.options, nowSeconds: facts.nowSeconds)
         if let owner = pod.owner, limits.sparedOwners.contains(owner) {
@@ -74,8 +80,21 @@ struct Anchors {
         if isYoung(pod.createdAtSeconds) {
             causes.append(.init(.minAge, pod: pod.name, "is younger than the minimum age"))
         }
+        if !limits.drainedNodes.isEmpty, !limits.options.isExplicitDrain {
+            causes += causesOnLeavingNode(of: pod, engine)
+        }
         if let cause = budgets.obstacle(to: pod, surges: facts.surges(pod)) { causes.append(cause) }
         return budgets.releases(unready: pod) ? causes : causes + risksToAvailability(of: pod)
+    }
+
+    /// A cordon alone moves only the pods that do not tolerate it, and evicts none before its replacement is ready.
+    private func causesOnLeavingNode(of pod: PodDescription, _ engine: borrowing SchedulerEngine) -> [KeptNode.Cause] {
+        guard let name = pod.nodeName, limits.drainedNodes.contains(name) else { return [] }
+        if engine.node(named: name)?.expels(pod) == false {
+            return [.init(.pinned, pod: pod.name, "tolerates the cordon")]
+        }
+        return facts.surgeObstacle(to: pod).map { [.init(.noSurge, pod: pod.name, "cannot surge, because \($0)")] }
+            ?? []
     }
 
     private func risksToAvailability(of pod: PodDescription) -> [KeptNode.Cause] {
@@ -90,8 +109,12 @@ struct Anchors {
             let text = "belongs to a workload that is being updated or scaled"
             causes.append(.init(.workloadNotReady, pod: pod.name, text, remedy: "let the rollout finish"))
         }
-        if desired == 1, !(owner?.canSurge == true && pod.canRunTwice), !limits.options.allows(.singleReplicas) {
-            let text = "is the only replica, and its replacement cannot start first"
+        // A pod that is not ready has a cause already.
+        var ready: PodDescription = pod
+        ready.mobility.isReady = true
+        if desired == 1, let obstacle = facts.surgeObstacle(to: ready), !limits.options.allows(.singleReplicas) {
+            var text = "is the only replica, and its replacement cannot start first"
+            if owner?.canSurge == true, pod.canRunTwice { text += ", because \(obstacle)" }
             causes.append(.init(.singleReplica, pod: pod.name, text, remedy: "add a replica", or: .singleReplicas))
         }
         return causes

@@ -12,6 +12,8 @@ public struct PodMove: Equatable, Sendable {
     public var surges = false
     /// Whether the target had no workload when the plan was made.
     public var opensNode = false
+    /// Whether the pod leaves a node that is being drained.
+    public var isDrain = false
 
     public init(pod: PodName, uid: String, from: String, to: String, makesRoomFor: PodName? = nil) {
         self.pod = pod
@@ -28,6 +30,12 @@ public struct ConsolidationLimits: Equatable, Sendable {
     public var evictionsPerNodeMax: Int
     /// UIDs of controllers whose pods stay, because a move has failed.
     public var sparedOwners: Set<String> = []
+    /// UIDs of the only pods that may move; nil for all.
+    public var movablePods: Set<String>?
+    /// UIDs of the only pods that may move without a surge; nil for all.
+    public var evictablePods: Set<String>?
+    /// If there are any, the plan moves pods off these nodes, and does nothing else.
+    public var drainedNodes: Set<String> = []
     public var options = PlanOptions()
 
     public init(evictionsMax: Int? = nil, evictionsPerNodeMax: Int? = nil) {
@@ -41,7 +49,7 @@ public struct ConsolidationPlan: Equatable, Sendable {
     /// In the order of execution. The moves from one node are adjacent, and no pod moves twice.
     public var moves: [PodMove] = []
     public var freedNodes: [String] = []
-    /// The nodes that stay in use, by name.
+    /// The nodes that stay in use, by name. A drain has one element for each pod that stays.
     public var keptNodes: [KeptNode] = []
     /// The nodes without a workload that the plan starts to use.
     public var openedNodes: [String] = []
@@ -87,6 +95,9 @@ public struct KeptNode: Equatable, Sendable {
         case headroom = "Headroom"
         case outOfScope = "OutOfScope"
         case minAge = "MinAge"
+        case nodeLoss = "NodeLoss"
+        case noSurge = "NoSurge"
+        case moving = "Moving"
     }
 
     public struct Cause: Equatable, Sendable {

@@ -176,6 +176,8 @@ extension ConsolidationPlanner {
             }
             trial.place(pod, on: target, in: &engine)
         }
-        return true
+        if survivesNodeLoss() { return true }
+        trial.undo(in: &engine)
+        return false
     }
 }

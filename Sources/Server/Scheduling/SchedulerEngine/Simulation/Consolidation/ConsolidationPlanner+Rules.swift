@@ -22,6 +22,10 @@ extension ConsolidationPlanner {
         var found = Candidates(nodes: nodes.filter { feasible[$0] != 0 && !excluded.contains($0) })
         // The scheduler places a waiting pod wherever it fits.
         guard let origin = trial.origin(of: pod) else { return found }
+        guard !acceptsAnyTarget else {
+            keepToTemplate(of: pod, &found)
+            return found
+        }
         keepPlaces(of: pod, &found)
         keepGPUsUsable(pod, from: origin, &found)
         keepHeadroom(for: pod, &found)
@@ -40,6 +44,7 @@ extension ConsolidationPlanner {
     mutating func keepPlaces(of pod: PodEntry, _ found: inout Candidates) {
         guard let origin = trial.origin(of: pod) else { return }
         let name: PodName = pod.description.name
+        keepToTemplate(of: pod, &found)
         if let index = moveIndex[pod.number], let target = engine.table.indexByName[plan.moves[index].to] {
             for key in targetChanges.sharedLabels(for: pod, engine.interPod) {
                 let topology: Topology = engine.interPod.topologies.current(key, engine.table)
@@ -63,6 +68,18 @@ extension ConsolidationPlanner {
             for (zone, count) in workload.inZone where count >= workload.zoneMax {
                 found.exclude(cause("in a zone", workload.zoneMax)) { zones[$0] == zone }
             }
+        }
+    }
+
+    /// The replacement comes from the template, which may have changed since the pod was created.
+    private func keepToTemplate(of pod: PodEntry, _ found: inout Candidates) {
+        let own: NodeDemand = pod.description.demand
+        guard let new = facts.owner(of: pod.description)?.templateDemand,
+            new.nodeSelector != own.nodeSelector || new.required != own.required || new.nodeName != nil
+        else { return }
+        found.exclude(.init(.pinned, pod: pod.description.name, "fits only on nodes that its template excludes")) {
+            guard let node = engine.table.nodes[$0]?.description else { return true }
+            return !new.matchesAffinity(of: node) || new.nodeName ?? node.name != node.name
         }
     }
 

@@ -79,7 +79,7 @@ extension ConsolidationPlanner {
                 .topologySpread, pod: name, "has a required spread over nodes, in which an emptied node still counts",
                 remedy: "raise maxSkew, or spread over zones instead")
         }
-        var text = "fits on no other node in use"
+        var text = limits.drainedNodes.isEmpty ? "fits on no other node in use" : "fits on no other node"
         if let usual = nodesByStatus.max(by: { ($0.value.count, $0.key.rawValue) < ($1.value.count, $1.key.rawValue) })
         {
             let reasons: [String] = engine.table.reasons(for: usual.key, NodeTrial(usual.value.example), pod.podClass)

@@ -21,7 +21,7 @@ struct ConsolidationPlanner: ~Copyable {
     let platforms: [Topology]
     let gpuRows: [Int]
 
-    private(set) var plan = ConsolidationPlan()
+    var plan = ConsolidationPlan()
     /// The index in the plan's moves, by the number of the pod.
     private(set) var moveIndex: [UInt64: Int] = [:]
     /// Numbers of moved pods whose target cannot change any more, because later moves may depend on it.
@@ -40,6 +40,10 @@ struct ConsolidationPlanner: ~Copyable {
     private(set) var anchorOfNode: [Int: KeptNode.Cause] = [:]
     /// By node: why the last attempt to empty it failed.
     private var failures: [Int: (cause: KeptNode.Cause, pod: PodEntry?)] = [:]
+    /// Whether a target only has to pass the scheduler's filters.
+    var acceptsAnyTarget = false
+    /// The result of ``podsAtRisk()`` that moves must not raise; nil if they may.
+    private(set) var podsAtRiskMax: Int?
     /// By row: what is free on all targets together; nil after a change.
     private var knownRoom: [Double]?
 
@@ -72,8 +76,10 @@ struct ConsolidationPlanner: ~Copyable {
     var nodesInUse: [Int] { engine.table.nodes.indices.filter { engine.isInUse($0) } }
 
     mutating func run() {
-        let before: (node: LossCheck, zone: LossCheck?) = checkLosses()
+        guard limits.drainedNodes.isEmpty else { return drain() }
+        let before: (node: LossCheck, zone: LossCheck?) = checkLosses(countingEmptyNodes: true)
         makeRoomForWaitingPods()
+        if limits.options.survivesNodeLoss { podsAtRiskMax = podsAtRisk() }
         for node in nodesInUse { anchorOfNode[node] = ownAnchor(ofNode: node) ?? podAnchors(on: node).first?.cause }
         if hasPrices { keepCheapestNodes() }
         repeat {
@@ -88,7 +94,7 @@ struct ConsolidationPlanner: ~Copyable {
         plan.openedNodes = nodesInUse.filter { !wasInUse[$0] }.compactMap { engine.nodeName(at: $0) }
         plan.risks = risks()
         plan.obstacles = obstacles()
-        (plan.nodeLoss, plan.zoneLoss) = plan.moves.isEmpty ? before : checkLosses()
+        (plan.nodeLoss, plan.zoneLoss) = plan.moves.isEmpty ? before : checkLosses(countingEmptyNodes: false)
         plan.nodeLoss?.survivesBefore = before.node.survives
         plan.zoneLoss?.survivesBefore = before.zone?.survives ?? false
     }
@@ -188,11 +194,15 @@ struct ConsolidationPlanner: ~Copyable {
             if let cause { return (cause, pod) }
         }
         if let cause = exceededLimit(by: pods.count { moveIndex[$0.number] == nil }) { return (cause, nil) }
-        if move(pods, from: node, by: .strategy) == nil { return nil }
+        var failure: (cause: KeptNode.Cause, pod: PodEntry)? = move(pods, from: node, by: .strategy)
+        if failure != nil {
+            trial.undo(in: &engine)
+            failure = move(pods, from: node, by: .tightestFit)
+        }
+        if failure == nil, survivesNodeLoss() { return nil }
         trial.undo(in: &engine)
-        guard let failure = move(pods, from: node, by: .tightestFit) else { return nil }
-        trial.undo(in: &engine)
-        return (failure.cause, failure.pod)
+        if let failure { return (failure.cause, failure.pod) }
+        return (.init(.nodeLoss, "without it, the loss of another node would leave pods pending"), nil)
     }
 
     private func exceededLimit(by evictions: Int) -> KeptNode.Cause? {
@@ -249,6 +259,7 @@ struct ConsolidationPlanner: ~Copyable {
                         pod: pod.description.name, uid: pod.description.uid, from: from, to: to, makesRoomFor: waiting))
             }
             plan.moves[index].to = to
+            plan.moves[index].isDrain = !limits.drainedNodes.isEmpty
             plan.moves[index].surges = facts.surges(pod.description)
             if case .placed(let target) = pod.state { plan.moves[index].opensNode = !wasInUse[target] }
         }

@@ -1,6 +1,6 @@
 import ByteText
 
-/// Whether the pods of any one lost node, or zone, would fit on the other nodes in use.
+/// Whether the pods of any one lost node, or zone, would fit on the other nodes.
 public struct LossCheck: Equatable, Sendable {
     /// The node or zone whose loss leaves the most pods pending; nil if none leaves any.
     public var worst: String?
@@ -12,17 +12,39 @@ public struct LossCheck: Equatable, Sendable {
 }
 
 extension ConsolidationPlanner {
-    mutating func checkLosses() -> (node: LossCheck, zone: LossCheck?) {
+    /// - Parameter countingEmptyNodes: False to assume that an autoscaler removes them.
+    mutating func checkLosses(countingEmptyNodes: Bool) -> (node: LossCheck, zone: LossCheck?) {
         let nodes: [Int] = nodesInUse
-        let byNode: LossCheck = check(Dictionary(grouping: nodes) { engine.nodeName(at: $0) ?? "" }, among: nodes)
+        let others: [Int] = countingEmptyNodes ? Array(engine.table.nodes.indices) : nodes
+        let byNode: LossCheck = worst(of: Dictionary(grouping: nodes) { engine.nodeName(at: $0) ?? "" }, among: others)
         guard engine.table.zoneCount > 1 else { return (byNode, nil) }
-        let zones = Dictionary(grouping: nodes) { engine.table.nodes[$0]?.description.zone ?? "" }
-        return (byNode, check(zones.filter { !$0.key.isEmpty }, among: nodes))
+        let zones = Dictionary(grouping: others) { engine.table.nodes[$0]?.description.zone ?? "" }
+        return (byNode, worst(of: zones.filter { !$0.key.isEmpty }, among: others))
     }
 
-    private mutating func check(_ domains: [String: [Int]], among nodes: [Int]) -> LossCheck {
-        let healthy: [Int] = nodes.filter { engine.table.nodes[$0]?.description.isHealthy == true }
+    /// The number of pods that the loss of their node would leave pending, if only the nodes in use remain.
+    mutating func podsAtRisk() -> Int {
+        let nodes: [Int] = nodesInUse
+        let healthy: [Int] = emptiestFirst(nodes)
+        var count = 0
+        for node in nodes { count += pendingPods(afterLosing: [node], others: healthy.filter { $0 != node }).count }
+        return count
+    }
+
+    /// Whether the trial's moves leave as much room for the loss of a node as the options ask for.
+    mutating func survivesNodeLoss() -> Bool {
+        guard let podsAtRiskMax else { return true }
+        return podsAtRisk() <= podsAtRiskMax
+    }
+
+    /// Leaves out the nodes that are not healthy.
+    private func emptiestFirst(_ nodes: [Int]) -> [Int] {
+        nodes.filter { engine.table.nodes[$0]?.description.isHealthy == true }
             .map { (engine.table.freeShare(of: $0), $0) }.sorted { $0 > $1 }.map(\.1)
+    }
+
+    private mutating func worst(of domains: [String: [Int]], among nodes: [Int]) -> LossCheck {
+        let healthy: [Int] = emptiestFirst(nodes)
         var result = LossCheck()
         for (name, lost) in domains.sorted(by: { $0.key < $1.key }) {
             let pending: [PodName] = pendingPods(afterLosing: lost, others: healthy.filter { !lost.contains($0) })
@@ -33,7 +55,8 @@ extension ConsolidationPlanner {
 
     /// Places the replacements of the lost pods by first fit. Only the scheduler's filters apply.
     private mutating func pendingPods(afterLosing lost: [Int], others: [Int]) -> [PodName] {
-        defer { trial.undo(in: &engine) }
+        let start: Int = trial.steps.count
+        defer { trial.undo(to: start, in: &engine) }
         let pods: [PodEntry] = largestFirst(
             lost.flatMap { tenants(of: $0) }.filter { $0.description.owner != nil }, on: lost[0])
         var simple: [PodEntry] = []

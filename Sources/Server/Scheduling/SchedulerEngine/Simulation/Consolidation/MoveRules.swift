@@ -15,7 +15,12 @@ extension SchedulerEngine {
             _ reason: KeptNode.Reason, _ text: String, _ remedy: String?, or permission: PlanOptions.Permission? = nil
         ) {
             if let permission, options.allows(permission) { return }
-            causes.append(.init(reason, pod: pod.name, text, remedy: remedy, or: permission))
+            // What an operator or another custom controller needs of its pods is not known.
+            let isKnown: Bool = pod.owner == nil || Self.knownControllers.contains(pod.mobility.ownerKind)
+            causes.append(
+                .init(
+                    reason, pod: pod.name, text, remedy: isKnown || reason == .otherScheduler ? remedy : nil,
+                    or: permission))
         }
         let mobility: PodMobility = pod.mobility
         if pod.owner == nil { add(.noController, "has no controller that would replace it", "run it in a Deployment") }
@@ -23,7 +28,7 @@ extension SchedulerEngine {
             add(.otherScheduler, "belongs to the scheduler \(pod.schedulerName)", "use the default scheduler")
         }
         if pod.needsExtenders { add(.extender, "is placed by an extender", nil) }
-        if mobility.anchor == .optedOut || mobility.protectedUntilSeconds > nowSeconds {
+        if mobility.anchor == .optedOut || mobility.protectedUntilSeconds > nowSeconds, !options.isExplicitDrain {
             add(.optedOut, "has an annotation that forbids its eviction", "remove the annotation")
         }
         switch mobility.anchor {
@@ -34,8 +39,8 @@ extension SchedulerEngine {
         case .pinned, .daemonSet, .staticPod: add(.pinned, "is tied to its node", nil)
         case .optedOut, nil: break
         }
-        for (volumes, isEmptyDir) in [(mobility.localVolumes, false), (mobility.emptyDirs, true)] where !volumes.isEmpty
-        {
+        for (volumes, isEmptyDir) in [(mobility.localVolumes, false), (mobility.emptyDirs, true)]
+        where !volumes.isEmpty && !options.isExplicitDrain {
             let names: String = volumes.joined(separator: ",")
             add(
                 .localData, "has local data in \(isEmptyDir ? "emptyDir" : "volume") \(names)",
@@ -54,6 +59,10 @@ extension SchedulerEngine {
         return causes
     }
 
+    private static let knownControllers: Set<String> = [
+        "ReplicaSet", "ReplicationController", "StatefulSet", "Deployment", "Job", "",
+    ]
+
     private static var safeToEvict: String {
         "if it may restart, annotate cluster-autoscaler.kubernetes.io/safe-to-evict=true"
     }
@@ -71,11 +80,21 @@ extension NodeDescription {
     private static let unhealthyTaints: Set<String> = [
         "node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable",
     ]
-    /// Of cordoned nodes, and of those that cluster-autoscaler or Karpenter is removing or about to remove.
+    /// Of cordoned nodes, and of those that cluster-autoscaler or Karpenter is removing.
     private static let leavingTaints: Set<String> = [
         Taint.unschedulable.key, "ToBeDeletedByClusterAutoscaler", "karpenter.sh/disrupted", "karpenter.sh/disruption",
-        "DeletionCandidateOfClusterAutoscaler",
     ]
+    private static let deletionCandidateTaint = "DeletionCandidateOfClusterAutoscaler"
+
+    /// Whether it is cordoned, or an autoscaler is removing it.
+    public var isLeaving: Bool { isUnschedulable || taints.contains { Self.leavingTaints.contains($0.key) } }
+
+    /// Whether it is leaving, and the pod does not tolerate that.
+    func expels(_ pod: PodDescription) -> Bool {
+        let marks: [Taint] =
+            taints.filter { Self.leavingTaints.contains($0.key) } + (isUnschedulable ? [.unschedulable] : [])
+        return marks.contains { mark in !pod.demand.tolerations.contains { $0.tolerates(mark) } }
+    }
 
     var isHealthy: Bool { !taints.contains { Self.unhealthyTaints.contains($0.key) } }
 
@@ -90,7 +109,7 @@ extension NodeDescription {
 
     /// Whether pods may be moved here. Tolerations make no difference.
     var acceptsMoves: Bool {
-        isHealthy && isInitialized && !isUnschedulable && !taints.contains { Self.leavingTaints.contains($0.key) }
+        isHealthy && isInitialized && !isLeaving && !taints.contains { $0.key == Self.deletionCandidateTaint }
     }
 
     /// Why no pod is moved from this node; nil if pods may be.

@@ -16,6 +16,11 @@ public struct PlanOptions: Equatable, Sendable {
     /// The part of a target's CPU and memory that stays free.
     public var headroomPercent = 0
     public var permissions: Set<Permission> = []
+    /// Whether the nodes that stay in use keep room for the pods of any one of them.
+    public var survivesNodeLoss = false
+    /// An operator has named the nodes to drain. As with `kubectl drain`, annotations and local data keep no pod, and
+    /// pods that cannot surge are evicted.
+    public var isExplicitDrain = false
     /// Ignores every obstacle that has a remedy. Such a plan is an estimate, and must not be executed.
     public var assumesRemedies = false
 
@@ -40,8 +45,8 @@ struct PlanFacts {
 
     func owner(of pod: PodDescription) -> OwnerDescription? { pod.owner.flatMap { owners[$0] } }
 
+    func surgeObstacle(to pod: PodDescription) -> String? { pod.surgeObstacle(owner(of: pod), nowSeconds: nowSeconds) }
+
     /// Whether the pod's replacement starts before the pod is removed.
-    func surges(_ pod: PodDescription) -> Bool {
-        pod.mobility.isReady && owner(of: pod)?.canSurge == true && pod.canRunTwice
-    }
+    func surges(_ pod: PodDescription) -> Bool { surgeObstacle(to: pod) == nil }
 }

@@ -6,6 +6,16 @@ final class Workload {
     /// How many of a workload's pods one node may have. The scheduler and plans share this rule.
     static func podsOnNodeMax(of count: Int) -> Int { max(1, 2 * count / 3) }
 
+    /// Whether a workload is assumed to need a majority of its pods. Then a node may have only half of them.
+    ///
+    /// - Parameters:
+    ///   - ownerKinds: Of its pods' controllers.
+    ///   - needed: How many of its pods a disruption budget needs.
+    static func hasQuorum(count: Int, ownerKinds: [String], needed: Int) -> Bool {
+        let statelessKinds: Set<String> = ["ReplicaSet", "ReplicationController", "Deployment", ""]
+        return !ownerKinds.isEmpty && !ownerKinds.contains(where: statelessKinds.contains) || needed > count / 2
+    }
+
     let count: Int
     private(set) var onNode: [Int: Int] = [:]
     private(set) var inZone: [Int32: Int] = [:]
@@ -45,11 +55,10 @@ final class Workload {
             let key: PodCounter.Key = .spread(selector, namespace: budget.namespace)
             needed[key] = max(needed[key] ?? 0, budget.desiredHealthy)
         }
-        let statelessKinds: Set<String> = ["ReplicaSet", "ReplicationController", ""]
         var byKey: [PodCounter.Key: Workload] = [:]
         for (key, pods) in members where pods.count > 1 {
-            let isStateful: Bool = !pods.contains { statelessKinds.contains($0.description.mobility.ownerKind) }
-            let hasQuorum: Bool = isStateful || needed[key, default: 0] > pods.count / 2
+            let hasQuorum: Bool = hasQuorum(
+                count: pods.count, ownerKinds: pods.map(\.description.mobility.ownerKind), needed: needed[key] ?? 0)
             byKey[key] = Workload(nodes: pods.compactMap(\.replicaNode), hasQuorum: hasQuorum, engine.table)
         }
         var byPod: [UInt64: [Workload]] = [:]

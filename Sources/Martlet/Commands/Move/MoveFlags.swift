@@ -1,0 +1,92 @@
+import APIClient
+import APIErrors
+import ArgumentParser
+import ByteText
+import ControlPlane
+import Glibc
+import KubeClient
+import Kubernetes
+import Posix
+import Scheduler
+import SchedulerEngine
+import Transport
+import Wire
+
+/// The flags that `martlet drain` and `martlet rebalance` share, and how both run.
+struct MoveFlags: ParsableArguments {
+    private static let booleans: Set<String> = [
+        "--dry-run", "--force", "--ignore-daemonsets", "--delete-emptydir-data", "--disable-eviction",
+    ]
+
+    @OptionGroup var cluster: KubeconfigOptions
+    @Option(
+        help: ArgumentHelp(
+            "How long a replacement must stay ready without a restart before its workload loses another pod.",
+            valueName: "duration"))
+    var probation = "30s"
+    @Option(
+        help: ArgumentHelp("Undo the open moves and give up after this time. 0 means never.", valueName: "duration"))
+    var timeout = "0s"
+    @Flag(help: "Show the plan, and change nothing.") var dryRun = false
+    @Flag(help: "Print the result as JSON. The plan and the progress go to standard error.") var json = false
+    @Flag(name: .shortAndLong, help: "Do not ask for confirmation.") var yes = false
+
+    /// Accepts kubectl's spellings of the flags without a value, such as `--force=true` and `--dry-run=server`.
+    static func translated(_ words: [String]) -> [String] {
+        guard ["drain", "rebalance"].contains(words.first) else { return words }
+        return words.compactMap { word in
+            let parts: [String] = word.split(separator: "=", maxSplits: 1).map(String.init)
+            guard parts.count == 2, booleans.contains(parts[0]) else { return word }
+            let modes: [String: Bool] = parts[0] == "--dry-run" ? ["client": true, "server": true, "none": false] : [:]
+            guard let isSet = modes[parts[1]] ?? FeatureGateList.bool(parts[1]) else { return word }
+            return isSet ? parts[0] : nil
+        }
+    }
+
+    func validate() throws { _ = try settings() }
+
+    func settings() throws -> MoveSettings {
+        var settings = MoveSettings()
+        settings.probation = try Self.duration(probation, flag: "--probation")
+        settings.timeout = try Self.duration(timeout, flag: "--timeout")
+        if settings.timeout == .zero { settings.timeout = nil }
+        settings.isDryRun = dryRun
+        return settings
+    }
+
+    private static func duration(_ text: String, flag: String) throws -> Duration {
+        guard let parsed = try? GoDuration(parsing: text), parsed.nanoseconds >= 0 else {
+            throw ValidationError("\(flag) takes a duration such as 30s, not \(text)")
+        }
+        return parsed.duration
+    }
+
+    /// - Parameter listsAll: Whether long lists are shown completely.
+    func run(_ settings: MoveSettings, listsAll: Bool) async throws {
+        let config: Kubeconfig = try await cluster.load()
+        let client: HTTPAPIClient
+        do throws(TLSError) { client = try HTTPAPIClient(config, userAgent: "martlet/\(Martlet.version)") } catch {
+            throw SettingError("--kubeconfig", "\(error)")
+        }
+        let text = MoveText(isDrain: settings.drain != nil, listsAll: listsAll)
+        let terminal = MoveTerminal(text, output: json ? STDERR_FILENO : STDOUT_FILENO, isConfirmed: yes)
+        let (report, outcome): (MoveReport, MoveCommand.Outcome)
+        do throws(APIError) {
+            (report, outcome) = try await MoveCommand(client: client, console: terminal).run(settings)
+        } catch {
+            await client.shutdown()
+            let message: String = error.details?.causes.first?.message ?? error.message
+            throw StoreCommandError(description: "\(config.authority): \(message)")
+        }
+        await client.shutdown()
+        for line in text.result(report, outcome) { terminal.say(line) }
+        if json {
+            var output = LineOutput()
+            try output.line(text.json(report, outcome))
+            try output.flush()
+        }
+        if outcome == .declined || report.failure != nil || !report.remaining(after: outcome).isEmpty {
+            throw ExitCode.failure
+        }
+    }
+}

@@ -1,0 +1,40 @@
+import Glibc
+import Posix
+import Scheduler
+import Synchronization
+
+/// Shows a command's plan and progress, and takes the user's confirmation and interruption.
+final class MoveTerminal: MoveConsole {
+    private let text: MoveText
+    private let output: Int32
+    private let isConfirmed: Bool
+    private let hasSignal = Atomic<Bool>(false)
+
+    /// - Parameter output: A file descriptor.
+    init(_ text: MoveText, output: Int32, isConfirmed: Bool) {
+        self.text = text
+        self.output = output
+        self.isConfirmed = isConfirmed
+    }
+
+    var isInterrupted: Bool { hasSignal.load(ordering: .relaxed) }
+
+    /// A closed output is no reason to leave moves open.
+    func say(_ line: String) { LogOutput.writeLine(line, to: output) }
+
+    func show(_ plan: MoveReport) { text.plan(plan).forEach(say) }
+
+    /// From here on, the first signal only requests the end.
+    func confirm() -> Bool {
+        if !isConfirmed {
+            LogOutput.writeLine("Continue? [y/N]")
+            guard ["y", "yes"].contains(readLine()?.lowercased()) else { return false }
+        }
+        let signals = Signals(endsAtHangup: true)
+        Task {
+            await signals.wait()
+            hasSignal.store(true, ordering: .relaxed)
+        }
+        return true
+    }
+}

@@ -1,0 +1,104 @@
+import ControlPlane
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// Formats the plan and the result of `martlet drain` and `martlet rebalance`.
+struct MoveText: Sendable {
+    /// Lists are cut after this number of entries.
+    private static let shownMax = 50
+
+    let isDrain: Bool
+    let listsAll: Bool
+
+    func plan(_ report: MoveReport) -> [String] {
+        let pods: [[String]] = report.pods.map {
+            ["\($0.name)", $0.from, $0.to.isEmpty ? "-" : $0.to, $0.way.rawValue, $0.reason]
+        }
+        let kept: [[String]] = isDrain ? [] : report.plan.keptNodes.map { [$0.name, $0.message] }
+        let risks: [[String]] = report.plan.risks.map { [$0.workload, $0.message] }
+        let downtime: [String] = report.downtime.map { "  \($0)" }
+        let sections: [[String]] = [
+            summary(report), table(["POD", "FROM", "TO", "BY", "REASON"], pods),
+            table(["NODE", "STAYS BECAUSE"], kept),
+            table(["WORKLOAD", "RISK"], risks),
+            downtime.isEmpty ? ["No workload has downtime."] : ["These workloads have downtime:"] + downtime,
+        ]
+        return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
+    }
+
+    private func summary(_ report: MoveReport) -> [String] {
+        func count(_ way: MoveReport.Way) -> Int { report.pods.count { $0.way == way } }
+        let ways = "\(count(.surge)) by surge, \(count(.eviction)) by eviction"
+        let moved: String = (count(.surge) + count(.eviction)).counting("pod")
+        if isDrain { return ["The drain removes \(moved) (\(ways)), and leaves \(count(.stay))."] }
+        guard !report.pods.isEmpty else { return ["No node can be freed."] }
+        let nodes = "\(report.plan.freedNodes.count) of \(report.plan.summary.before.nodesInUse.counting("node"))"
+        var lines: [String] = ["Moving \(moved) (\(ways)) frees \(nodes) in use."]
+        if let loss = report.plan.nodeLoss, !loss.survives { lines.append("Afterwards, \(loss.message).") }
+        if count(.eviction) > 0 {
+            lines.append("After an eviction, the cluster's scheduler may choose another node than the plan.")
+        }
+        return lines
+    }
+
+    func result(_ report: MoveReport, _ outcome: MoveCommand.Outcome) -> [String] {
+        if report.lacksConsent { return ["Nothing was changed. Add the flags that are named above."] }
+        switch outcome {
+        case .planned: return ["This is a dry run. Nothing was changed."]
+        case .declined: return ["The plan was not confirmed. To run it without a question, add --yes."]
+        case .executed where report.pods.isEmpty && !isDrain: return []
+        case .executed: break
+        }
+        let remaining: [MoveReport.Pod] = report.remaining(after: outcome)
+        let left = "\(report.pods.count - remaining.count) of \(report.pods.count.counting("pod")) have left"
+        let head: String = isDrain ? "\(left)." : "\(left), which frees \(report.freedNodes.count.counting("node"))."
+        return ["", head]
+            + table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })
+    }
+
+    func json(_ report: MoveReport, _ outcome: MoveCommand.Outcome) -> String {
+        let pods: [String] = report.pods.map { pod in
+            var fields = JSONFields()
+            fields.add("namespace", pod.name.namespace)
+            fields.add("name", pod.name.name)
+            fields.add("workload", pod.workload)
+            fields.add("from", pod.from)
+            fields.add("to", pod.to)
+            fields.add("by", pod.way.rawValue)
+            fields.add("reason", pod.reason)
+            fields.add("hasLeft", pod.hasLeft)
+            return fields.object
+        }
+        var fields = JSONFields()
+        fields.add("executed", outcome == .executed)
+        fields.add("pods", json: JSONFields.list(pods))
+        fields.add("downtime", json: JSONFields.list(report.downtime.map(JSONFields.quoted)))
+        fields.add("freedNodes", json: JSONFields.list(report.freedNodes.map(JSONFields.quoted)))
+        if let failure = report.failure { fields.add("failure", failure) }
+        fields.add("plan", json: report.plan.tree.jsonText)
+        return fields.object
+    }
+
+    private func table(_ head: [String], _ rows: [[String]]) -> [String] {
+        guard !rows.isEmpty else { return [] }
+        let shown: ArraySlice<[String]> = rows.prefix(listsAll ? .max : Self.shownMax)
+        let rest: [String] =
+            shown.count < rows.count ? ["and \(rows.count - shown.count) more (--moves lists all)"] : []
+        return AdviceText.table([head] + shown, indent: "") + rest
+    }
+}
+
+extension MoveReport {
+    /// The pods that are still there after the plan has run, or that would be.
+    func remaining(after outcome: MoveCommand.Outcome) -> [Pod] {
+        pods.filter { outcome == .executed ? !$0.hasLeft : $0.way == .stay }
+    }
+
+    /// The nodes that the plan frees, and whose pods have left.
+    fileprivate var freedNodes: [String] {
+        let occupied = Set(pods.filter { !$0.hasLeft }.map(\.from))
+        return plan.freedNodes.filter { !occupied.contains($0) }
+    }
+}

@@ -1,0 +1,237 @@
+"""`martlet drain` and `martlet rebalance`, on Kubernetes' own control plane and on Martlet."""
+
+import contextlib
+import json
+import os
+import pathlib
+import signal
+import subprocess
+import threading
+from collections.abc import Iterator
+
+import pytest
+
+from conftest import KUBECTLS, eventually
+from moving import APPS, BUDGETS, PODS, START_DELAY, Cluster, Object, app, is_ready
+from plane import BIN, ControlPlane
+from upstream import COMPONENTS, MixedCluster, needs_kubernetes
+from waiting import PATIENCE_SECONDS
+
+NODES = 12
+SERVICES = "/api/v1/namespaces/default/services"
+SLICES = "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
+#: MARTLET_PROBATION=30s measures the default.
+PROBATION = os.environ.get("MARTLET_PROBATION", "0s")
+
+
+class Site(Cluster):
+    """A cluster with the commands that an operator runs on it."""
+
+    def __init__(self, plane: ControlPlane | MixedCluster, kubeconfig: pathlib.Path) -> None:
+        super().__init__(plane)
+        self.kubeconfig = kubeconfig
+        self.started: list[subprocess.Popen[str]] = []
+
+    def kubectl(self, *words: str) -> str:
+        command = [KUBECTLS["new"], "--kubeconfig", self.kubeconfig, *words]
+        return subprocess.check_output(command, text=True, timeout=PATIENCE_SECONDS)
+
+    def martlet(self, *words: str, answer: str = "") -> subprocess.CompletedProcess[str]:
+        command = [BIN / "martlet", *words, "--kubeconfig", self.kubeconfig]
+        return subprocess.run(command, input=answer, capture_output=True, text=True, timeout=2 * PATIENCE_SECONDS)
+
+    def start(self, *words: str) -> subprocess.Popen[str]:
+        command = [BIN / "martlet", *words, "--yes", "--kubeconfig", self.kubeconfig]
+        self.started.append(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True))
+        return self.started[-1]
+
+    def serve(self, names: list[str], cpu: str = "420m", **options: object) -> None:
+        """Returns when each name has a Deployment with one ready pod, and a Service."""
+        for name in names:
+            self.create(name, cpu, kind="deployments", **options)
+            spec = {"selector": {"app": name}, "ports": [{"port": 80}]}
+            self.must("POST", SERVICES, {"metadata": {"name": name, "labels": {"app": name}}, "spec": spec})
+        path = f"{APPS}/deployments"
+        eventually(lambda: all(one["status"]["availableReplicas"] for one in self.must("GET", path)["items"]))
+
+    @contextlib.contextmanager
+    def only_node(self) -> Iterator[str]:
+        """New pods get this node."""
+        first, *others = self.kubectl("get", "nodes", "-o", "name").split()
+        self.kubectl("cordon", *others)
+        yield first.removeprefix("node/")
+        self.kubectl("uncordon", *others)
+        self.await_nodes(NODES)
+
+    @contextlib.contextmanager
+    def no_lost_endpoint(self, names: list[str]) -> Iterator[None]:
+        """A separate client watches the EndpointSlices. Each Service has a ready endpoint after every event."""
+
+        def served(slices: dict[str, Object]) -> set[str]:
+            return {
+                one["metadata"]["labels"]["kubernetes.io/service-name"]
+                for one in slices.values()
+                if any(endpoint["conditions"]["ready"] for endpoint in one.get("endpoints") or [])
+            }
+
+        def by_name(listed: Object) -> dict[str, Object]:
+            return {one["metadata"]["name"]: one for one in listed["items"]}
+
+        listed = eventually(lambda: served(by_name(found := self.must("GET", SLICES))) >= set(names) and found)
+        slices, lost = by_name(listed), set()
+        path = f"{SLICES}?watch=1&resourceVersion={listed['metadata']['resourceVersion']}"
+        command = [KUBECTLS["new"], "--kubeconfig", self.kubeconfig, "get", "--raw", path]
+
+        def follow() -> None:
+            for event in map(json.loads, watch.stdout):
+                name = event["object"]["metadata"]["name"]
+                slices[name] = event["object"] | ({"endpoints": []} if event["type"] == "DELETED" else {})
+                lost.update(set(names) - served(slices))
+
+        def endpoints() -> set[str]:
+            return {end["targetRef"]["name"] for one in list(slices.values()) for end in one.get("endpoints") or []
+                    if "targetRef" in end}
+
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as watch:
+            follower = threading.Thread(target=follow)
+            follower.start()
+            try:
+                yield
+                eventually(lambda: endpoints() == {pod["metadata"]["name"] for pod in self.pods() if app(pod) in names})
+            finally:
+                watch.kill()
+                follower.join()
+        assert not lost
+
+    def leftovers(self) -> list[str]:
+        pods = self.must("GET", f"{PODS}?labelSelector=scheduling.martlet.dev/mover")["items"]
+        return [pod["metadata"]["name"] for pod in pods if "deletionTimestamp" not in pod["metadata"]]
+
+    def clear(self) -> None:
+        if not self.must("GET", PODS)["items"]:
+            return
+        self.kubectl("delete", "deployments,statefulsets,replicasets,pdb,services,pods", "-l", "app", "--wait=false")
+        for path in (f"{APPS}/deployments", f"{APPS}/statefulsets", BUDGETS):
+            self.must("DELETE", path)
+        self.kubectl("uncordon", "-l", "kubernetes.io/hostname")
+        eventually(lambda: not self.must("GET", PODS)["items"])
+        self.await_nodes(NODES)
+
+
+@pytest.fixture(scope="module", params=["martlet", pytest.param("kubernetes", marks=needs_kubernetes)])
+def shared_site(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+    folder = tmp_path_factory.mktemp(request.param)
+    with contextlib.ExitStack() as stack:
+        if request.param == "martlet":
+            plane = ControlPlane(folder, "--simulated-nodes", str(NODES)).start()
+            stack.callback(plane.stop)
+            site = Site(plane, plane.kubeconfig)
+        else:
+            mixed = MixedCluster(folder)
+            stack.callback(mixed.close)
+            for name in COMPONENTS:
+                mixed.use(name, "kubernetes")
+            mixed.start_nodes(NODES)
+            site = Site(mixed, folder / "admin.conf")
+        site.await_nodes(NODES)
+        yield site
+
+
+@pytest.fixture
+def site(shared_site: Site) -> Iterator[Site]:
+    shared_site.clear()
+    yield shared_site
+    for process in shared_site.started:
+        process.kill()
+        process.communicate()
+    shared_site.started = []
+
+
+def test_a_drain_surges_under_a_budget_and_evicts_the_rest(site: Site) -> None:
+    with site.only_node() as node:
+        site.serve(["web"], spec={"volumes": [{"name": "tmp", "emptyDir": {}}]})
+        site.run("db", "100m", kind="statefulsets")
+        site.kubectl("run", "bare", "--image=main", "--labels=app=bare")
+        eventually(lambda: sum(map(is_ready, site.pods())) == 3)
+    site.kubectl("create", "poddisruptionbudget", "web", "--selector=app=web", "--max-unavailable=0")
+    before = site.places()
+
+    done = site.martlet("drain", node, "--yes")
+    assert done.returncode == 1 and "use --force" in done.stdout and "use --delete-emptydir-data" in done.stdout
+    words = ["drain", f"node/{node}", "--force=true", "--delete-emptydir-data", "--grace-period", "-1"]
+    plan = json.loads(site.martlet(*words, "--dry-run=server", "--json").stdout)
+    assert plan["downtime"] == ["Pod default/bare", "StatefulSet default/db"]
+    assert site.martlet(*words, answer="n\n").returncode == 1
+    assert site.places() == before and not site.must("GET", f"/api/v1/nodes/{node}")["spec"].get("unschedulable")
+
+    with site.no_lost_endpoint(["web"]):
+        done = site.martlet(*words, "--probation=1s", answer="y\n")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert sorted(name for name, place in site.places() if place != node) == ["db", "web"] and len(site.pods()) == 2
+    assert site.must("GET", f"/api/v1/nodes/{node}")["spec"]["unschedulable"]
+
+
+def test_an_interruption_is_harmless(site: Site) -> None:
+    with site.only_node() as node:
+        site.serve(["api", "web"])
+    before = site.places()
+    with site.no_lost_endpoint(["api", "web"]):
+        drain = site.start("drain", node, "--probation=1h")
+        eventually(lambda: len(site.leftovers()) == 2)
+        drain.send_signal(signal.SIGINT)
+        assert drain.wait(PATIENCE_SECONDS) == 1
+        assert site.places() == before and not site.leftovers()
+
+        drain = site.start("drain", node, "--probation=1h")
+        eventually(lambda: len(site.leftovers()) == 2)
+        drain.kill()
+        site.kubectl("rollout", "restart", "deployment/web")
+        site.kubectl("rollout", "status", "deployment/web")
+        assert "2 open moves" in site.martlet("scheduler", "advise").stdout
+
+        for drain in [site.start("drain", node, "--probation=1s") for _ in range(2)]:
+            assert drain.wait(PATIENCE_SECONDS) == 0, drain.stdout.read()
+    assert site.places().total() == 2 and node not in {place for _, place in site.places()} and not site.leftovers()
+
+
+def test_pods_stay_for_a_budget_and_for_lack_of_room(site: Site) -> None:
+    with site.only_node() as node:
+        site.serve(["web"], spec={"nodeSelector": {"kubernetes.io/hostname": node}})
+        site.run("db", "100m", kind="statefulsets")
+    site.kubectl("create", "poddisruptionbudget", "db", "--selector=app=db", "--min-available=1")
+    eventually(lambda: site.must("GET", f"{BUDGETS}/db")["status"]["currentHealthy"] == 1)
+    before = site.places()
+    done = site.martlet("drain", node, "--yes", "--json", "--timeout=3s")
+    reasons = {pod["workload"]: pod["reason"] for pod in json.loads(done.stdout)["pods"]}
+    assert done.returncode == 1 and site.places() == before
+    assert "budget" in reasons["StatefulSet default/db"].lower()
+    assert "fits on no other node" in reasons["Deployment default/web"]
+
+
+def test_the_kubectl_plugin_names_missing_permissions(site: Site, tmp_path: pathlib.Path) -> None:
+    (tmp_path / "kubectl-martlet").symlink_to((BIN / "martlet").resolve())
+    config = json.loads(site.kubectl("config", "view", "--raw", "--flatten", "-o", "json"))
+    config["users"][0]["user"]["as"] = "visitor"
+    (tmp_path / "config").write_text(json.dumps(config))
+    environment = {**os.environ, "PATH": str(tmp_path), "KUBECONFIG": str(tmp_path / "config")}
+    command = [KUBECTLS["new"], "martlet", "rebalance"]
+    done = subprocess.run(command, env=environment, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    assert done.returncode == 1 and "list nodes" in done.stderr and "create pods/eviction" in done.stderr
+
+
+def test_36_single_replicas_end_on_five_nodes_without_a_lost_endpoint(site: Site) -> None:
+    names = [f"app{number}" for number in range(36)]
+    site.serve(names, annotations={START_DELAY: "1s"})
+    assert len({node for _, node in site.places()}) == NODES
+    flags = ["--strategy=bin-packing", "--survive-node-loss", "--json"]
+    advice = json.loads(site.martlet("scheduler", "advise", *flags).stdout)
+    with site.no_lost_endpoint(names):
+        done = site.martlet("rebalance", "--yes", "--json", f"--probation={PROBATION}")
+    assert done.returncode == 0, done.stderr
+    result = json.loads(done.stdout)
+    assert result["plan"]["moves"] == advice["strategies"][0]["plan"]["moves"]
+    assert result["plan"]["nodeLoss"]["survives"] and result["downtime"] == []
+    assert len({node for _, node in site.places()}) == NODES - len(result["freedNodes"]) == 5
+    assert {pod["metadata"]["ownerReferences"][0]["kind"] for pod in site.pods()} == {"ReplicaSet"}
+    for kind in ("deployments", "replicasets"):
+        assert [one["metadata"]["generation"] for one in site.must("GET", f"{APPS}/{kind}")["items"]] == [1] * 36

@@ -1,0 +1,143 @@
+import APIClient
+import Kubernetes
+@testable import Scheduler
+import SchedulerEngine
+import Testing
+import Wire
+
+@Suite("martlet drain and martlet rebalance")
+struct CommandTests {
+    /// Runs until the commands have ended and nothing of them is left. No workload may lack a pod meanwhile.
+    private func finish(_ world: RebalancingWorld, _ note: String = "", at location: SourceLocation = #_sourceLocation)
+        async throws
+    {
+        try await world.run(seconds: 300) {
+            !$0.isFullyAvailable || $0.commands.allSatisfy { $0.result != nil } && $0.isClean
+        }
+        #expect(world.isFullyAvailable && world.violations == [], "\(note)", sourceLocation: location)
+        #expect(world.isClean && world.commands.allSatisfy { $0.result != nil }, "\(note)", sourceLocation: location)
+    }
+
+    @Test("end the moves of a run that was killed before or after any write", arguments: [["n0"], []], [false, true])
+    func killed(nodes: [String], rollsOut: Bool) async throws {
+        for seed in 1...max(1, RebalancingTests.seeds / 4) {
+            for point in 1... {
+                let world = try await RebalancingWorld.even(seed: 100 * seed + UInt64(point), nodes: 2, workloads: 4)
+                world.crashPoint = point
+                world.startCommand(draining: nodes)
+                try await world.run(seconds: 300) {
+                    !$0.isFullyAvailable || $0.commands.allSatisfy { $0.result != nil }
+                }
+                guard world.points >= point else { break }
+                if rollsOut {
+                    for workload in world.workloads {
+                        workload.changeSpec { $0.template.metadata.annotations["restarted"] = "1" }
+                    }
+                }
+                try await world.run(seconds: 1 + point % 3 * 8) { !$0.isFullyAvailable }
+                if rollsOut {
+                    try await world.run(seconds: 60) {
+                        !$0.isFullyAvailable || $0.workloads.allSatisfy { $0.sets.count == 1 }
+                    }
+                }
+                let next: ModelCommand = world.startCommand(draining: nodes)
+                let note = "seed \(seed), point \(point)"
+                try await finish(world, note)
+                #expect(next.hasSucceeded && world.nodesInUse == 1, "\(note)")
+            }
+        }
+    }
+
+    @Test("leave nothing behind when they are interrupted in any second", arguments: [["n0"], []])
+    func interrupted(nodes: [String]) async throws {
+        for seconds in 1... {
+            let world = try await RebalancingWorld.even(seed: UInt64(seconds), nodes: 2, workloads: 4)
+            let command: ModelCommand = world.startCommand(draining: nodes)
+            if try await world.run(seconds: seconds, until: { _ in command.result != nil }) { break }
+            command.isInterrupted = true
+            try await finish(world, "after \(seconds) s")
+            #expect(command.result?.failure == "the command was interrupted")
+        }
+    }
+
+    @Test("do not collide if two run at once", arguments: [["n0"], []], [0, 2, 4])
+    func twoRuns(nodes: [String], seconds: Int) async throws {
+        let world = try await RebalancingWorld.even(nodes: 3, workloads: 6)
+        world.startCommand(draining: nodes)
+        try await world.run(seconds: seconds)
+        world.startCommand(draining: nodes)
+        try await finish(world)
+        #expect(world.commands.allSatisfy { $0.hasSucceeded })
+        #expect(world.removals == (nodes.isEmpty ? 4 : 2))
+    }
+
+    @Test("drain a node beside the policy that does the same")
+    func besideThePolicy() async throws {
+        let world = try await RebalancingWorld.even(nodes: 2, workloads: 4)
+        world.rebalance("Off") { $0.surgeOnCordon = true }
+        let command: ModelCommand = world.startCommand(draining: ["n0"])
+        try await finish(world)
+        #expect(command.hasSucceeded && world.removals == 2)
+    }
+
+    @Test("evict the pods that cannot surge one at a time for each workload", arguments: [["n0"], []])
+    func evictions(nodes: [String]) async throws {
+        let world = try await RebalancingWorld.even(
+            nodes: nodes.isEmpty ? 3 : 2, workloads: 1, replicas: 4, surges: false)
+        let command: ModelCommand = world.startCommand(draining: nodes)
+        try await world.run(seconds: 300) {
+            command.result != nil || $0.workloads[0].availablePods(now: $0.now).count < 3
+        }
+        #expect(command.hasSucceeded && world.violations == [] && world.markedNodes.taintedByCommand.isEmpty)
+        #expect(world.nodesInUse == (nodes.isEmpty ? 2 : 1))
+    }
+
+    @Test("keep a single replica whose replacement restarts, has no room or may not be evicted, and say why")
+    func stays() async throws {
+        for reason in ["has restarted", "fits on no other node", "cannot be evicted", "exceeded quota"] {
+            let world = try await RebalancingWorld.even(nodes: reason.hasPrefix("fits") ? 1 : 2, workloads: 1)
+            let workload: ModelWorkload = world.workloads[0]
+            workload.crashDelay = .seconds(1)
+            workload.hasFullQuota = reason == "exceeded quota"
+            if reason == "cannot be evicted" { world.denied = [workload.name] }
+            let command: ModelCommand = world.startCommand(draining: [workload.pods[0].spec.nodeName])
+            try await finish(world, reason)
+            #expect(command.result?.pods.map { !$0.hasLeft && $0.reason.contains(reason) } == [true], "\(reason)")
+        }
+    }
+
+    @Test("restore the deletion cost of a pod that stays", arguments: [nil, "7"] as [String?])
+    func deletionCost(own: String?) throws {
+        let key = "controller.kubernetes.io/pod-deletion-cost"
+        let move = PodMove(pod: PodName("default", "web-1"), uid: "1", from: "a", to: "b")
+        let record = SurgeRecord(move: move, replacement: "web-2", setName: "web", setUID: "web", mover: .command)
+        var pod = CoreV1.Pod()
+        pod.metadata.annotations[key] = own
+        for isMarked in [true, true, false] {
+            var issues: [String] = []
+            let body: [UInt8] = (isMarked ? record.marking(pod) : SurgeRecord.unmarking(pod)).body
+            pod = CoreV1.Pod(unchecked: try ObjectPatch(.merge, body, issues: &issues).apply(to: pod.tree).object)
+            #expect(pod.metadata.annotation(key) == (isMarked ? "-2147483648" : own))
+        }
+        #expect(pod.metadata.labels.isEmpty && pod.metadata.annotations.count == (own == nil ? 0 : 1))
+    }
+
+    @Test(
+        "predict whether an autoscaler would count the extra pod as a reason to scale",
+        arguments: [(1, 64, true), (1, 40, false), (4, 64, false), (4, 65, true), (5, 90, false)])
+    func autoscaler(replicas: Int, percent: Int, scales: Bool) throws {
+        let text = """
+            apiVersion: autoscaling/v2
+            kind: HorizontalPodAutoscaler
+            spec:
+              scaleTargetRef: {kind: Deployment, name: web}
+              maxReplicas: 5
+              metrics: [{type: Resource, resource: {name: memory, target: {averageUtilization: 80}}}]
+            status:
+              currentMetrics: [{type: Resource, resource: {name: memory, current: {averageUtilization: \(percent)}}}]
+            """
+        let object: Message = try ObjectCodec.decode(Array(text.utf8), .yaml, default: nil).object
+        let observed = ObservedAutoscaling(AutoscalingV2.HorizontalPodAutoscaler(unchecked: object))
+        #expect(observed.endOfRisk(replicas: replicas) == (scales ? .max : .min))
+    }
+}
