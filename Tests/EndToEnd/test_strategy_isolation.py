@@ -172,11 +172,14 @@ def test_the_status_compares_the_libraries_of_all_members(tmp_path):
         return {one["member"]: one.get("sha256") for one in reported}
 
     members = Members(tmp_path, 3, *SCHEDULER_ONLY)
-    first, second, _ = members.planes
+    first, second, third = members.planes
     for plane in members.planes:
         plane.flags += ("--plugin-dir", plane.folder)
     install(first)
     install(second, b"\0")
+    # Without a file, the included library would count. One that anybody can write is rejected.
+    install(third)
+    (third.folder / library.name).chmod(0o777)
     members.start()
     eventually(lambda: select(first, "bin-packing"))
     right, other = (hashlib.sha256(library.read_bytes() + suffix).hexdigest() for suffix in (b"", b"\0"))

@@ -1,4 +1,5 @@
 import ArgumentParser
+import ByteText
 import Scheduler
 
 /// The flags that give nodes their prices.

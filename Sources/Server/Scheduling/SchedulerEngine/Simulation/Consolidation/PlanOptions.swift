@@ -1,3 +1,5 @@
+import ByteText
+
 /// The pods that a plan may move, and the room that it leaves.
 public struct PlanOptions: Equatable, Sendable {
     /// Moves that are not planned by default.
