@@ -24,7 +24,8 @@ struct NewerFieldsTests {
             $0.metadata.finalizers = ["example.com/hold"]
         }
         // Field 99 is 1.
-        _ = try await world.store.put(world.key("configmaps", "m", in: "a"), ObjectCodec.bytes(map.tree) + [0x98, 6, 1])
+        _ = try await world.store.put(
+            world.key("configmaps", "m", in: "a"), ObjectCodec.bytes(map.tree) + [0x98, 6, 1])
         let server = try world.anotherServer(among: Members(haveOtherBuilds: isMixed))
         defer { server.stop() }
         let updated = try await world.ask(.merge(path, #"{"data":{"a":"b"}}"#), of: server)

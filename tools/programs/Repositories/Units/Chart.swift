@@ -66,7 +66,9 @@ struct Chart: Sendable {
     /// Whether a dependency can supply a top-level key of the values.
     func mayGetFromDependency(_ key: String) -> Bool {
         key == "global"
-            || dependencies.contains { [$0.text("name"), $0.text("alias")].contains(key) || $0["import-values"] != nil }
+            || dependencies.contains {
+                [$0.text("name"), $0.text("alias")].contains(key) || $0["import-values"] != nil
+            }
     }
 
     func line(of dependency: String) -> Int {
