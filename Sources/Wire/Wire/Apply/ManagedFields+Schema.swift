@@ -22,12 +22,14 @@ extension ManagedFields {
 
 extension FieldSet {
     fileprivate func fitted(_ members: MergeSchema.Members) -> FieldSet {
-        // Kubernetes leaves everything below an object that declares no fields.
+        // Kubernetes leaves everything below a scalar, and below an object that declares no fields.
         fitted { step in
-            guard case .fields(let parent) = members, let node = parent.field(step.name), node.kind == .object,
-                !node.hasProperties, node.additionalProperties == nil
-            else { return members.schema(of: step.name) }
-            return .free
+            guard case .fields(let parent) = members, let node = parent.field(step.name) else {
+                return members.schema(of: step.name)
+            }
+            let isOpen: Bool = node.kind == .object && !node.hasProperties && node.additionalProperties == nil
+            let isScalar: Bool = node.kind != .object && node.kind != .array
+            return isOpen || isScalar ? .free : members.schema(of: step.name)
         }
     }
 
