@@ -92,6 +92,19 @@ struct CommandTests {
         #expect(world.nodesInUse == (nodes.isEmpty ? 2 : 1))
     }
 
+    @Test("evict no further pod of a workload while an earlier drain's replacement starts", arguments: 1...6)
+    func repeatedEvictions(seconds: Int) async throws {
+        let world = try await RebalancingWorld.even(nodes: 2, workloads: 1, replicas: 6, surges: false)
+        let first: ModelCommand = world.startCommand(draining: ["n0"])
+        try await world.run(seconds: seconds)
+        first.isInterrupted = true
+        let second: ModelCommand = world.startCommand(draining: ["n0"])
+        try await world.run(seconds: 300) {
+            second.result != nil || $0.workloads[0].availablePods(now: $0.now).count < 5
+        }
+        #expect(second.hasSucceeded && world.nodesInUse == 1)
+    }
+
     @Test("keep a single replica whose replacement restarts, has no room or may not be evicted, and say why")
     func stays() async throws {
         for reason in ["has restarted", "fits on no other node", "cannot be evicted", "exceeded quota"] {

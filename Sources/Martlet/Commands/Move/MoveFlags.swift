@@ -69,7 +69,8 @@ struct MoveFlags: ParsableArguments {
             throw SettingError("--kubeconfig", "\(error)")
         }
         let text = MoveText(isDrain: settings.drain != nil, listsAll: listsAll)
-        let terminal = MoveTerminal(text, output: json ? STDERR_FILENO : STDOUT_FILENO, isConfirmed: yes)
+        let terminal = MoveTerminal(
+            text, output: json ? STDERR_FILENO : STDOUT_FILENO, isConfirmed: yes, timeout: settings.timeout)
         let (report, outcome): (MoveReport, MoveCommand.Outcome)
         do throws(APIError) {
             (report, outcome) = try await MoveCommand(client: client, console: terminal).run(settings)

@@ -52,7 +52,7 @@ struct MoveText: Sendable {
         case .executed: break
         }
         let remaining: [MoveReport.Pod] = report.remaining(after: outcome)
-        let left = "\(report.pods.count - remaining.count) of \(report.pods.count.counting("pod")) have left"
+        let left = "\(report.pods.count - remaining.count) of \(report.pods.count.counting("pod")) removed"
         let head: String = isDrain ? "\(left)." : "\(left), which frees \(report.freedNodes.count.counting("node"))."
         return ["", head]
             + table(["POD", "NODE", "STAYS BECAUSE"], remaining.map { ["\($0.name)", $0.from, $0.reason] })

@@ -19,13 +19,14 @@ extension CommandRun {
                 report.pods.append(MoveReport.Pod(pod, .stay, problem))
             } else if !report.pods.contains(where: { $0.uid == uid }) {
                 let entry: MoveReport.Pod = await entry(for: pod, after: evicted)
-                if entry.way == .eviction { evicted.insert(uid) }
+                if entry.way == .eviction, !entry.awaitsWorkload { evicted.insert(uid) }
                 report.pods.append(entry)
             }
         }
     }
 
-    /// A workload that could move without downtime never loses its last ready pod.
+    /// A workload that could move without downtime never loses its last ready pod. One that lacks a ready pod, perhaps
+    /// because of another drain, loses no further one.
     ///
     /// - Parameter evicted: UIDs of the pods that are evicted before it.
     private func entry(for pod: CoreV1.Pod, after evicted: Set<String>) async -> MoveReport.Pod {
@@ -38,7 +39,8 @@ extension CommandRun {
             engine.pod(named: name).map {
                 (
                     workload: $0.workloadTitle, isLast: engine.isLastServing($0, without: evicted),
-                    couldSurge: engine.couldSurge($0, conditions), obstacle: engine.surgeObstacle(to: $0, conditions)
+                    couldSurge: engine.couldSurge($0, conditions), obstacle: engine.surgeObstacle(to: $0, conditions),
+                    isNeeded: engine.servesIncompleteWorkload($0, conditions)
                 )
             }
         }
@@ -52,6 +54,10 @@ extension CommandRun {
             entry.way = .stay
             entry.isStuck = reason != .workloadNotReady
             entry.reason = "\(known.obstacle ?? entry.reason), and an eviction would cause downtime"
+        } else if known.isNeeded {
+            entry.way = known.couldSurge ? .surge : .eviction
+            entry.awaitsWorkload = true
+            entry.reason = "its workload is not fully ready"
         } else {
             entry.hasDowntime = known.isLast || pod.controller == nil
         }
@@ -106,9 +112,12 @@ extension CommandRun {
     mutating func evictRest() async {
         let budget: String = KeptNode.Reason.disruptionBudget.rawValue
         let blocked = rebalancer.progress.drain.kept.filter { $0.reason == budget }
+        for pod in report.pods where pod.awaitsWorkload && !pod.hasLeft {
+            sayOnce("waiting: pod \(pod.name) moves when \(pod.workload) is fully ready")
+        }
         for (index, pod) in report.pods.enumerated() where pod.way == .eviction && !pod.hasLeft && !pod.isStuck {
             guard !terminating.contains(pod.uid), skip(of: pod.owner) == nil else { continue }
-            if pod.to.isEmpty {
+            if pod.to.isEmpty, !pod.awaitsWorkload {
                 await evict(at: index)
             } else if let cause = blocked.first(where: { $0.pod == "\(pod.name)" }) {
                 lastProgressAt = now

@@ -226,7 +226,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         for (index, pod) in report.pods.enumerated() where !pod.hasLeft {
             var reason: String? = skip(of: pod.owner)?.message
             if terminating.contains(pod.uid) { reason = "it is still terminating" }
-            guard reason != nil || pod.way == .surge || !pod.to.isEmpty else { continue }
+            guard reason != nil || pod.way == .surge || !pod.to.isEmpty || pod.awaitsWorkload else { continue }
             reason = reason ?? progress.drain.kept.first { $0.pod == "\(pod.name)" }?.message
             reason =
                 reason ?? progress.obstacle?.message ?? progress.plan?.keptNodes.first { $0.name == pod.from }?.message
@@ -261,6 +261,13 @@ extension SchedulerEngine {
         entry.reason = surgeObstacle(to: pod, conditions) ?? ""
         entry.hasDowntime = isLastServing(pod, without: [])
         return entry
+    }
+
+    /// Whether a long-running pod is ready, while its controller lacks other ready pods.
+    func servesIncompleteWorkload(_ pod: PodDescription, _ conditions: MoveConditions) -> Bool {
+        guard pod.isLongRunning, let uid = pod.owner, let owner = conditions.owners[uid] else { return false }
+        let serving: [PodDescription] = servingPods(ofOwner: uid)
+        return serving.count < owner.replicas && serving.contains { $0.uid == pod.uid }
     }
 
     /// Whether a long-running pod is the only ready one of its controller.

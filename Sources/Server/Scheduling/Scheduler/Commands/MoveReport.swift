@@ -29,6 +29,8 @@ package struct MoveReport: Sendable {
         var owner: String?
         /// Whether there is no point in waiting for it to leave.
         var isStuck = false
+        /// Whether only the plan may move it, once its workload is fully ready.
+        var awaitsWorkload = false
     }
 
     package var pods: [Pod] = []
