@@ -67,7 +67,7 @@ struct ToolMessage: Error {
         if has("requires kubeVersion") { return .version }
         if has("specifications of the schema") { return hasOnlyEmptyValues ? .requiredValue : .broken }
         // If `.Values` itself is nil, the template is in another scope.
-        if let key = topValue, keys.count(where: { $0 == key }) == 1, words.first == "{}.\(key)" { return .broken }
+        if let key = topValue, !keys.dropFirst().contains(key), text.hasSuffix("{}.\(key)") { return .broken }
         if has("nil pointer evaluating") { return .unsetValue(keys.dropLast()) }
         if has("got interface {}", "invalid value; expected", "untyped nil", "nil pointer", "<nil>", "zero Value") {
             return .unsetValue(keys)
