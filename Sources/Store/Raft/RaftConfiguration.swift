@@ -5,6 +5,9 @@ package struct RaftConfiguration: Sendable {
     /// that gets no answers from a quorum for so long steps down.
     package var electionTicks = 10
     package var heartbeatTicks = 1
+    /// While all followers have all entries, a leader sends at least so many heartbeats in an election timeout; nil to
+    /// keep ``heartbeatTicks``.
+    package var idleHeartbeats: Int?
     /// A follower whose connection to the leader broke campaigns after one to so many ticks.
     package var unreachableTicks = 4
     /// How many terms a candidate skips at most if it has known no leader since its start.
@@ -26,8 +29,10 @@ package struct RaftConfiguration: Sendable {
 
     package init(id: MemberID) { self.id = id }
 
+    var idleHeartbeatTicks: Int { max(heartbeatTicks, idleHeartbeats.map { electionTicks / $0 } ?? 0) }
+
     var isSound: Bool {
-        min(heartbeatTicks, unreachableTicks) > 0 && electionTicks > heartbeatTicks
+        min(heartbeatTicks, unreachableTicks, idleHeartbeats ?? 1) > 0 && electionTicks > heartbeatTicks
             && min(appendEntriesMax, appendBytesMax, appendsInFlightMax, bytesInFlightMax) > 0
             && min(uncommittedEntriesMax, uncommittedBytesMax, readsMax, membersMax) > 0
             && learnerLagEntriesMax >= 0

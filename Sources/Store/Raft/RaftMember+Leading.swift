@@ -250,7 +250,9 @@ extension RaftMember {
         tickTransfer()
         tickSnapshots(&actions)
         leadership.heartbeatTicksPassed += 1
-        guard leadership.heartbeatTicksPassed >= configuration.heartbeatTicks else { return }
+        guard leadership.heartbeatTicksPassed >= configuration.heartbeatTicks,
+            leadership.heartbeatTicksPassed >= configuration.idleHeartbeatTicks || !isIdle
+        else { return }
         beginRound(&actions)
         handOver(&actions)
     }

@@ -522,6 +522,7 @@ enum Limits {
     static func configuration(_ boot: Boot<SimulatedReplica.Defect>) -> RaftConfiguration {
         var configuration = RaftConfiguration(id: MemberID(boot.member.number))
         configuration.electionTicks = boot.electionTicks
+        configuration.idleHeartbeats = 4
         configuration.appendEntriesMax = 32
         configuration.appendBytesMax = 8 * 1024
         configuration.appendsInFlightMax = 4

@@ -44,6 +44,7 @@ struct LogAppender: ~Copyable {
         var configuration = RaftConfiguration(id: recovered.id)
         if let ticks = options.cluster?.electionTicks { configuration.electionTicks = ticks }
         configuration.termsSkippedMax = 1000
+        configuration.idleHeartbeats = 4
         replica = Replica(
             configuration: configuration, recovered: recovered.log,
             seed: .random(in: .min ... .max))
