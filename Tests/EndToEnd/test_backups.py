@@ -16,7 +16,7 @@ from production import write_encryption, write_settings
 from runbook import Runbook, Shell
 from test_hard_conditions import small_disk
 from test_store_commands import configmaps, fail, martlet, put, succeed, verified, watch_status
-from waiting import eventually
+from waiting import PATIENCE_SECONDS, eventually
 
 PAGE = "docs/backup.md"
 QUIET = "--disable=controllers,scheduler"
@@ -80,6 +80,33 @@ def test_a_second_restore_with_the_package_has_other_revisions(tmp_path):
         assert watch_status(plane, seen) == 410
     assert int(put(plane, "new", "x")) > int(seen) + 1000
     assert watch_status(plane, int(seen) * 2) == 410
+
+
+def test_a_forgotten_member_of_an_earlier_restore_cannot_undo_the_next(tmp_path):
+    file = tmp_path / "monday.snap.gz"
+    source = ControlPlane(tmp_path, QUIET).start()
+    succeed("snapshot", file, "--kubeconfig", source.kubeconfig)
+    source.stop()
+    members = Members(tmp_path, 3, QUIET)
+    forgotten = members.planes[2]
+
+    def restore():
+        for member in members.planes:
+            shutil.rmtree(member.data / "log", ignore_errors=True)
+            succeed("restore", file, "--data-dir", member.data, "--name", member.folder.name,
+                    "--initial-cluster", members.initial)
+
+    restore()
+    put(members.start().planes[2], "discarded", "x")
+    members.stop()
+    members.planes.remove(forgotten)
+    restore()
+    forgotten.launch()
+    members.start()
+    assert forgotten.process.wait(PATIENCE_SECONDS) != 0
+    assert "comes from another restore than the leader" in (forgotten.folder / "stderr.txt").read_text()
+    assert ask(connect(members.planes[0]), "GET", f"{COLLECTION}/discarded")[0] == 404
+    members.stop()
 
 
 def test_three_members_are_restored_twice_and_save_nothing_stale(tmp_path):

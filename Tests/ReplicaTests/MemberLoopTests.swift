@@ -10,7 +10,7 @@ private struct LoopOfOne: ~Copyable {
     private static let me = ClusterMembers.Address(name: "a", peer: "a:1")
 
     /// - Parameter incarnation: Of an initial member that has not started; nil if it has.
-    init(waitingAs incarnation: UInt64? = nil) {
+    init(waitingAs incarnation: UInt64? = nil, restoredAs restore: UInt64? = nil) {
         var identity = IdentityFile(
             member: MemberID(1),
             initialMembers: ClusterMembers(
@@ -21,6 +21,7 @@ private struct LoopOfOne: ~Copyable {
                 ]))
         identity.log = incarnation == nil ? .begun : .awaited
         identity.incarnation = incarnation ?? 0
+        if let restore { identity.markRestored(as: restore) }
         loop = MemberLoop(identity, at: Self.me, member.replica, seed: 1) { "\($0).log" }
     }
 
@@ -40,6 +41,14 @@ private struct LoopOfOne: ~Copyable {
             frame.payloads = entries.map { _ in EntryPayload(kind: .noop, bytes: []) }
         }
         receive(.raft(frame))
+    }
+
+    mutating func receive(from other: UInt64, restores: [UInt64: UInt64], _ body: RaftMessage.Body) throws {
+        let message = RaftMessage(from: MemberID(other), to: MemberID(1), term: Term(7), body: body)
+        var frame = PeerFrame(cluster: 1, message: message)
+        for (member, number) in restores { frame.restores[MemberID(member)] = number }
+        let bytes = frame.encoded()
+        receive(try MemberFrame(bytes.raw))
     }
 
     mutating func halts() -> [MemberLoop.HaltReason] {
@@ -180,6 +189,25 @@ struct MemberLoopTests {
         one.receive(from: 3, term: 2, .append(previous: first, entries: [entries[2]], committed: .zero))
         #expect(one.halts() == (isCommitted ? [.otherHistory(leader: MemberID(3), LogIndex(2))] : []))
         #expect(one.member.replica.last.term == Term(isCommitted ? 1 : 2))
+    }
+
+    /// The other restore is known by this member's number, or only by that of a third member.
+    @Test(arguments: [[1: 11, 3: 31], [2: 21, 3: 31]] as [[UInt64: UInt64]])
+    func followsNoMemberOfAnotherRestore(theirs: [UInt64: UInt64]) throws {
+        var one = LoopOfOne(restoredAs: 10)
+        let heartbeat = RaftMessage.Body.heartbeat(committed: .zero, round: 1)
+        for _ in 1...2 { try one.receive(from: 2, restores: [2: 20], heartbeat) }
+        #expect(one.member.replica.raft.term < Term(7), "the number is not on disk yet")
+        one.loop.identityWritten(one.member.replica)
+        #expect(IdentityFile(one.loop.identity.encoded().raw)?.restores == [MemberID(1): 10, MemberID(2): 20])
+
+        try one.receive(
+            from: 3, restores: theirs, .vote(last: EntryID(index: LogIndex(9), term: Term(6)), isTransfer: false))
+        #expect(one.member.replica.raft.term < Term(7) && one.halts().isEmpty)
+        try one.receive(from: 2, restores: [1: 10, 2: 20], heartbeat)
+        #expect(one.member.replica.raft.leader == MemberID(2))
+        try one.receive(from: 3, restores: theirs, heartbeat)
+        #expect(one.halts() == [.otherRestore(leader: MemberID(3))])
     }
 
     @Test func reportsAFollowerThatHasLostAcknowledgedEntries() throws {

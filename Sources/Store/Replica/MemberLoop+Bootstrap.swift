@@ -16,9 +16,10 @@ extension MemberLoop {
     ) {
         // The other member asks again.
         guard isParticipating == bootstrap.hasBegun, !isWritingIdentity else { return }
+        let recorded: [MemberID: UInt64] = bootstrap.incarnations
         let (verdict, answers) = bootstrap.receive(statement, from: envelope.from, isFresh: replica.isFresh)
         let answer: AfterWrite = answers ? .state(to: envelope.from, at: statement.address) : .nothing
-        if isParticipating, identity.incarnations != bootstrap.incarnations {
+        if isParticipating, recorded != bootstrap.incarnations {
             identity.incarnations = bootstrap.incarnations
             return writeIdentity(then: answer)
         }

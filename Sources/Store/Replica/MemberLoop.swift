@@ -45,6 +45,8 @@ package struct MemberLoop: Sendable {
         case reportMove(MemberID, from: ClusterMembers.Address, to: String)
         /// A follower lacks entries that it has acknowledged.
         case reportLostEntries(MemberID)
+        /// A member comes from another restore of the same backup, and is ignored.
+        case reportOtherRestore(MemberID)
     }
 
     package enum HaltReason: Sendable, Equatable {
@@ -52,6 +54,8 @@ package struct MemberLoop: Sendable {
         case clusterExists
         /// The leader has another entry at this index than the one that is committed here.
         case otherHistory(leader: MemberID, LogIndex)
+        /// The leader comes from another restore of the same backup.
+        case otherRestore(leader: MemberID)
     }
 
     package enum RestartReason: Sendable { case damaged, differs, lost }
@@ -93,6 +97,8 @@ package struct MemberLoop: Sendable {
     var receiver: SnapshotReceiver?
     var addresses: MemberAddresses
     var move: PendingMove?
+    /// Those that have been reported.
+    var membersOfOtherRestores: Set<MemberID> = []
     /// Ticks until the addresses of members that have moved are proposed again.
     private var ticksUntilMoves = 0
     /// Ticks after which a question about a snapshot is asked again.
@@ -296,6 +302,7 @@ package struct MemberLoop: Sendable {
             return nil
         }
         guard !isWaitingForMove else { return nil }
+        if case .raft(let frame) = frame, !acceptRestores(of: frame) { return nil }
         if rejoin.hasRejoined(by: envelope, replica) {
             restart(.damaged, replica)
             return nil
@@ -355,6 +362,7 @@ package struct MemberLoop: Sendable {
         var frame = PeerFrame(cluster: replica.members.cluster, message: message, payloads: payloads)
         if frame.introduces { frame.address = me.peer }
         frame.isDiskFull = isDiskFull
+        frame.restores = identity.restores
         frame.checksumMessage = replica.checksumMessage(for: message)
         return (frame, address)
     }

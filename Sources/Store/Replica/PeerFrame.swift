@@ -16,6 +16,8 @@ package struct PeerFrame: Sendable, Equatable {
     package var newestKind = RecordKind.newest.rawValue
     /// Whether the sender's disk is full. Earlier versions never say so.
     package var isDiskFull = false
+    /// The sender's ``IdentityFile/restores``. Earlier versions have none.
+    package var restores: [MemberID: UInt64] = [:]
 
     package init(cluster: UInt64, message: RaftMessage, payloads: [EntryPayload] = []) {
         (self.cluster, self.message, self.payloads) = (cluster, message, payloads)
@@ -33,6 +35,7 @@ package struct PeerFrame: Sendable, Equatable {
     package static let bytesMax = 64 * 1024 * 1024
     /// An append has at most so many entries.
     static let entriesMax = 65_536
+    static let restoresMax: Int = 64
 }
 
 /// What a frame is, as a number on the wire. Numbers are never reused.
@@ -74,6 +77,7 @@ struct PeerFields {
     /// 0 from versions that know no newer kind than the ``RecordKind/noop``.
     var newestKind: UInt64 = 0
     var isDiskFull = false
+    var restores: [MemberID: UInt64] = [:]
 }
 
 // MARK: Writing
@@ -89,6 +93,7 @@ extension PeerFrame {
         fields.checksumMessage = checksumMessage?.encoded() ?? []
         fields.newestKind = UInt64(newestKind)
         fields.isDiskFull = isDiskFull
+        fields.restores = restores
         var bytes: [UInt8] = []
         bytes.reserveCapacity(payloads.reduce(prefix.count + 96) { $0 + 24 + $1.bytes.count })
         bytes += prefix
@@ -180,6 +185,13 @@ extension PeerFields {
         bytes.append(field: 19, bytes: checksumMessage)
         bytes.append(field: 20, varint: newestKind)
         bytes.append(field: 21, varint: isDiskFull ? 1 : 0)
+        guard !restores.isEmpty else { return }
+        for (member, number) in restores.sorted(by: { $0.key < $1.key }) {
+            var pair: [UInt8] = []
+            pair.append(field: 1, fixed: member.number)
+            pair.append(field: 2, fixed: number)
+            bytes.append(field: 22, bytes: pair)
+        }
     }
 }
 
@@ -218,6 +230,7 @@ extension PeerFrame {
         checksumMessage = fields.checksumMessage.isEmpty ? nil : try ChecksumMessage(fields.checksumMessage)
         newestKind = max(RecordKind.noop.rawValue, UInt8(clamping: fields.newestKind))
         isDiskFull = fields.isDiskFull
+        restores = fields.restores
     }
 }
 
@@ -249,9 +262,26 @@ extension PeerFields {
             case 19 << 3 | 2: checksumMessage = try reader.bytes()
             case 20 << 3: newestKind = try reader.varint()
             case 21 << 3: isDiskFull = try reader.varint() != 0
+            case 22 << 3 | 2: try readRestore(&reader)
             default: try reader.skip(tag)
             }
         }
+    }
+
+    private mutating func readRestore(_ reader: inout FieldReader) throws(PeerFrameError) {
+        var member: UInt64 = 0
+        var number: UInt64 = 0
+        let outer = try reader.enter()
+        while let tag = try reader.nextTag() {
+            switch tag {
+            case 1 << 3 | 1: member = try reader.fixed()
+            case 2 << 3 | 1: number = try reader.fixed()
+            default: try reader.skip(tag)
+            }
+        }
+        reader.leave(to: outer)
+        guard restores.count < PeerFrame.restoresMax else { throw reader.failure }
+        restores[MemberID(member)] = number
     }
 
     private static func entry(

@@ -41,7 +41,7 @@ package struct IdentityFile: Equatable, Sendable {
     package var log = LogState.awaited
     /// Distinguishes an initial member from itself with another disk; 0: not needed.
     package var incarnation: UInt64 = 0
-    /// The incarnations of the other members with which it started.
+    /// The incarnations of the other members with which it started. Without an own one, the numbers of restores.
     package var incarnations: [MemberID: UInt64] = [:]
 
     private static let magic3: UInt64 = 0x03_52_42_4D_54_52_41_4D

@@ -44,7 +44,7 @@ extension ReplicaProcess {
             running.loop.fetchSnapshot(from: source, complete: whole, running.replica)
         case .snapshot(let action): perform(action)
         case .reportDamage(let file, let damage, _): lastDamage = "\(file): \(damage)"
-        case .reportRejoin, .reportMove, .reportLostEntries: break
+        case .reportRejoin, .reportMove, .reportLostEntries, .reportOtherRestore: break
         case .reportFatal(let error): halt(error)
         case .reportDifference: hasReportedDifference = true
         }

@@ -38,7 +38,7 @@ extension StoreCommand {
             help:
                 "Members that are each restored from this snapshot: n1=https://10.0.0.1:6480,n2=... Prefer member add.")
         var initialCluster: String?
-        @Option(help: "Cluster token, the same for all members. Use a new one for each restore of the same snapshot.")
+        @Option(help: "Cluster token, the same for all members.")
         var initialClusterToken = ""
         @OptionGroup var bump: RevisionBump
 
@@ -72,11 +72,6 @@ extension StoreCommand {
             print(next(founders) + (keys.isEmpty ? "" : " --encryption-provider-config FILE"))
             if !keys.isEmpty { print("FILE must have these encryption keys: \(keys.printable)") }
             for line in summary.clusterKeys?.differences(from: dataDir + "/pki") ?? [] { LogOutput.writeLine(line) }
-            if founders.count > 1, initialClusterToken.isEmpty {
-                LogOutput.writeLine(
-                    "A member of an earlier restore from this file would undo this one: if one may still start, "
-                        + "restore all members with a new --initial-cluster-token.")
-            }
             guard !Files.exists(dataDir + "/pki/ca.key") else { return }
             LogOutput.writeLine(
                 "\(dataDir)/pki has no CA: the next start makes one, unless the old cluster's is "

@@ -130,6 +130,10 @@ struct ClusterNetwork: Sendable {
                 "member \(name) has lost writes that it acknowledged, and gets them again: never revert a member's disk"
             )
         }
+        options.onOtherRestore = { name in
+            Logger(label: "store").error(
+                "member \(name) comes from another restore than this one, and is ignored: restore all members at once")
+        }
         options.onDifference = { [store] in
             Logger(label: "store").error("\($0.text(name: store.name(ofMember:)))")
         }

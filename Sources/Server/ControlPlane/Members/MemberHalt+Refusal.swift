@@ -13,6 +13,10 @@ extension MemberHalt {
                 "this member has acknowledged writes (from entry \(index)) that the leader \(leader) lacks, as after a "
                     + "member was reverted to an old disk image: keep this data directory, and see \"Reverted disks\" in "
                     + "docs/operations.md")
+        case .otherRestore(let leader):
+            .file(
+                "this member comes from another restore than the leader \(leader): to join that cluster, "
+                    + StartRefusal.joinRemedy(member: member))
         }
     }
 }

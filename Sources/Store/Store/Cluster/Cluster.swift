@@ -54,6 +54,8 @@ public struct ClusterOptions: Sendable {
     public var onHalt: @Sendable (MemberHalt) -> Void = { _ in }
     /// Called at the leader with the name of a member that lacks entries which it has acknowledged.
     public var onLostEntries: @Sendable (String) -> Void = { _ in }
+    /// Called with the name of a member that is ignored, because it comes from another restore of the same backup.
+    public var onOtherRestore: @Sendable (String) -> Void = { _ in }
     /// Called at the leader when a member with a damaged log rejoins: its old ID, its new ID, and its name.
     public var onRejoin: @Sendable (UInt64, UInt64, String) -> Void = { _, _, _ in }
     /// Called when a member is at another address than the cluster knows: at that member when it starts, and at the
@@ -63,7 +65,7 @@ public struct ClusterOptions: Sendable {
     public var onDifference: @Sendable (StoreDifference) -> Void = { _ in }
     /// Called when a frame is refused: once for each reason and sender.
     public var onRefusedFrame: @Sendable (FrameRefusal) -> Void = { _ in }
-    /// Time between two ticks, and between two heartbeats.
+    /// Time between two ticks, and between two heartbeats unless the cluster is idle.
     public var tickInterval = Duration.milliseconds(30)
     /// An election begins after one to two times as many ticks without a heartbeat, or after a few if the leader's
     /// connection broke. At least 2. With the default, a sync of half a second does not cost a member the leadership.
@@ -134,6 +136,8 @@ public enum MemberHalt: Sendable, Equatable {
     case clusterExists
     /// The leader has another entry at this index than the one that is committed here.
     case otherHistory(leader: String, index: UInt64)
+    /// The leader comes from another restore of the same backup.
+    case otherRestore(leader: String)
 }
 
 /// A member that is at another address than before.

@@ -162,11 +162,13 @@ package struct Restoration: Sendable {
         let addresses = initialMembers.map {
             ClusterMembers.Address(name: $0.name, peer: $0.peerAddress)
         }
-        return IdentityFile(
+        var identity = IdentityFile(
             member: ClusterOptions.memberID(of: name, cluster: cluster),
             initialMembers: ClusterMembers(
                 cluster: cluster, membership: Membership(voters: numbers),
                 addresses: Dictionary(uniqueKeysWithValues: zip(numbers, addresses))))
+        if numbers.count > 1 { identity.markRestored(as: .random(in: 1 ... .max)) }
+        return identity
     }
 }
 

@@ -40,6 +40,8 @@ extension LogAppender {
         case .halt(.clusterExists): cluster?.options.onHalt(.clusterExists)
         case .halt(.otherHistory(let leader, let index)):
             cluster?.options.onHalt(.otherHistory(leader: name(of: leader), index: index.number))
+        case .halt(.otherRestore(let leader)): cluster?.options.onHalt(.otherRestore(leader: name(of: leader)))
+        case .reportOtherRestore(let member): cluster?.options.onOtherRestore(name(of: member))
         case .reportLostEntries(let member): cluster?.options.onLostEntries(name(of: member))
         case .fail(let error): throw error
         case .retryDisk: maintenance.prepareNext()
