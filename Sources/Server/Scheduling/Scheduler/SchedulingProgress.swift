@@ -181,7 +181,7 @@ struct SchedulingProgress {
 
     private mutating func startRejections(_ rejections: [Rejection], _ work: inout [Work]) {
         for rejection in rejections {
-            podReports.add(PodReport(rejection))
+            if !rejection.isRepeated { podReports.add(PodReport(rejection)) }
             if let claim = rejection.idleClaim {
                 idleClaims[claim] = Preemption.Pod(name: rejection.pod, uid: rejection.uid)
             }

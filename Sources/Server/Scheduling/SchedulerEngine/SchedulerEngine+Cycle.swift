@@ -194,6 +194,7 @@ extension SchedulerEngine {
         guard let name = table.nodes[node]?.description.name else { preconditionFailure("a node is gone") }
         let deviceScores = entry.podClass.key.devices == nil ? [:] : deviceScores(for: entry.podClass, on: node)
         entry.assumedNode = name
+        passTurn(of: entry)
         add(entry, to: node)
         allocateDevices(for: entry, on: node, preferring: deviceScores)
     }
@@ -273,7 +274,8 @@ extension SchedulerEngine {
     }
 
     private mutating func reject(_ entry: PodEntry, _ cache: ClassCache, now: Duration) -> SchedulingStep {
-        let rejection = rejection(of: entry, cache)
+        var rejection = rejection(of: entry, cache)
+        entry.compare(&rejection, now: now)
         if rejection.isError {
             entry.queuedAt = now
             entry.hasFailed = true
@@ -292,6 +294,7 @@ extension SchedulerEngine {
         if entry.podClass.key.demand.obstacle != nil || entry.podClass.key.demand.deviceObstacle != nil {
             entry.attempts -= 1
         }
+        declineOffers(entry)
         queue.addUnschedulable(entry, now: now)
         guard isBlockedByPods, !entry.podClass.isBlockedByPods else { return }
         entry.podClass.isBlockedByPods = true

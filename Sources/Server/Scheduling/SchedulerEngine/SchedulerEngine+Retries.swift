@@ -16,19 +16,19 @@ extension SchedulerEngine {
         }
         let areNodesChanged: Bool = table.descriptionChanges.position != nodesPosition
         nodesPosition = table.descriptionChanges.position
-        if !table.improved.isEmpty {
-            let nodes: [Int] = table.drainImproved()
-            for podClass in queue.waitingClasses where mayFit(podClass, onAnyOf: nodes) {
-                if podClass.isBlockedByPods {
-                    podClass.mayBeUnblocked = true
-                } else {
-                    queue.retry(podClass, now: now, because: areNodesChanged ? .nodeUpdate : .assignedPodDelete)
+        let nodes: [Int] = table.improved.isEmpty ? [] : table.drainImproved()
+        if !nodes.isEmpty {
+            for podClass in blockedClasses where !podClass.mayBeUnblocked {
+                let mayPreempt: Bool = outranksPods(podClass) && podClass.waiting.contains { $0.nominatedNode == nil }
+                podClass.mayBeUnblocked = nodes.contains {
+                    fittingTrial(of: podClass, on: $0, mayPreempt: mayPreempt) != nil
                 }
             }
             if !nominations.isEmpty {
                 retryNominated(to: nodes.compactMap { table.nodes[$0]?.description.name }, now: now)
             }
         }
+        offerRoom(on: nodes, because: areNodesChanged ? .nodeUpdate : .assignedPodDelete, now: now)
         if areNodesChanged { retryNominated(to: nominations.nodes.filter { table.indexByName[$0] == nil }, now: now) }
         retryBlocked(areNodesChanged, now: now)
     }
@@ -39,9 +39,15 @@ extension SchedulerEngine {
         for podClass in blockedClasses where podClass.mayBeUnblocked || areNodesChanged {
             podClass.mayBeUnblocked = false
             guard !podClass.waiting.isEmpty else { continue }
+            let event: QueueArrival.Event = areNodesChanged ? .nodeUpdate : .assignedPodAdd
+            let feasibleCount: Int = evaluate(podClass).feasibleCount
             // Room that is made for one of them is reserved against the others.
-            if evaluate(podClass).feasibleCount > 0 || podClass.waiting.contains(where: { hasRoomKept($0) }) {
-                queue.retry(podClass, now: now, because: areNodesChanged ? .nodeUpdate : .assignedPodAdd)
+            if (!nominations.isEmpty || !reservations.rooms.isEmpty)
+                && podClass.waiting.contains(where: { hasRoomKept($0) })
+            {
+                queue.retry(podClass, now: now, because: event)
+            } else if feasibleCount > 0 {
+                retryOldest(feasibleCount, of: podClass, now: now, because: event)
             } else {
                 podClass.mayHaveVictims = outranksPods(podClass)
             }
@@ -64,8 +70,22 @@ extension SchedulerEngine {
         blockedClasses.removeAll { !$0.isBlockedByPods }
     }
 
-    private func hasRoomKept(_ pod: PodEntry) -> Bool {
-        pod.nominatedNode != nil || reservations.rooms[pod.description.name] != nil
+    /// Retries as many pods of a blocked class as it has nodes. Each that is placed has the class looked at again.
+    private mutating func retryOldest(
+        _ count: Int, of podClass: PodClass, now: Duration, because event: QueueArrival.Event
+    ) {
+        guard count <= Self.singleRetriesMax, !strategyOrders, !podClass.waiting.contains(where: { hasOwnReasons($0) })
+        else { return queue.retry(podClass, now: now, because: event) }
+        for _ in 0..<count {
+            guard let oldest = podClass.waiting.min(by: { $0.number < $1.number }) else { return }
+            queue.retry(oldest, now: now, because: event)
+        }
+    }
+
+    private static var singleRetriesMax: Int { 16 }
+
+    func hasRoomKept(_ pod: PodEntry) -> Bool {
+        pod.nominatedNode != nil || !reservations.rooms.isEmpty && reservations.rooms[pod.description.name] != nil
     }
 
     /// Retries the pods that have nothing left to wait for on the nodes to which they are nominated.
@@ -78,21 +98,5 @@ extension SchedulerEngine {
 
     func outranksPods(_ podClass: PodClass) -> Bool {
         podClass.key.mayPreempt && table.lowestPriority.map { $0 < podClass.key.priority } ?? false
-    }
-
-    /// Whether a node has room for a class, if need be without its less important pods.
-    private func mayFit(_ podClass: PodClass, onAnyOf nodes: [Int]) -> Bool {
-        let mayPreempt: Bool = outranksPods(podClass) && podClass.waiting.contains { $0.nominatedNode == nil }
-        return nodes.contains { node in
-            guard let description = table.nodes[node]?.description else { return false }
-            var trial = NodeTrial(node)
-            if mayPreempt {
-                for pod in table.nodes[node]?.pods ?? [] where pod.description.priority < podClass.key.priority {
-                    trial.remove(pod)
-                }
-            }
-            return table.status(trial, for: podClass) == .feasible
-                && podClass.key.demand.status(of: description, names: podClass.nodeNames) == .feasible
-        }
     }
 }

@@ -42,6 +42,7 @@ public struct SchedulerEngine: ~Copyable {
     var table = NodeTable()
     var counters = PodCounters()
     var queue = SchedulingQueue()
+    var offers: RoomOffers = RoomOffers()
     var caches = ClassCaches()
     var rankings = NodeRankings()
     var inputBuilder = StrategyInputBuilder()
@@ -208,6 +209,7 @@ extension SchedulerEngine {
         devices.remove(entry.description)
         nominate(entry, to: nil)
         detach(entry)
+        queue.backlog.remove(entry)
         release(entry.podClass)
     }
 
@@ -231,6 +233,7 @@ extension SchedulerEngine {
         }
         // A pod never leaves its node, so an update without a node is older than one with it.
         pod.nodeName = pod.nodeName ?? entry.description.nodeName
+        if pod.nodeName != nil { queue.backlog.remove(entry) }
         // The latest nomination may not be written yet, so only a change in the API counts.
         if pod.nominatedNode != entry.description.nominatedNode, entry.nodeName == nil,
             !reservations.hasPlaceholder(for: entry)
@@ -292,7 +295,9 @@ extension SchedulerEngine {
             guard let name = entry.nodeName else { break }
             podsOnUnknownNodes[name]?[entry.description.name] = nil
             if podsOnUnknownNodes[name]?.isEmpty == true { podsOnUnknownNodes[name] = nil }
-        default: queue.remove(entry)
+        default:
+            if entry.awaitsAttempt { passTurn(of: entry) }
+            queue.remove(entry)
         }
         entry.state = .ignored
     }
@@ -318,6 +323,11 @@ extension SchedulerEngine {
         interPod.add(entry.description, on: node)
         unblock(by: entry.description)
         entry.state = .placed(node: node)
+    }
+
+    /// A blocked class wakes only a few pods at a time. The next ones follow one that has found a node or has left.
+    func passTurn(of entry: PodEntry) {
+        if entry.podClass.isBlockedByPods { entry.podClass.mayBeUnblocked = true }
     }
 
     /// Marks the blocked classes that may be affected by a pod that was added to a node or removed from it.

@@ -17,6 +17,11 @@ public struct Rejection: Equatable, Sendable {
     public var schedulerName = SchedulerProfile.defaultName
     /// The names of Kubernetes' plugins that exclude nodes, without order.
     public var plugins: Set<String> = []
+    /// The pod's status and events say the same already.
+    public var isRepeated: Bool = false
+
+    /// Half the default lifetime of an event.
+    static let repetitionMax: Duration = .seconds(1800)
 }
 
 extension Rejection {

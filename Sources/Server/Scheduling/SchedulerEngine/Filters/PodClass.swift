@@ -61,6 +61,8 @@ final class PodClass {
     var waiting: [PodEntry] = []
     /// Index of the class among the classes with unschedulable pods.
     var waitingPosition = -1
+    /// ``RoomOffers/clock`` at the last rejection that holds for all its pods.
+    var declinedAt: UInt64 = 0
     /// Its index in ``NodeTable/podsByClass``; -1 while none of its pods is on a node.
     var placedIndex = -1
     /// What ``InterPodIndex`` has found for the class, and the version of the index.

@@ -242,11 +242,13 @@ extension SchedulerEngine {
                 rejection.nominatedNode = assumed.pod.nominatedNode
             }
             waitAnywhere(assumed.pod)
+            assumed.pod.compare(&rejection, now: now)
             addUnschedulable(assumed.pod, isBlockedByPods: false, now: now)
             rejections.append(rejection)
         }
-        for failure in trial.failures {
+        for var failure in trial.failures {
             waitAnywhere(failure.pod)
+            failure.pod.compare(&failure.rejection, now: now)
             addUnschedulable(failure.pod, isBlockedByPods: failure.isBlockedByPods, now: now)
             rejections.append(failure.rejection)
         }

@@ -43,6 +43,13 @@ final class PodEntry {
     var hasFailed = false
     /// Its index in ``PodClass/waiting``.
     var waitingIndex = -1
+    /// Its place in the ``Backlog``.
+    unowned var backlogLane: Backlog.Lane?
+    var backlogIndex: Int = -1
+    /// ``RoomOffers/clock`` at its last rejection.
+    var declinedAt: UInt64 = 0
+    /// The last rejection that was news, until the pod changes.
+    var reported: (messageHash: Int, at: Duration)?
     /// Its index in ``NodeTable/podsByOwner``.
     var ownerIndex = -1
     /// Its index among the pods of its class in ``NodeTable/podsByClass``; -1 if it is on no node.
@@ -66,6 +73,7 @@ final class PodEntry {
         attempts += 1
         podClass.countAttempt()
         lastAttemptAt = now
+        if hasFailed { reported = nil }
         hasFailed = false
     }
 
@@ -73,6 +81,7 @@ final class PodEntry {
     func update(_ description: PodDescription, _ podClass: PodClass) {
         self.description = podClass.sharing(description)
         self.podClass = podClass
+        reported = nil
     }
 
     /// Records what has changed in the API without making a difference to the pod's class.
@@ -87,6 +96,22 @@ final class PodEntry {
 
     /// The node from the API, or else the selected one.
     var nodeName: String? { description.nodeName ?? assumedNode }
+
+    var awaitsAttempt: Bool {
+        switch state {
+        case .active, .backingOff: true
+        case .gated, .failed, .unschedulable, .ignored, .placed, .elsewhere: false
+        }
+    }
+
+    /// Marks a rejection that says the same as a recent one. Events expire, so it is news again after a while.
+    func compare(_ rejection: inout Rejection, now: Duration) {
+        guard !rejection.isError, rejection.preemption == nil, nominatedNode == nil, description.nominatedNode == nil
+        else { return reported = nil }
+        let hash: Int = rejection.message.hashValue
+        rejection.isRepeated = reported.map { $0.messageHash == hash && now - $0.at < Rejection.repetitionMax } ?? false
+        if !rejection.isRepeated { reported = (hash, now) }
+    }
 
     /// Whether the pod is in the queue, gated or not.
     var isWaiting: Bool {

@@ -48,7 +48,9 @@ struct SchedulingQueue {
     private(set) var arrivals: [QueueArrival: Int] = [:]
     /// Classes with unschedulable pods, in no order.
     private(set) var waitingClasses: [PodClass] = []
+    var backlog: Backlog = Backlog()
 
+    var takesTurns: Bool { active.takesTurns }
     var activeCount: Int { active.count }
     var backingOffCount: Int { backingOff.count + failed.count }
     var unschedulableCount: Int { unschedulable.count }
@@ -94,6 +96,7 @@ struct SchedulingQueue {
     }
 
     private mutating func joinClass(_ entry: PodEntry) {
+        backlog.add(entry)
         let podClass = entry.podClass
         entry.waitingIndex = podClass.waiting.count
         podClass.waiting.append(entry)
@@ -175,10 +178,10 @@ struct SchedulingQueue {
     }
 
     /// Retries an unschedulable pod.
-    mutating func retry(_ entry: PodEntry, now: Duration) {
+    mutating func retry(_ entry: PodEntry, now: Duration, because event: QueueArrival.Event = .forceActivate) {
         guard case .unschedulable = entry.state else { return }
         removeUnschedulable(entry)
-        enqueue(entry, now: now, because: .forceActivate)
+        enqueue(entry, now: now, because: event)
     }
 
     /// Moves a waiting pod to another class.
