@@ -1,12 +1,14 @@
 """`martlet drain` and `martlet rebalance`, on Kubernetes' own control plane and on Martlet."""
 
 import contextlib
+import datetime
 import json
 import os
 import pathlib
 import signal
 import subprocess
 import threading
+import time
 from collections.abc import Iterator
 
 import pytest
@@ -178,6 +180,8 @@ def test_an_interruption_is_harmless(site: Site) -> None:
     with site.no_lost_endpoint(["api", "web"]):
         drain = site.start("drain", node, "--probation=1h")
         eventually(lambda: len(site.leftovers()) == 2)
+        assert "keeps its moves" in site.martlet("drain", node, "--probation=0s", answer="n\n").stdout
+        assert len(site.leftovers()) == 2
         drain.send_signal(signal.SIGINT)
         assert drain.wait(PATIENCE_SECONDS) == 1
         assert site.places() == before and not site.leftovers()
@@ -192,6 +196,20 @@ def test_an_interruption_is_harmless(site: Site) -> None:
         for drain in [site.start("drain", node, "--probation=1s") for _ in range(2)]:
             assert drain.wait(PATIENCE_SECONDS) == 0, drain.stdout.read()
     assert site.places().total() == 2 and node not in {place for _, place in site.places()} and not site.leftovers()
+
+
+def test_drains_of_two_nodes_take_one_pod_of_a_workload_at_a_time(site: Site) -> None:
+    site.run("db", "3", replicas=3, annotations={START_DELAY: "1s"})
+    old = site.pods()
+    # Creation times have whole seconds, and a replacement must look newer.
+    time.sleep(1)
+    drains = [site.start("drain", pod["spec"]["nodeName"], "--probation=4s") for pod in old[:2]]
+    for drain in drains:
+        assert drain.wait(PATIENCE_SECONDS) == 0, drain.stdout.read()
+    names = {pod["metadata"]["name"] for pod in old}
+    new = [pod for pod in site.pods() if pod["metadata"]["name"] not in names]
+    first, second = sorted(datetime.datetime.fromisoformat(pod["metadata"]["creationTimestamp"]) for pod in new)
+    assert second - first >= datetime.timedelta(seconds=4)
 
 
 def test_pods_stay_for_a_budget_and_for_lack_of_room(site: Site) -> None:

@@ -71,6 +71,43 @@ struct CommandTests {
         #expect(world.removals == (nodes.isEmpty ? 4 : 2))
     }
 
+    @Test("leave the move of an active run to that run and its probation", arguments: [false, true])
+    func shorterProbation(isInterrupted: Bool) async throws {
+        let world = try await RebalancingWorld.even(nodes: 2, workloads: 1)
+        let nodes: [String] = [world.workloads[0].pods[0].spec.nodeName]
+        world.startCommand(draining: nodes, probation: 60)
+        try await world.run(seconds: 5)
+        let extra: [String] = world.workloads[0].pods.map(\.metadata.uid)
+        let second: ModelCommand = world.startCommand(draining: nodes, probation: 1)
+        try await world.run(seconds: 20)
+        second.isInterrupted = isInterrupted
+        try await world.run(seconds: 30)
+        #expect(extra.count == 2 && world.workloads[0].pods.map(\.metadata.uid) == extra && world.removals == 0)
+        try await finish(world)
+        #expect(world.commands[0].hasSucceeded && second.hasSucceeded != isInterrupted && world.removals == 1)
+    }
+
+    @Test("keep the probation after an eviction by another run", arguments: [0, 1, 3, 10], [false, true])
+    func foreignEviction(seconds: Int, isKilled: Bool) async throws {
+        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 3, surges: false)
+        let old: Set<String> = Set(world.workloads[0].pods.map(\.metadata.uid))
+        var removedAt: [Timestamp] = []
+        func note(_ world: RebalancingWorld) -> Bool {
+            let left: Int = world.workloads[0].pods.count { old.contains($0.metadata.uid) && !$0.isTerminating }
+            while removedAt.count < old.count - left { removedAt.append(world.now) }
+            return removedAt.count == 2
+        }
+        world.startCommand(draining: ["n0"], probation: 40)
+        try await world.run(seconds: seconds, until: note)
+        if isKilled { world.crash() }
+        try await world.run(seconds: isKilled ? 1 : 0, until: note)
+        let second: ModelCommand = world.startCommand(draining: ["n0", "n1"], probation: 40)
+        try #require(try await world.run(seconds: 300, until: note))
+        #expect(removedAt[1] - removedAt[0] >= .seconds(40))
+        try await world.run(seconds: 300) { _ in second.result != nil }
+        #expect(second.hasSucceeded && world.violations == [])
+    }
+
     @Test("drain a node beside the policy that does the same")
     func besideThePolicy() async throws {
         let world = try await RebalancingWorld.even(nodes: 2, workloads: 4)

@@ -34,11 +34,12 @@ final class ModelAPI: APIClient, @unchecked Sendable {
         return set.tree
     }
 
-    /// Understands one label, and the name of a node.
+    /// Understands the values of labels, and the name of a node.
     func list(_ address: ResourceAddress, _ options: ListOptions) -> ObjectList {
         let selection: Selection = options.selection
+        let labels: [String] = selection.labels.split(separator: ",").map(String.init)
         let pods: [CoreV1.Pod] = world.workloads.flatMap(\.pods).filter { pod in
-            (selection.labels.isEmpty || pod.metadata.labels.contains { "\($0)=\($1)" == selection.labels })
+            Set(pod.metadata.labels.map { "\($0)=\($1)" }).isSuperset(of: labels)
                 && (selection.fields.isEmpty || selection.fields == "spec.nodeName=\(pod.spec.nodeName)")
         }
         return ObjectList(items: pods.map { StoredObject($0.tree) }, resourceVersion: ResourceVersion(1))

@@ -49,7 +49,7 @@ final class ModelCommand: CommandedCluster {
         guard var current = recovery else { return }
         await current.step()
         recovery = current
-        guard current.progress.running.isEmpty else { return }
+        guard !current.awaitsMoves(before: settings) else { return }
         recovery = nil
         do throws(APIError) {
             var new = try CommandRun(self, settings)

@@ -19,6 +19,8 @@ protocol CommandedCluster: AnyObject, RebalancedCluster {
 struct CommandRun<Cluster: CommandedCluster> {
     /// How long it waits if no pod moves, and no budget is the reason.
     static var patience: Duration { .seconds(30) }
+    /// After this time without progress, it says what it is waiting for.
+    private static var silenceMax: Duration { .seconds(5) }
     /// How long it waits for a move of the policy.
     private static var foreignMoveMax: Duration { .seconds(900) }
     /// How long it tries to undo its moves.
@@ -66,7 +68,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         return request
     }
 
-    /// Returns a rebalancer that only ends the moves that other runs have left open.
+    /// Returns a rebalancer that only ends the moves that other runs have abandoned.
     static func recovery(of cluster: Cluster, _ settings: MoveSettings) async -> Rebalancer<Cluster> {
         var request = RebalanceRequest(nil)
         request.mover = .command
@@ -155,6 +157,10 @@ struct CommandRun<Cluster: CommandedCluster> {
             }
         }
         if !running.isEmpty { lastProgressAt = now }
+        if let (message, at) = rebalancer.awaitedTurn {
+            lastProgressAt = max(lastProgressAt, at)
+            sayOnce("waiting: \(message)")
+        }
         guard now >= nextListAt else { return false }
         let began: Timestamp = now
         defer { nextListAt = now + max(.seconds(1), (now - began) * 4) }
@@ -199,6 +205,9 @@ struct CommandRun<Cluster: CommandedCluster> {
             return !pod.hasLeft && (terminating.contains(pod.uid) || !pod.isStuck && !isSkipped)
         }
         if awaited.isEmpty { return true }
+        for pod in awaited where now - lastProgressAt > Self.silenceMax && !pod.awaitsWorkload {
+            if let reason = reasonToStay(of: pod) { sayOnce("waiting: pod \(pod.name) has not left: \(reason)") }
+        }
         if awaited.contains(where: { terminating.contains($0.uid) }) { return false }
         let isMovedByOthers: Bool? = await rebalancer.ask { engine, conditions in
             awaited.contains { entry in
@@ -222,16 +231,22 @@ struct CommandRun<Cluster: CommandedCluster> {
     }
 
     private mutating func explainRemainingPods() {
-        let progress: RebalanceProgress = rebalancer.progress
         for (index, pod) in report.pods.enumerated() where !pod.hasLeft {
-            var reason: String? = skip(of: pod.owner)?.message
-            if terminating.contains(pod.uid) { reason = "it is still terminating" }
-            guard reason != nil || pod.way == .surge || !pod.to.isEmpty || pod.awaitsWorkload else { continue }
-            reason = reason ?? progress.drain.kept.first { $0.pod == "\(pod.name)" }?.message
-            reason =
-                reason ?? progress.obstacle?.message ?? progress.plan?.keptNodes.first { $0.name == pod.from }?.message
-            report.pods[index].reason = reason ?? "the run has ended before its move"
+            if let reason = reasonToStay(of: pod) {
+                report.pods[index].reason = reason
+            } else if pod.awaitsMove {
+                report.pods[index].reason = "the run has ended before its move"
+            }
         }
+    }
+
+    private func reasonToStay(of pod: MoveReport.Pod) -> String? {
+        if terminating.contains(pod.uid) { return "it is still terminating" }
+        if let message = skip(of: pod.owner)?.message { return message }
+        guard pod.awaitsMove else { return nil }
+        let progress: RebalanceProgress = rebalancer.progress
+        if let kept = progress.drain.kept.first(where: { $0.pod == "\(pod.name)" }) { return kept.message }
+        return progress.obstacle?.message ?? progress.plan?.keptNodes.first { $0.name == pod.from }?.message
     }
 
     private func setTaint(_ isTainted: Bool, on node: String) async {
@@ -249,6 +264,10 @@ struct CommandRun<Cluster: CommandedCluster> {
     mutating func sayOnce(_ line: String) {
         if announced.insert(line).inserted { cluster.say(line) }
     }
+}
+
+extension MoveReport.Pod {
+    fileprivate var awaitsMove: Bool { way == .surge || !to.isEmpty || awaitsWorkload }
 }
 
 extension SchedulerEngine {

@@ -46,7 +46,17 @@ package struct MoveCommand {
             logger.logLevel = .warning
             await feeds.run(client, time, logger) {}
         }
-        defer { watching.cancel() }
+        let result: Result<(report: MoveReport, outcome: Outcome), APIError>
+        do throws(APIError) { result = .success(try await run(settings, feeds)) } catch { result = .failure(error) }
+        // The caller closes the client next.
+        watching.cancel()
+        await watching.value
+        return try result.get()
+    }
+
+    private func run(
+        _ settings: MoveSettings, _ feeds: ClusterFeeds
+    ) async throws(APIError) -> (report: MoveReport, outcome: Outcome) {
         while !feeds.isComplete { try await pause() }
         let cluster = WatchedCluster(client, feeds: feeds, settings, console: console, time: time)
         try await endOpenMoves(cluster, settings)
@@ -67,21 +77,24 @@ package struct MoveCommand {
         do { try await time.sleep(for: Self.stepInterval) } catch { throw .timeout() }
     }
 
-    /// Finishes or undoes the moves of other runs, so that the plan begins with a settled cluster.
+    /// Finishes or undoes the moves of runs that have died, so that the plan begins with a settled cluster.
     private func endOpenMoves(_ cluster: WatchedCluster, _ settings: MoveSettings) async throws(APIError) {
         let pods: [CoreV1.Pod] = try await client.list(CoreV1.Pod.self, SurgeRecord.Mover.command.selection)
         let count: Int = Set(pods.compactMap(\.podMovedByCommand)).count
         guard count > 0 else { return }
         let found = "Another run has \(count.counting("open move"))"
-        guard !settings.isDryRun else { return console.say("\(found), which a real run ends first.") }
-        console.say("\(found). Ending \(count == 1 ? "it" : "them") first.")
+        guard !settings.isDryRun else {
+            return console.say("\(found), which a real run ends first if that run has died.")
+        }
+        console.say("\(found). Ending \(count == 1 ? "it" : "them") first, or leaving that to the run if it is active.")
         var recovery = await CommandRun.recovery(of: cluster, settings)
         let began: Duration = time.uptime
         repeat {
             if let timeout = settings.timeout, time.uptime - began > timeout { cluster.request.isStopping = true }
             await recovery.step()
             try await pause()
-        } while recovery.needsAdoption || !recovery.progress.running.isEmpty
+        } while recovery.awaitsMoves(before: settings)
+        if !recovery.progress.running.isEmpty { console.say("The other run is active, and keeps its moves.") }
     }
 
     private func nodes(of drain: MoveSettings.Drain) async throws(APIError) -> [String] {

@@ -99,7 +99,12 @@ final class WatchedCluster: CommandedCluster {
     }
 
     func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription {
-        PodDescription(try await client.tryReplacement(of: move.pod))
+        if move.surges {
+            // Both the end of a surge and its undoing delete a pod.
+            let options = DeleteOptions(uid: move.uid, isDryRun: true)
+            try await client.delete(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, options)
+        }
+        return PodDescription(try await client.tryReplacement(of: move.pod))
     }
 
     func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await client.ownerGeneration(of: pod) }

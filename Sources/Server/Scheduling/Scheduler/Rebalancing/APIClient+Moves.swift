@@ -8,6 +8,7 @@ import Wire
 private struct PodOwner {
     var generation: Int
     var template: CoreV1.PodTemplateSpec?
+    var selector: MetaV1.LabelSelector?
     var claimTemplates: Set<String> = []
 }
 
@@ -53,6 +54,13 @@ extension APIClient {
         try await owner(of: get(CoreV1.Pod.self, namespace: name.namespace, name: name.name))?.generation
     }
 
+    /// Selects at least the pods that have the same controller.
+    func siblings(of name: PodName) async throws(APIError) -> Selection {
+        let pod: CoreV1.Pod = try await get(CoreV1.Pod.self, namespace: name.namespace, name: name.name)
+        let labels: [String: String] = try await owner(of: pod)?.selector?.matchLabels ?? [:]
+        return Selection(labels: labels.map { "\($0)=\($1)" }.joined(separator: ","))
+    }
+
     /// Returns nil for Jobs and custom controllers.
     private func owner(of pod: CoreV1.Pod) async throws(APIError) -> PodOwner? {
         guard let owner = pod.controller else { return nil }
@@ -60,11 +68,14 @@ extension APIClient {
         switch (owner.apiVersion, owner.kind) {
         case ("apps/v1", "ReplicaSet"):
             let set = try await get(AppsV1.ReplicaSet.self, namespace: namespace, name: owner.name)
-            return PodOwner(generation: set.metadata.generation, template: set.spec.template)
+            return PodOwner(
+                generation: set.metadata.generation, template: set.spec.template, selector: set.spec.selector)
         case ("apps/v1", "StatefulSet"):
             let set = try await get(AppsV1.StatefulSet.self, namespace: namespace, name: owner.name)
             let claims = Set(set.spec.volumeClaimTemplates.map(\.metadata.name))
-            return PodOwner(generation: set.metadata.generation, template: set.spec.template, claimTemplates: claims)
+            return PodOwner(
+                generation: set.metadata.generation, template: set.spec.template, selector: set.spec.selector,
+                claimTemplates: claims)
         case ("v1", "ReplicationController"):
             let set = try await get(CoreV1.ReplicationController.self, namespace: namespace, name: owner.name)
             return PodOwner(generation: set.metadata.generation, template: set.spec.template)

@@ -315,6 +315,14 @@ extension RebalanceProgress {
         running.first { $0.move == move }.flatMap { owners[$0.owner]?.generation }
     }
 
+    /// nil for the policy, which knows all its moves.
+    func turn(of move: PodMove, now: Timestamp) -> EvictionTurn? {
+        guard request.mover == .command, let owner = running.first(where: { $0.move == move })?.owner,
+            let replicas = owners[owner]?.replicas
+        else { return nil }
+        return EvictionTurn(move: move, replicas: replicas, probation: request.probation, now: now)
+    }
+
     /// Records that the Eviction API has accepted an eviction.
     mutating func confirmEviction() { obstacle = nil }
 

@@ -24,6 +24,13 @@ extension Rebalancer {
         return true
     }
 
+    /// Whether a command still has to wait before it plans. A drain can work beside an active run, but a rebalancing
+    /// needs a cluster without extra pods.
+    func awaitsMoves(before settings: MoveSettings) -> Bool {
+        needsAdoption
+            || progress.running.contains { settings.drain == nil || $0.surge?.lease.isInUseByOther(now: now) != true }
+    }
+
     /// Creates the replacement of a move that has just been reserved.
     mutating func openSurge(_ move: PodMove) async {
         guard let uid = progress.running.first(where: { $0.move == move })?.owner,
@@ -43,7 +50,7 @@ extension Rebalancer {
             guard set.metadata.uid == uid, set.metadata.generation == progress.ownerGeneration(of: move) else {
                 return progress.postpone(move, because: changed, now: now)
             }
-            _ = try await cluster.client.create(record.newPod(of: set))
+            _ = try await cluster.client.create(record.newPod(of: set, lease: surge.lease.renewal(now: now)))
         } catch {
             let message = "pod \(move.pod) cannot be replaced: \(error.message)"
             if error.isAlreadyExists || error.code == 429 || progress.awaitsQuota(move, after: error, now: now) {
@@ -104,21 +111,35 @@ extension Rebalancer {
                 guard error.code == 403 else { throw error }
                 try await delete(new)
             }
+        case .renew(let new): try await renew(new, &surge)
         case .delete(let pod): try await delete(pod)
         case .unmark(let pod): try await patch(pod, SurgeRecord.unmarking(pod))
         }
         return nil
     }
 
+    private func renew(_ new: CoreV1.Pod, _ surge: inout Surge) async throws(APIError) {
+        do throws(APIError) {
+            try await patch(new, surge.record.renewal(of: new, lease: surge.lease.renewal(now: now)))
+        } catch {
+            guard error.isRejection, ![404, 409, 429].contains(error.code) else { throw error }
+            let reason: String = "its replacement cannot be changed: \(error.message)"
+            surge.ending = .giveUp(
+                "pod \(surge.record.move.pod) stays, because \(reason)", RebalanceProgress.skipDuration)
+        }
+    }
+
     /// The ReplicaSet deletes the old pod, so a dry run of its eviction asks budgets and webhooks.
     private func retire(_ old: CoreV1.Pod, for new: CoreV1.Pod, _ surge: inout Surge) async throws(APIError) {
+        var refused: String = "it cannot be evicted"
         do throws(APIError) {
             try await cluster.evict(surge.record.move, isDryRun: true)
             surge.obstacle = nil
+            refused = "it or its replacement cannot be changed"
             try await handOver(new, marking: old, surge.record)
         } catch {
             if error.isConflict || error.isNotFound { return }
-            let reason = "it cannot be evicted: \(error.message)"
+            let reason = "\(refused): \(error.message)"
             surge.obstacle = reason
             guard error.isRejection else { throw error }
             if error.code != 429 {

@@ -16,6 +16,8 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     var nextSurgeReadAt = Timestamp.zero
     /// Whether an earlier process may have left surges that this one does not follow yet.
     private(set) var needsAdoption = false
+    /// Why a command has last put off an eviction because of another run, and when.
+    private(set) var awaitedTurn: (message: String, at: Timestamp)?
     /// Whether the engine may have reservations.
     private var hasReservations = false
     /// Whether the last write of the status has failed.
@@ -224,12 +226,32 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         if let change = await ownerChange(of: move) {
             return progress.postpone(move, because: change, now: now)
         }
+        let turn: EvictionTurn? = progress.turn(of: move, now: now)
+        do throws(APIError) {
+            if let obstacle = try await turn?.take(with: cluster.client) {
+                let message: String = "pod \(move.pod) stays while \(obstacle)"
+                awaitedTurn = (message, now)
+                return progress.postpone(move, because: message, now: now)
+            }
+        } catch {
+            return progress.postpone(
+                move, because: "the workload of pod \(move.pod) cannot be read: \(error.message)", now: now)
+        }
         do throws(APIError) {
             try await cluster.evict(move, isDryRun: false)
             progress.confirmEviction()
         } catch {
-            if error.isRejection { return report(progress.fail(move, with: error, now: now)) }
-            cluster.warn("it is not known whether pod \(move.pod) was evicted: \(error.message)")
+            guard error.isRejection else {
+                return cluster.warn("it is not known whether pod \(move.pod) was evicted: \(error.message)")
+            }
+            report(progress.fail(move, with: error, now: now))
+            await release(turn)
+        }
+    }
+
+    private func release(_ turn: EvictionTurn?) async {
+        do throws(APIError) { try await turn?.release(with: cluster.client) } catch {
+            cluster.warn("a pod that stays has kept its mark: \(error.message)")
         }
     }
 }

@@ -28,6 +28,8 @@ struct Surge: Equatable, Sendable {
         case retire(old: CoreV1.Pod, new: CoreV1.Pod)
         /// Mark the old pod unless it is nil, and hand the replacement over.
         case handOver(old: CoreV1.Pod?, new: CoreV1.Pod)
+        /// Renew the lease of the extra pod.
+        case renew(CoreV1.Pod)
         case delete(CoreV1.Pod)
         case unmark(CoreV1.Pod)
         case end(RunningMove.Step)
@@ -43,6 +45,8 @@ struct Surge: Equatable, Sendable {
     private(set) var handedOverAt: Timestamp?
     /// Whether the replacement is known to have been created.
     var isCreated = true
+    /// Only commands need it, since the policy has one leader.
+    private(set) var lease: SurgeLease = SurgeLease()
     private var readySince: Timestamp?
     /// The kubelet's time of that, which reveals an interruption between two observations.
     private var readyTransition: Timestamp?
@@ -67,7 +71,7 @@ struct Surge: Equatable, Sendable {
         if ready?.lastTransitionTime != readyTransition { readySince = nil }
         readySince = ready == nil ? nil : readySince ?? now
         readyTransition = ready?.lastTransitionTime
-        if let new = seen.new, new.controller?.uid != record.setUID { return step(ofExtra: new, seen, now: now) }
+        if let new = seen.new, new.controller?.uid != record.setUID { return step(ofLeased: new, seen, now: now) }
         if let new = seen.new, record.isRecorded(on: new) { return .unmark(new) }
         if seen.new != nil { handedOverAt = handedOverAt ?? now }
         if let old = seen.old { return step(ofSurviving: old, seen, now: now) }
@@ -80,6 +84,16 @@ struct Surge: Equatable, Sendable {
         if holdsRoom, now - (handedOverAt ?? now) < RunningMove.terminationMax { return .wait }
         return .end(
             .complete(replacement: record.replacement, node: move.to, isSourceFree: seen.surroundings.isSourceFree))
+    }
+
+    /// Leaves the extra pod of another run to that run, and so to its probation.
+    private mutating func step(ofLeased new: CoreV1.Pod, _ seen: Observation, now: Timestamp) -> Action {
+        guard record.mover == .command else { return step(ofExtra: new, seen, now: now) }
+        lease.observe(new, now: now)
+        if lease.isHeldByOther(now: now) { return seen.isWanted ? .wait : .end(.forget) }
+        let action: Action = step(ofExtra: new, seen, now: now)
+        let goesOn: Bool = ending == nil && seen.old != nil && (action == .wait || obstacle != nil)
+        return goesOn && lease.isDue(now: now) ? .renew(new) : action
     }
 
     /// The ReplicaSet does not control the replacement yet.

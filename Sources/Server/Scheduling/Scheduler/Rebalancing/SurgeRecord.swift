@@ -57,7 +57,9 @@ struct SurgeRecord: Equatable, Sendable {
 
     /// The replacement has all labels of the template, so Services and budgets count it. Its controller is the
     /// Deployment, so the ReplicaSet ignores it. It names its node, so it preempts no pod.
-    func newPod(of set: AppsV1.ReplicaSet) -> CoreV1.Pod {
+    ///
+    /// - Parameter lease: The first value of its ``SurgeLease``.
+    func newPod(of set: AppsV1.ReplicaSet, lease: String) -> CoreV1.Pod {
         let template: CoreV1.PodTemplateSpec = set.spec.template
         var pod = CoreV1.Pod()
         pod.metadata.namespace = move.pod.namespace
@@ -67,6 +69,7 @@ struct SurgeRecord: Equatable, Sendable {
         pod.metadata.annotations = template.metadata.annotations
         pod.metadata.annotations[Self.replacesAnnotation] = move.uid
         pod.metadata.annotations[Self.moveAnnotation] = text
+        if mover == .command { pod.metadata.annotations[SurgeLease.annotation] = lease }
         pod.metadata.finalizers = template.metadata.finalizers
         pod.metadata.ownerReferences = set.metadata.ownerReferences.filter { $0.controller == true }
         for index in pod.metadata.ownerReferences.indices {
@@ -75,6 +78,10 @@ struct SurgeRecord: Equatable, Sendable {
         pod.spec = template.spec
         pod.spec.nodeName = move.to
         return pod
+    }
+
+    func renewal(of new: CoreV1.Pod, lease: String) -> Patch {
+        Self.patch(of: new, mover: mover, [SurgeLease.annotation: lease])
     }
 
     /// Makes the old pod the first ready pod that its ReplicaSet deletes.
@@ -100,12 +107,14 @@ struct SurgeRecord: Equatable, Sendable {
         owner.controller = true
         owner.blockOwnerDeletion = blocksOwnerDeletion
         let owners: [MetaV1.OwnerReference] = new.metadata.ownerReferences.filter { $0.controller != true } + [owner]
-        return Self.patch(of: new, mover: nil, [Self.moveAnnotation: nil], owners: owners)
+        return Self.patch(of: new, mover: nil, [Self.moveAnnotation: nil, SurgeLease.annotation: nil], owners: owners)
     }
 
     /// Removes the record from a pod that stays, and restores its deletion cost.
     static func unmarking(_ pod: CoreV1.Pod) -> Patch {
-        var annotations: [String: String?] = [moveAnnotation: nil, savedCostAnnotation: nil]
+        var annotations: [String: String?] = [
+            moveAnnotation: nil, savedCostAnnotation: nil, SurgeLease.annotation: nil,
+        ]
         if let cost = pod.metadata.annotation(savedCostAnnotation) {
             annotations.updateValue(cost.isEmpty ? nil : cost, forKey: costAnnotation)
         }

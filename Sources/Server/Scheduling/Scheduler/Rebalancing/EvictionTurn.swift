@@ -1,0 +1,76 @@
+import APIClient
+import APIErrors
+import ByteText
+import Kubernetes
+import SchedulerEngine
+import Wire
+
+/// Keeps a command from evicting a pod while another run, or an earlier one, has taken a pod of the same workload.
+///
+/// A run marks its pod, and then reads the workload's other pods from the API server. So of two runs that begin at the
+/// same time, at least one sees the other's mark.
+struct EvictionTurn {
+    private static let annotation: String = "scheduling.martlet.dev/evicting"
+    /// For how long a mark counts. A killed run leaves its mark behind.
+    private static let markSeconds: Int64 = 30
+
+    let move: PodMove
+    let replicas: Int
+    let probation: Duration
+    let now: Timestamp
+
+    /// Returns why the pod has to wait. Otherwise, the pod may be left with a mark.
+    func take(with client: any APIClient) async throws(APIError) -> String? {
+        guard replicas > 1 else { return nil }
+        let selection: Selection = try await client.siblings(of: move.pod)
+        let namespace: String = move.pod.namespace
+        if let obstacle = obstacle(among: try await client.list(CoreV1.Pod.self, namespace: namespace, selection)) {
+            return obstacle
+        }
+        try await mark("\"\(now.seconds)\"", with: client)
+        let obstacle: String? = obstacle(among: try await client.list(CoreV1.Pod.self, namespace: namespace, selection))
+        if obstacle != nil { try await release(with: client) }
+        return obstacle
+    }
+
+    /// Removes the mark from a pod that stays.
+    func release(with client: any APIClient) async throws(APIError) {
+        if replicas > 1 { try await mark("null", with: client) }
+    }
+
+    private func mark(_ json: String, with client: any APIClient) async throws(APIError) {
+        let patch = Patch(.merge, json: #"{"metadata":{"annotations":{"\#(Self.annotation)":\#(json)}}}"#)
+        do throws(APIError) {
+            _ = try await client.patch(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, patch)
+        } catch {
+            // A policy that forbids annotations must not prevent a drain. The second read still detects most races.
+            guard error.isRejection, error.code != 429 else { throw error }
+        }
+    }
+
+    func obstacle(among pods: [CoreV1.Pod]) -> String? {
+        guard let pod = pods.first(where: { $0.metadata.uid == move.uid }), let owner = pod.controller?.uid,
+            pod.readyCondition != nil
+        else { return nil }
+        let others: [CoreV1.Pod] = pods.filter {
+            $0.controller?.uid ?? "" == owner && $0.metadata.uid != move.uid && !$0.isTerminating
+                && $0.readyCondition != nil
+        }
+        guard others.count + 1 >= replicas else { return "its workload is not fully ready" }
+        if let other = others.first(where: isMarked) { return "another run is evicting \(other.metadata.name)" }
+        return others.first { isOnProbation($0, beside: pod) }.map { "\($0.metadata.name) is in its probation" }
+    }
+
+    private func isMarked(_ pod: CoreV1.Pod) -> Bool {
+        let range: ClosedRange<Int64> = (now.seconds - Self.markSeconds)...(now.seconds + Self.markSeconds)
+        return pod.metadata.annotation(Self.annotation).flatMap { Int64($0) }.map(range.contains) ?? false
+    }
+
+    /// Any newer pod may be a replacement. A node whose clock is far ahead does not hold the run up.
+    private func isOnProbation(_ other: CoreV1.Pod, beside pod: CoreV1.Pod) -> Bool {
+        guard let readyAt = other.readyCondition?.lastTransitionTime,
+            other.metadata.creationTimestamp ?? .zero > pod.metadata.creationTimestamp ?? .zero
+        else { return false }
+        return probation > .zero && now - readyAt < probation && readyAt.seconds < now.seconds + Self.markSeconds
+    }
+}
