@@ -526,7 +526,7 @@ targets += group(
             "Martlet",
             uses: """
                 API ArgumentParser Authentication Controllers ControlPlane Encodings Joining KubeClient Kubernetes
-                martlet PKI Registry Scheduler SchedulerEngine SimulatedNodes StrategyHost Wire
+                martlet PKI Registry Scheduler SchedulerEngine SimulatedNodes StrategyHost Wire WireProgram
                 """),
         tests("Manifests", uses: "APIClient Kubernetes Manifests Wire"),
         tests("OfflineValidation", uses: "CaseFiles Manifests OfflineValidation", data: ["Cases"]),

@@ -34,6 +34,10 @@ struct Martlet: AsyncParsableCommand {
 
                 martlet dev -- kubectl get nodes
 
+            See how many nodes of any Kubernetes cluster could be freed:
+
+                martlet scheduler advise
+
             martlet-wire converts and copies objects, and martlet-nodes simulates nodes in a separate process.
             """,
         version: Build.current.description,
@@ -50,7 +54,7 @@ struct Martlet: AsyncParsableCommand {
         FatalSignals.endProcess()
         // The package has one file for all three.
         switch calledName {
-        case MartletWire.name: await MartletWire.main(ProcessArguments.words)
+        case MartletWire.name: await MartletWire.run(ProcessArguments.words)
         case MartletNodes.name: await MartletNodes.main(ProcessArguments.words)
         default: await run()
         }
@@ -135,6 +139,10 @@ struct Martlet: AsyncParsableCommand {
         let words = try GoCommandLine.translated(MoveFlags.translated(words), for: words.first)
         let command: any ParsableCommand
         do { command = try parseCommand(words) } catch {
+            if let other = JSONSpelling.translated(words), let command = try? parseCommand(other) { return command }
+            if let hint = CommandHint.message(for: words, of: Self.self, others: [MartletWire.self]) {
+                throw SettingError("martlet:", hint)
+            }
             throw Dev.missingTerminator(in: words, error) ?? SettingError.of(error)
         }
         guard let path = (command as? any ServingCommand)?.flags.config else { return command }

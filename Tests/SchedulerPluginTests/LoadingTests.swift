@@ -18,7 +18,7 @@ import Testing
     @Test(arguments: [
         (#"{}"#, nil),
         (#" { "podTopologySpread" : 5, "nodeAffinity":0 } "#, nil),
-        (#"{"other": 1}"#, "the configuration has an unknown setting"),
+        (#"{"other": 1}"#, "the configuration has an unknown setting; remove other"),
         (#"{"nodeAffinity": 101}"#, "a setting is not between 0 and 100"),
         (#"{"nodeAffinity": 18446744073709551617}"#, "a setting is not between 0 and 100"),
         (#"{"nodeAffinity": "1"}"#, "the configuration is not an object of whole numbers"),
@@ -40,7 +40,7 @@ import Testing
         (#"{"priceLabel": "a b"}"#, #"selects "a b", which is not a label key"#),
         (
             #"{"applicationLabel": "app"}"#,
-            "refuses its configuration: the configuration has an unknown setting"
+            "refuses its configuration: the configuration has an unknown setting; remove applicationLabel"
         ),
     ])
     func readsALabelKey(config: String, complaint: String?) throws {

@@ -15,7 +15,8 @@ struct InstallerFlags: ParsableArguments {
     var shutdownDelayDuration: String = "0s"
     @Option(help: "When a write reuses the checks of a similar one: repeated, never, or always (slower, for tests).")
     var writeRecipes: String = RecipeUse.repeated.rawValue
-    @Option(help: "Deprecated, and has no effect: true or false.")
+    /// Has no effect, but released versions took it.
+    @Option(help: .private)
     var onePassCreates: Bool = true
     @Option(
         help: ArgumentHelp(

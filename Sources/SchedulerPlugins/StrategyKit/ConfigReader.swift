@@ -17,6 +17,8 @@
 
     private let bytes: UnsafeBufferPointer<UInt8>
     private var position = 0
+    /// The name of the setting that the strategy does not have, if that is the error.
+    private(set) var unknownName: [UInt8] = []
 
     public init(_ bytes: UnsafeBufferPointer<UInt8>) { unsafe self.bytes = bytes }
 
@@ -41,7 +43,10 @@
             return nil
         }
         let value = number()
-        guard strategy.set(name, to: value ?? 0) else { return "the configuration has an unknown setting" }
+        guard strategy.set(name, to: value ?? 0) else {
+            unknownName = unsafe Array(name.bytes)
+            return "the configuration has an unknown setting; remove "
+        }
         guard let value else { return "the configuration is not an object of whole numbers" }
         return value <= Self.valueMax ? nil : "a setting is not between 0 and 100"
     }

@@ -38,7 +38,7 @@ public import CSchedulerABI
         var strategy = strategy
         var reader = unsafe ConfigReader(bytes.assumingMemoryBound(to: UInt8.self))
         if let problem = reader.read(into: &strategy) {
-            return unsafe fail(problem, error, capacity)
+            return unsafe fail(problem, followedBy: reader.unknownName, error, capacity)
         }
         let made = UnsafeMutablePointer<Instance>.allocate(capacity: 1)
         unsafe made.initialize(to: Instance(strategy))
@@ -156,13 +156,14 @@ public func scoreDevices(
 }
 
 private func fail(
-    _ sentence: StaticString, _ error: UnsafeMutablePointer<CChar>?,
+    _ sentence: StaticString, followedBy name: [UInt8] = [], _ error: UnsafeMutablePointer<CChar>?,
     _ capacity: UInt64
 ) -> Int32 {
     guard let error = unsafe error, capacity > 0 else { return MARTLET_FAILED }
-    let count = min(sentence.utf8CodeUnitCount, Int(clamping: capacity) - 1)
+    let length = sentence.utf8CodeUnitCount
+    let count = min(length + name.count, Int(clamping: capacity) - 1)
     for index in 0..<count {
-        unsafe error[index] = CChar(bitPattern: sentence.utf8Start[index])
+        unsafe error[index] = CChar(bitPattern: index < length ? sentence.utf8Start[index] : name[index - length])
     }
     unsafe error[count] = 0
     return MARTLET_FAILED

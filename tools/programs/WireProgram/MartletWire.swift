@@ -39,6 +39,15 @@ public struct MartletWire: AsyncParsableCommand {
 
     public init() {}
 
+    /// Runs the program.
+    public static func run(_ words: [String]) async {
+        if let hint = CommandHint.message(for: words, of: Self.self) {
+            LogOutput.writeLine("\(name): \(hint)")
+            ProcessEnd.now(status: Failure.Code.usage.rawValue)
+        }
+        await main(words)
+    }
+
     /// `validate` starts helm and kustomize through its own executable. Returns only if this is no such process.
     public static func runRendererIfAsked() {
         guard ProcessArguments.words.first == RenderSandbox.command else { return }

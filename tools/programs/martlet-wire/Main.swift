@@ -7,6 +7,6 @@ import WireProgram
 struct Main {
     static func main() async {
         MartletWire.runRendererIfAsked()
-        await MartletWire.main(ProcessArguments.words)
+        await MartletWire.run(ProcessArguments.words)
     }
 }

@@ -66,8 +66,8 @@ extension SchedulerCommand {
             let gpus: [[String]] = before.gpus > 0 ? [row("GPUs of the nodes in use") { "\($0.gpusOfNodesInUse)" }] : []
             return [
                 ["", "BACKUP"] + strategy.map { $0.uppercased() }, row("nodes") { "\($0.nodes)" },
-                row("nodes in use") { "\($0.nodesInUse)" }, row("cpu requested of them") { "\($0.cpuUtilization) %" },
-                row("memory requested of them") { "\($0.memoryUtilization) %" },
+                row("nodes in use") { "\($0.nodesInUse)" }, row("their CPU requested") { "\($0.cpuUtilization) %" },
+                row("their memory requested") { "\($0.memoryUtilization) %" },
                 ["pods moved", "-"] + summaries.map { "\($0.moved)" },
                 ["pods that fit nowhere", "-"] + summaries.map { "\($0.unschedulable)" },
                 row("workloads on one node") { "\($0.workloadsOnOneNode)" },

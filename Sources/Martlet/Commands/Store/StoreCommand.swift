@@ -34,8 +34,15 @@ struct StoreCommand: AsyncParsableCommand {
 
     struct Member: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Add, promote and remove members.",
-            subcommands: [Add.self, Promote.self, Remove.self])
+            abstract: "List, add, promote and remove members.",
+            subcommands: [List.self, Add.self, Promote.self, Remove.self])
+
+        struct List: AsyncParsableCommand {
+            static let configuration = CommandConfiguration(abstract: "List the members, as martlet store status does.")
+            @OptionGroup var status: Status
+
+            func run() async throws { try await status.run() }
+        }
 
         struct Add: AsyncParsableCommand {
             static let configuration = CommandConfiguration(

@@ -109,7 +109,7 @@ extension StoreCommand {
                         remedy: "Add the keys from the time of the snapshot to --encryption-provider-config")
                 }
                 if json { return print(summary.fields(isConfirmed: nil).object) }
-                print("\(path): whole")
+                print("\(path): whole and undamaged")
                 for line in TextTable.lines(summary.rows) { print("  \(line.printable)") }
             } catch {
                 if json { print(error.fields.object) }
@@ -154,7 +154,7 @@ extension LogReport {
                 "member",
                 name + (member.isVoter ? "" : ", learner")
                     + (member.peerAddress.isEmpty ? "" : " at \(member.peerAddress)")
-                    + (member.number == me ? ", whose log it is" : ""),
+                    + (member.number == me ? " (wrote this log)" : ""),
             ]
         }
         return rows + [

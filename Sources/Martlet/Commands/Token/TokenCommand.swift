@@ -84,6 +84,7 @@ struct TokenCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List the tokens with their secrets.")
         @OptionGroup var server: ServerOption
         @Option(name: .shortAndLong, help: "text or json.") var output = Output.text
+        @Flag(help: "The same as --output json.") var json: Bool = false
 
         enum Output: String, ExpressibleByArgument, CaseIterable { case text, json }
 
@@ -101,7 +102,7 @@ struct TokenCommand: AsyncParsableCommand {
             }
             guard !tokens.isEmpty else { return }
             let now = SystemTime().now
-            switch output {
+            switch json ? .json : output {
             case .text:
                 for line in TextTable.lines([JoinToken.titles] + tokens.map { $0.row(now: now) }) { print(line) }
             case .json: for token in tokens { printLines(token.json) }
