@@ -46,10 +46,10 @@ def test_add_and_remove_members(tmp_path):
         single.stop()
         with Runbook(shell, OPERATIONS, "Add members") as book:
             book.serve({"/var/lib/martlet": "n1"})
-            add, join, status = book.take(), book.take(), book.take()
+            add, join, status = book.take({"/var/lib/martlet": "n1"}), book.take(), book.take()
         added = []
         for name in ("n2", "n3"):
-            token = re.search(r"--join-token (\S+)", shell.run(replaced(add, {"n2": name})))[1]
+            token = re.search(r"--join-token (\S+)", shell.run("unset KUBECONFIG\n" + replaced(add, {"n2": name})))[1]
             own = {"n2": name, "/var/lib/martlet": name, "TOKEN": token, **local("10.0.0.2:6443", "10.0.0.2:6480")}
             added.append(shell.serve(replaced(join, own)))
             assert shell.run(f"{READ} --kubeconfig {added[-1].kubeconfig}") == kept
@@ -108,7 +108,7 @@ def test_rotate_all_keys(tmp_path):
         Shell(tmp_path, {"OLD": old}, KUBECONFIG="n1/admin.kubeconfig") as shell,
         Runbook(shell, OPERATIONS, "Rotate the service account key") as signing,
         Runbook(shell, OPERATIONS, "Rotate the CA") as authority,
-        Runbook(shell, OPERATIONS, "Rotate an encryption key") as encryption,
+        Runbook(shell, "docs/encryption.md", "Rotate an encryption key") as encryption,
     ):
         pair = Pair(shell, f"- aesgcm: {{keys: [{{name: key1, secret: {old}}}]}}")
         kept, token = shell.run(CREATE), shell.run(TOKEN)

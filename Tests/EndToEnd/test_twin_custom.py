@@ -61,7 +61,7 @@ class Sequence:
         change = Request("PATCH", f"{DEFINITIONS}/{name}", body, MERGE)
         theirs, ours = self.twins.send(change if self.generation else Request("POST", DEFINITIONS, body))
         if theirs.status == 200 and "factor MultipleOf" in ours.body.get("message", ""):
-            # Only a patch makes 2 of 2.0 (docs/differences.md).
+            # Only a patch makes 2 of 2.0 (docs/reference/api-differences.md).
             stored = send(self.twins.clusters[1], Request("GET", change.path)).body
             ours = send(self.twins.clusters[1], Request("PUT", change.path, stored | {"spec": stored["spec"] | spec}))
         assert theirs.status == ours.status, (json.dumps(schemas), theirs.body.get("message"), ours.body.get("message"))
@@ -139,7 +139,7 @@ class Sequence:
             self.name, self.revisions = self.name + "x", [None, None]
 
     def is_stuck(self, request, theirs, ours):
-        """Whether Kubernetes rejects the stored object even unchanged (docs/differences.md)."""
+        """Whether Kubernetes rejects the stored object even unchanged (docs/reference/api-differences.md)."""
         if (theirs.status, ours.status) != (422, 200):
             return False
         return send(self.twins.clusters[0], Request("PATCH", request.path.partition("?")[0], {}, MERGE)).status == 422

@@ -1,4 +1,4 @@
-"""The experiments of docs/strategies.md and docs/rebalancing.md. Each runs in an empty cluster, and returns figures."""
+"""The experiments of docs/internals/benchmarks.md. Each runs in an empty cluster, and returns figures."""
 
 import collections
 import itertools

@@ -59,7 +59,8 @@ def _lifetime(row: dict[str, str]) -> int:
 def _read(directory: Path, names: list[str], convert: Callable[[dict[str, str]], Row]) -> list[Row]:
     path = next((directory / name for name in names if (directory / name).is_file()), None)
     if path is None:
-        raise SystemExit(f"{directory} has no {' or '.join(names)}: docs/strategies.md says where to get the trace")
+        raise SystemExit(
+            f"{directory} has no {' or '.join(names)}: docs/internals/benchmarks.md says where to get the trace")
     with path.open(encoding="utf-8-sig", newline="") as file:
         reader = csv.DictReader(file, restval="")
         try:
