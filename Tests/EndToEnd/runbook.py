@@ -1,6 +1,6 @@
 """Executes the command blocks of one section of the manual, in their order.
 
-    with Shell(tmp_path) as shell, Runbook(shell, "docs/operations.md", "Back up") as book:
+    with Shell(tmp_path) as shell, Runbook(shell, "docs/backup.md", "Undelete") as book:
         book.run()
 
 A block is a paragraph that is indented by four spaces. If it begins with "$ ", only such lines and their continuations
@@ -11,6 +11,7 @@ its section unused, or if the text of a block's replacement is not in that block
 import contextlib
 import os
 import re
+import shlex
 import signal
 import subprocess
 
@@ -43,8 +44,9 @@ def replaced(text, replacements):
 class Server:
     """A script that ends with a server."""
 
-    def __init__(self, process):
+    def __init__(self, process, log):
         self.process, self.url, self.kubeconfig = process, None, None
+        self.log = log
 
     def stop(self, how=signal.SIGTERM):
         with contextlib.suppress(ProcessLookupError):
@@ -82,8 +84,8 @@ class Shell:
         assert done.returncode == 0, f"{script}\nexited with {done.returncode}:\n{done.stdout}{done.stderr}"
         return done.stdout
 
-    def serve(self, script):
-        """Returns when the script's server is ready."""
+    def start(self, script):
+        """Starts a script that keeps running."""
         log = self.folder / f"server-{len(self.servers)}.txt"
         with open_log(log) as errors:
             server = Server(
@@ -96,14 +98,42 @@ class Shell:
                     stderr=errors,
                     text=True,
                     start_new_session=True,
-                )
+                ),
+                log,
             )
         self.servers.append(server)
+        return server
+
+    def await_ready(self, server):
         for line in server.process.stdout:
             if match := re.match(r"ready (\S+) kubeconfig=(\S+)", line):
                 server.url, server.kubeconfig = match[1], self.folder / match[2]
                 return server
-        raise AssertionError(f"{script}\nstarted no server:\n{log.read_text()[-2000:]}")
+        raise AssertionError(f"{server.process.args[-1]}\nstarted no server:\n{server.log.read_text()[-2000:]}")
+
+    def serve(self, script):
+        """Returns when the script's server is ready."""
+        return self.await_ready(self.start(script))
+
+
+class Terminal(Shell):
+    """A shell that keeps its exported variables and its directory from one `run` to the next."""
+
+    def __init__(self, folder, replace=None, **environment):
+        super().__init__(folder, replace, **environment)
+        self.state = folder / "terminal-state.sh"
+        self.reopen()
+
+    def reopen(self):
+        """Continues in a new terminal."""
+        self.state.write_text("")
+
+    def run(self, script, stdin=""):
+        state = shlex.quote(str(self.state))
+        return super().run(f". {state}\n{script}\n(export -p; printf 'cd %q\\n' \"$PWD\") > {state}", stdin)
+
+    def start(self, script):
+        return super().start(self.state.read_text() + script)
 
 
 class Runbook:
