@@ -387,7 +387,7 @@ targets += group(
             "WireProgram",
             uses: """
                 APIClient APIErrors ArgumentParser BuildInfo BuiltInObjects ByteText Controllers Encodings GRPC
-                KubeClient Kubernetes Manifests OfflineValidation Posix Repositories Transport Wire
+                KubeClient Kubernetes Manifests OfflineValidation Posix Repositories Timeouts Transport Wire
                 """),
         program("martlet-wire", uses: "ArgumentParser Posix WireProgram", linker: standalone),
     ])
@@ -480,7 +480,7 @@ targets += group(
                 """),
         tests(
             "Bulk",
-            uses: "API APIErrors Authentication Authorization Bulk CaseFiles GRPC Kubernetes Registry Wire",
+            uses: "API APIErrors Authentication Authorization Bulk CaseFiles GRPC Kubernetes Registry StoreCore Wire",
             data: ["Cases"]),
         tests("Backups", uses: "Backups CaseFiles Registry Store StoreCore", data: ["Cases"]),
         tests("CaseFiles", uses: "CaseFiles"),

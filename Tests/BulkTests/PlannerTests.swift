@@ -34,7 +34,7 @@ struct PlannerTests {
                 return type?.resource
             }
             do throws(APIError) {
-                output.append(Self.show(try planner.plan(BulkOperation(target: target(line), action(line)))))
+                output.append(Self.show(try planner.plan(BulkOperation(target: target(line), action(line)), at: 0)))
             } catch { output.append("\(error.code) \(error.message)") }
         }
         #expect(output == example.expected)

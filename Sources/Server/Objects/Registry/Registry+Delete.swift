@@ -1,4 +1,4 @@
-import APIErrors
+package import APIErrors
 import Kubernetes
 import StoreCore
 import Validation
@@ -30,6 +30,11 @@ extension Registry {
             }
         }
         throw .conflict(operation.qualified, name)
+    }
+
+    /// Returns the uid of the object that a deletion would find at this member; nil if there is none.
+    package func uid(of definition: ResourceDefinition, namespace: String?, name: String) throws(APIError) -> String? {
+        try header(definition.type, namespace: definition.resource.isNamespaced ? namespace : nil, name: name)?.uid
     }
 
     func checkPreconditions(_ tree: Message, _ operation: Operation) throws(APIError) {

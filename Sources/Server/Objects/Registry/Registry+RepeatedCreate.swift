@@ -16,31 +16,30 @@ extension Registry {
         let identity = RepeatedCreate(name: wanted.metadata.name, prefix: wanted.metadata.generateName, operation)
         var operation = operation
         operation.write.uid = identity.uid
-        for attempt in 0..<RepeatedCreate.namesMax {
-            var object = wanted
-            let isGenerated = wanted.needsName
-            if isGenerated {
-                object.metadata.name = identity.name(prefix: wanted.metadata.generateName, attempt: attempt)
-            }
-            if let found = try created(identity, as: object.metadata.name, operation) { return found }
-            do throws(APIError) { return try await write(object, over: nil, operation) } catch {
-                guard error.reason == .alreadyExists else { throw error }
-                // The first request may have been executed in the meantime.
-                if let found = try created(identity, as: object.metadata.name, operation) { return found }
-                guard isGenerated, attempt + 1 < RepeatedCreate.namesMax else { throw error }
-            }
+        operation.write.nameSeed = identity.seed
+        let names: [String] =
+            wanted.needsName
+            ? RepeatedCreate.names(prefix: wanted.metadata.generateName, seed: identity.seed) : [wanted.metadata.name]
+        if let found = try created(identity.uid, among: names, operation) { return found }
+        do throws(APIError) { return try await write(wanted, over: nil, operation) } catch {
+            // The first request may have been executed in the meantime, and have used up a quota or an address.
+            guard let found = try created(identity.uid, among: names, operation) else { throw error }
+            return found
         }
-        preconditionFailure("the last attempt returns or throws")
     }
 
-    private func created(
-        _ identity: RepeatedCreate, as name: String, _ operation: Operation
-    ) throws(APIError) -> EncodedObject? {
-        guard !name.isEmpty, let found = try find(operation, name: name) else { return nil }
-        do throws(ProtobufError) {
-            guard try ObjectHeader(found.bytes).uid == identity.uid else { return nil }
-        } catch { throw .damaged(found.type, error) }
-        return try shown(found, name, operation)
+    /// Returns the object with this uid and one of these names.
+    ///
+    /// A free name does not end the search: the object that had it during the first request may be deleted by now.
+    func created(_ uid: String, among names: [String], _ operation: Operation) throws(APIError) -> EncodedObject? {
+        for name in names where !name.isEmpty {
+            guard let found = try find(operation, name: name) else { continue }
+            do throws(ProtobufError) {
+                guard try ObjectHeader(found.bytes).uid == uid else { continue }
+            } catch { throw .damaged(found.type, error) }
+            return try shown(found, name, operation)
+        }
+        return nil
     }
 
     /// Returns an object that others may have changed since it was created: all of it only if the caller may read it,
@@ -64,9 +63,6 @@ extension Registry {
 
 /// What follows from the ID of a create request, its caller and its target.
 struct RepeatedCreate {
-    /// The number of names to try for `generateName`.
-    static let namesMax = 8
-
     /// A UUID, version 8.
     let uid: String
     /// The random bits of the first generated name.
@@ -87,7 +83,12 @@ struct RepeatedCreate {
             separator: "-")
     }
 
-    func name(prefix: String, attempt: Int) -> String {
+    /// All names that a create may give to its object.
+    static func names(prefix: String, seed: UInt64) -> [String] {
+        (0..<Registry.generatedNamesMax).map { name(prefix: prefix, seed: seed, attempt: $0) }
+    }
+
+    static func name(prefix: String, seed: UInt64, attempt: Int) -> String {
         // A multiple of an odd number differs from the others in its lowest bits.
         GeneratedName.make(prefix: prefix, random: seed &+ UInt64(attempt) &* 0x9e37_79b9_7f4a_7c15)
     }

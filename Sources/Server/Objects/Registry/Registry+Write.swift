@@ -12,7 +12,7 @@ struct CurrentObject: Sendable {
 
 extension Registry {
     /// The number of names to try for `generateName`.
-    private static let generatedNamesMax = 8
+    static let generatedNamesMax = 8
     /// The number of retries after another member allocated the same address or port.
     static let retriesMax = 5
     /// The time limit for retries after conflicts.
@@ -65,12 +65,22 @@ extension Registry {
         let isNameGenerated = old == nil && admitted.needsName
         for attempt in 1...Self.generatedNamesMax {
             var object = admitted
+            if isNameGenerated, let seed = operation.write.nameSeed {
+                let prefix: String = object.metadata.generateName
+                object.metadata.name = RepeatedCreate.name(prefix: prefix, seed: seed, attempt: attempt - 1)
+            }
             try complete(&object, replacing: old, operation, isSentWithoutLabels)
             try await Admission.validate(admissionRequest(object, replacing: old, operation))
             do throws(APIError) {
                 return try await store(object, over: current, operation)
             } catch {
-                guard isNameGenerated, error.reason == .alreadyExists else { throw error }
+                guard error.reason == .alreadyExists else { throw error }
+                if !operation.write.requestID.isEmpty, let uid = operation.write.uid,
+                    let found = try created(uid, among: [object.metadata.name], operation)
+                {
+                    return found
+                }
+                guard isNameGenerated else { throw error }
                 guard attempt < Self.generatedNamesMax else {
                     throw .generatedNameTaken(operation.qualified, object.metadata.name)
                 }

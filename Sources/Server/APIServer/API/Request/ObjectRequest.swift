@@ -221,6 +221,19 @@ extension APIServer {
     public func resource(apiVersion: String, name: String = "", kind: String = "") -> Resource? {
         registry.resources.current.definition(apiVersion: apiVersion, name: name, kind: kind)?.resource
     }
+
+    /// Returns the uid of a target's object as this member has it, without authorization. Nil if there is no such object,
+    /// or if it cannot be read, which a request for it reports.
+    package func uid(of target: RequestTarget) -> String? {
+        let apiVersion: String = target.group.isEmpty ? target.version : "\(target.group)/\(target.version)"
+        guard let name = target.name,
+            let definition = registry.resources.current.definition(
+                apiVersion: apiVersion, name: target.resource, kind: "")
+        else { return nil }
+        return try? registry.uid(of: definition, namespace: target.namespace, name: name)
+    }
+
+    package var isShuttingDown: Bool { isStopping.isSet }
 }
 
 extension Operation {

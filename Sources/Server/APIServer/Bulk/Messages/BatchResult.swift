@@ -4,6 +4,12 @@ import GRPC
 import Kubernetes
 import Wire
 
+enum Effect: UInt64, Sendable {
+    case done = 1
+    case notDone = 2
+    case unknown = 3
+}
+
 /// What became of one operation.
 struct BulkOutcome: Equatable, Sendable {
     var id: UInt64
@@ -11,6 +17,7 @@ struct BulkOutcome: Equatable, Sendable {
     var code: Int
     /// Nil for a success.
     var error: APIError?
+    var effect: Effect = .done
     /// The operation for which an atomic batch is refused.
     var blamedID: UInt64 = 0
     var namespace = ""
@@ -22,7 +29,8 @@ struct BulkOutcome: Equatable, Sendable {
 
     init(id: UInt64, code: Int) { (self.id, self.code) = (id, code) }
 
-    init(id: UInt64, _ error: APIError) {
+    init(id: UInt64, _ error: APIError, effect: Effect = .notDone) {
+        self.effect = effect
         (self.id, self.error) = (id, error)
         code = error.code == 0 ? 500 : error.code
     }
@@ -44,6 +52,7 @@ struct BulkOutcome: Equatable, Sendable {
         writer.add(11, resourceVersion)
         writer.add(12, object)
         for warning in warnings { writer.addElement(13, Array(warning.utf8)) }
+        writer.add(14, effect.rawValue)
         return writer.bytes
     }
 }

@@ -108,6 +108,7 @@ extension GRPCStatus {
             case 410: .outOfRange
             case 413, 429: .resourceExhausted
             case 503, 504: .unavailable
+            case 500 where StoreInterruption(error) != nil: .unavailable
             default: .internalError
             }
         self.init(code, error.message)

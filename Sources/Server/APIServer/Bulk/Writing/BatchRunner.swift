@@ -46,6 +46,7 @@ struct BatchRunner: Sendable {
         let encoding: ObjectEncoding
         let isAtomic: Bool
         let isDryRun: Bool
+        let deadline: RepetitionDeadline = RepetitionDeadline()
         /// Nil for an operation that is being executed, or cannot be.
         var operations: [PlannedOperation?] = []
         var outcomes: [BulkOutcome] = []
@@ -122,9 +123,9 @@ struct BatchRunner: Sendable {
         var open = OpenBatch(
             id: batch.id, view: batch.view, encoding: batch.encoding, isAtomic: batch.isAtomic,
             isDryRun: batch.isDryRun)
-        for operation in batch.operations {
+        for (index, operation) in batch.operations.enumerated() {
             var outcome = BulkOutcome(id: operation.id, code: 0)
-            do throws(APIError) { open.operations.append(try planner.plan(operation)) } catch {
+            do throws(APIError) { open.operations.append(try planner.plan(operation, at: index)) } catch {
                 open.operations.append(nil)
                 outcome = BulkOutcome(id: operation.id, error)
             }
@@ -138,15 +139,24 @@ struct BatchRunner: Sendable {
         _ inbox: AsyncStream<Event>.Continuation, _ tasks: inout DiscardingTaskGroup
     ) {
         let (id, view, encoding) = (batch.outcomes[position.index].id, batch.view, batch.encoding)
+        let deadline: RepetitionDeadline = batch.deadline
         tasks.addTask {
-            // Other streams do not wait for the turn of this client.
-            var request = await server.admitted(operation.request)
-            request.prepared = prepared
-            let response = await running.run(bytes: request.body.count) { share in
-                request.hold(share)
-                return await server.respond(to: request)
+            var operation: PlannedOperation = operation
+            operation.limitRepetitions(toUID: server.uid(of:))
+            var outcome: BulkOutcome
+            while true {
+                outcome = await attempt(operation.request) { BulkOutcome(id: id, $0, view, encoding) }
+                let verdict = operation.repetition.verdict(after: outcome.error) { mayWait(deadline) }
+                guard case .again(let pause) = verdict else {
+                    outcome = outcome.following(verdict)
+                    break
+                }
+                // The client has abandoned the call.
+                do { try await Task.sleep(for: pause) } catch { return }
+                if operation.repetition.mayHaveTakenEffect, let body = operation.repeatedBody {
+                    operation.request.body = body
+                }
             }
-            let outcome = BulkOutcome(id: id, response, view, encoding)
             let isFirst = finished.outcomes.withLock { outcomes in
                 outcomes.append((position, outcome))
                 return outcomes.count == 1
@@ -154,6 +164,20 @@ struct BatchRunner: Sendable {
             if isFirst { inbox.yield(.finished) }
         }
     }
+
+    /// Holds the request's seats only until it returns.
+    private func attempt(_ request: ObjectRequest, outcome: (ObjectResponse) -> BulkOutcome) async -> BulkOutcome {
+        // Other streams do not wait for the turn of this client.
+        var request = await server.admitted(request)
+        request.prepared = prepared
+        let response = await running.run(bytes: request.body.count) { share in
+            request.hold(share)
+            return await server.respond(to: request)
+        }
+        return outcome(response)
+    }
+
+    private func mayWait(_ deadline: RepetitionDeadline) -> Bool { !server.isShuttingDown && deadline.hasTimeLeft() }
 }
 
 extension BatchRunner {
@@ -168,26 +192,55 @@ extension BatchRunner {
             return
         }
         let (requests, isDryRun) = (batch.operations.compactMap { $0?.request }, batch.isDryRun)
+        let parts: [Repetition] = batch.operations.compactMap { $0?.repetition }
+        let deadline: RepetitionDeadline = batch.deadline
         tasks.addTask {
-            // Seats come first, as for single operations. In the other order, each could wait for the other.
-            var requests = requests
-            if let first = requests.first { requests[0] = await server.admitted(first) }
-            let response = await running.run(bytes: requests.reduce(0) { $0 + $1.body.count }) { share in
-                if !requests.isEmpty { requests[0].hold(share) }
-                return await server.respond(toAtomic: requests, isDryRun: isDryRun)
-            }
-            let outcomes: [BulkOutcome] =
-                switch response {
-                case .executed(let responses):
-                    zip(ids, responses).map { BulkOutcome(id: $0, $1, view, encoding) }
-                case .refused(let index, let error): .refused(ids, at: index, error)
+            var repetition = Repetition(atomic: parts, isDryRun: isDryRun)
+            while true {
+                let (attempted, error) = await attempt(atomic: requests, ids, isDryRun: isDryRun) {
+                    BulkOutcome(id: $0, $1, view, encoding)
                 }
-            inbox.yield(.finishedAtomic(batch: number, outcomes))
+                let verdict = repetition.verdict(after: error) { mayWait(deadline) }
+                guard case .again(let pause) = verdict else {
+                    inbox.yield(.finishedAtomic(batch: number, attempted.map { $0.following(verdict) }))
+                    return
+                }
+                // The client has abandoned the call.
+                do { try await Task.sleep(for: pause) } catch { return }
+            }
+        }
+    }
+
+    /// Returns the outcomes, and the error for which the batch is refused.
+    private func attempt(
+        atomic requests: [ObjectRequest], _ ids: [UInt64], isDryRun: Bool,
+        outcome: (UInt64, ObjectResponse) -> BulkOutcome
+    ) async -> ([BulkOutcome], APIError?) {
+        // Seats come first, as for single operations. In the other order, each could wait for the other.
+        var requests = requests
+        if let first = requests.first { requests[0] = await server.admitted(first) }
+        let response = await running.run(bytes: requests.reduce(0) { $0 + $1.body.count }) { share in
+            if !requests.isEmpty { requests[0].hold(share) }
+            return await server.respond(toAtomic: requests, isDryRun: isDryRun)
+        }
+        switch response {
+        case .executed(let responses): return (zip(ids, responses).map { outcome($0, $1) }, nil)
+        case .refused(let index, let error): return (.refused(ids, at: index, error), error)
         }
     }
 }
 
 extension BulkOutcome {
+    /// Returns the outcome of all attempts, of which this is the last.
+    fileprivate func following(_ verdict: Repetition.Verdict) -> BulkOutcome {
+        switch verdict {
+        case .asResponded, .again: self
+        case .deleted: BulkOutcome(id: id, code: 200)
+        case .notDone(let error): BulkOutcome(id: id, error)
+        case .unknown(let error): BulkOutcome(id: id, error, effect: .unknown)
+        }
+    }
+
     /// The outcome of an executed operation, with as much of the object as the client wants.
     init(id: UInt64, _ response: ObjectResponse, _ view: View, _ encoding: ObjectEncoding) {
         switch response.result {

@@ -16,9 +16,33 @@ struct ObjectKey: Hashable, Sendable {
 
 /// An operation, ready to be executed.
 struct PlannedOperation: Sendable {
-    let request: ObjectRequest
+    var request: ObjectRequest
     /// Nil if the server chooses the object's name.
     let key: ObjectKey?
+    var repetition: Repetition
+    /// The body once an attempt may have taken effect; nil if it stays the same.
+    var repeatedBody: [UInt8]?
+    /// Of a delete without preconditions.
+    var unconditional: (deletion: BulkOperation.Deletion, isDryRun: Bool)?
+
+    /// Makes a delete without preconditions repeatable. Its repetitions get the uid of the object that has the name before
+    /// the first attempt, so that they cannot delete a later one.
+    mutating func limitRepetitions(toUID uid: (RequestTarget) -> String?) {
+        guard let unconditional, let found = uid(request.target) else { return }
+        var deletion: BulkOperation.Deletion = unconditional.deletion
+        deletion.uid = found
+        repeatedBody = deletion.body(isDryRun: unconditional.isDryRun)
+        repetition = Repetition(
+            .findsNothing, isRepeatableByClient: false, hasSeveralWrites: request.target.hasSeveralWrites,
+            isDryRun: unconditional.isDryRun)
+    }
+}
+
+extension RequestTarget {
+    /// A pod gets its deletion timestamp before it is removed, and an eviction first updates the disruption budget.
+    fileprivate var hasSeveralWrites: Bool {
+        group.isEmpty && resource == "pods" && (verb == "delete" || subresource == "eviction")
+    }
 }
 
 /// Converts the operations of a batch to requests.
@@ -32,6 +56,8 @@ struct OperationPlanner: Sendable {
     private let lookup: Lookup
     /// The parameters of every write of the batch.
     private let parameters: [(name: String, value: String)]
+    /// Begins the request IDs that the service chooses.
+    private let batchName: String = "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
 
     init(_ batch: Batch, caller: UserInfo, userAgent: String, lookup: @escaping Lookup) {
         (self.batch, self.caller, self.userAgent, self.lookup) = (batch, caller, userAgent, lookup)
@@ -43,14 +69,17 @@ struct OperationPlanner: Sendable {
             ].filter { !$0.value.isEmpty }
     }
 
+    /// - Parameter index: The operation's position in the batch.
     /// - Throws: 400 or 404 for an operation whose object is not known.
-    func plan(_ operation: BulkOperation) throws(APIError) -> PlannedOperation {
+    func plan(_ operation: BulkOperation, at index: Int) throws(APIError) -> PlannedOperation {
         switch operation.action {
         case .create(let object, let requestID):
             var planned = try plan("create", operation.target, object)
-            planned.request.requestID = requestID
-            return planned.finished
-        case .update(let object): return try plan("update", operation.target, object).finished
+            planned.request.requestID = requestID.isEmpty ? "\(batchName)/\(index)" : requestID
+            // Evictions and bindings create no object that a repetition could find.
+            let isStored: Bool = planned.request.target.subresource == nil
+            return finished(planned, isStored ? .findsObject : .never, isRepeatableByClient: !requestID.isEmpty)
+        case .update(let object): return finished(try plan("update", operation.target, object), .idempotent)
         case .apply(let object, let isForced):
             var planned = try plan("patch", operation.target, object)
             guard planned.request.mediaType != MediaType.protobuf.rawValue else {
@@ -59,17 +88,22 @@ struct OperationPlanner: Sendable {
             }
             planned.request.mediaType = PatchKind.apply.rawValue
             if isForced { planned.request.parameters = QueryParameters(parameters + [("force", "true")]) }
-            return planned.finished
+            return finished(planned, .idempotent)
         case .patch(let type, let patch):
             var planned = try plan("patch", operation.target, nil)
             planned.request.mediaType = type.kind.rawValue
             planned.request.body = try json(patch)
-            return planned.finished
+            return finished(planned, type == .json ? .never : .idempotent)
         case .delete(let deletion):
             var planned = try plan("delete", operation.target, nil)
             planned.request.mediaType = MediaType.protobuf.rawValue
-            planned.request.body = ObjectCodec.encode(deletion.options(isDryRun: batch.isDryRun).tree, .protobuf)
-            return planned.finished
+            planned.request.body = deletion.body(isDryRun: batch.isDryRun)
+            guard deletion.uid.isEmpty, deletion.resourceVersion.isEmpty else {
+                return finished(planned, .findsNothing)
+            }
+            var deleting: PlannedOperation = finished(planned, .never)
+            deleting.unconditional = (deletion, batch.isDryRun)
+            return deleting
         case nil: throw .badRequest("the operation has no action that this version knows")
         }
     }
@@ -77,8 +111,15 @@ struct OperationPlanner: Sendable {
     private struct Draft {
         var request: ObjectRequest
         var key: ObjectKey?
+    }
 
-        var finished: PlannedOperation { PlannedOperation(request: request, key: key) }
+    private func finished(_ draft: Draft, _ repeatability: Repeatability, isRepeatableByClient: Bool = true)
+        -> PlannedOperation
+    {
+        let repetition: Repetition = Repetition(
+            repeatability, isRepeatableByClient: isRepeatableByClient,
+            hasSeveralWrites: draft.request.target.hasSeveralWrites, isDryRun: batch.isDryRun)
+        return PlannedOperation(request: draft.request, key: draft.key, repetition: repetition)
     }
 
     /// Finds the object of an operation: in its target, in the object, then in the defaults of the batch.
@@ -89,10 +130,11 @@ struct OperationPlanner: Sendable {
         if target.subresource.isEmpty { target.subresource = batch.defaults.subresource }
         let form = object.map { ObjectForm(of: $0, in: batch.encoding) }
         var kind = ""
+        var ownNamespace = ""
         if let object, let form {
             let facts = try ObjectFacts(of: object, form)
             if target.apiVersion.isEmpty { target.apiVersion = facts.apiVersion }
-            if target.namespace.isEmpty { target.namespace = facts.namespace }
+            ownNamespace = facts.namespace
             if target.name.isEmpty { target.name = facts.name }
             kind = facts.kind
             guard target.name == facts.name || facts.name.isEmpty || !target.subresource.isEmpty else {
@@ -101,9 +143,9 @@ struct OperationPlanner: Sendable {
         }
         let resource = try resource(&target, kind: kind)
         if resource?.isNamespaced == false {
-            // Defaults apply to namespaced objects only, and a batch may have both.
+            // A batch may have objects of both scopes. As over HTTPS, such an object loses the namespace that it names.
         } else if target.namespace.isEmpty {
-            target.namespace = batch.defaults.namespace
+            target.namespace = ownNamespace.isEmpty ? batch.defaults.namespace : ownNamespace
             guard !target.namespace.isEmpty else {
                 throw .badRequest("the namespace is missing in the target, the object and the batch's defaults")
             }
@@ -161,7 +203,9 @@ extension BulkOperation.PatchType {
 }
 
 extension BulkOperation.Deletion {
-    fileprivate func options(isDryRun: Bool) -> MetaV1.DeleteOptions {
+    fileprivate func body(isDryRun: Bool) -> [UInt8] { ObjectCodec.encode(options(isDryRun: isDryRun).tree, .protobuf) }
+
+    private func options(isDryRun: Bool) -> MetaV1.DeleteOptions {
         MetaV1.DeleteOptions {
             $0.gracePeriodSeconds = gracePeriodSeconds.map { Int($0) }
             if !propagationPolicy.isEmpty { $0.propagationPolicy = propagationPolicy }

@@ -106,6 +106,8 @@ public struct WriteParameters: Sendable {
     package var requestID = ""
     /// The uid of the object to create; nil for a random one.
     var uid: String?
+    /// The bits from which the names for `generateName` follow; nil for random names.
+    var nameSeed: UInt64?
     /// Whether the object to create is from a snapshot, and keeps its identity.
     package var isUndelete: Bool = false
     /// Whether webhooks have already admitted the request that includes this write.

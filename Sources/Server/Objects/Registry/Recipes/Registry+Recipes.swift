@@ -35,6 +35,10 @@ extension Registry {
         let name: String = operation.name ?? bytes.metadataText(Self.nameField)
         let hasID: Bool = write.current == nil && !operation.write.requestID.isEmpty
         if hasID, try find(operation, name: name) != nil { return nil }
+        if hasID, recipe.steps.generatesName, let seed = choices.randoms.last {
+            let names: [String] = RepeatedCreate.names(prefix: bytes.metadataText(Self.prefixField), seed: seed)
+            if try created(choices.uid, among: Array(names.dropFirst()), operation) != nil { return nil }
+        }
         var object: EncodedObject = EncodedObject(
             type: operation.type, bytes: bytes, revision: write.current?.revision ?? .none)
         object.isCanonical = true
