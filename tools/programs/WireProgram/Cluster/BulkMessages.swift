@@ -10,6 +10,8 @@ import Wire
 
 /// The messages of `proto/martlet/bulk/v1/bulk.proto` that this tool sends and receives.
 enum BulkMessages {
+    private static let unknownEffect: UInt64 = 3
+
     /// A batch that creates or applies objects.
     static func batch(_ writes: [Cluster.Write], _ settings: WriteSettings) -> [UInt8] {
         var batch = FieldWriter()
@@ -18,7 +20,7 @@ enum BulkMessages {
                 operation.add(1, UInt64(id))
                 operation.addMessage(settings.applies ? 13 : 10) { action in
                     action.add(1, manifest.bytes)
-                    if settings.applies { action.add(2, true) }
+                    if settings.applies { action.add(2, true) } else { action.add(2, "\(settings.runID)/\(id)") }
                 }
             }
         }
@@ -35,6 +37,7 @@ enum BulkMessages {
         while let field = try reader.next() {
             guard field.number == 2 else { continue }
             var (inner, outcome) = (try reader.message(field), WriteOutcome())
+            var effect: UInt64 = 0
             while let field = try inner.next() {
                 switch field.number {
                 case 1: outcome.id = Int(clamping: try inner.number(field))
@@ -44,8 +47,14 @@ enum BulkMessages {
                 case 5: outcome.causes = try causes(inStatus: inner.array(field))
                 case 6: outcome.retryAfterSeconds = Int(clamping: try inner.number(field))
                 case 13: outcome.warnings.append(try inner.text(field))
+                case 14: effect = try inner.number(field)
                 default: break
                 }
+            }
+            if effect == 0 {
+                outcome.inferEffect(isRepeatable: true)
+            } else {
+                outcome.isUnknown = effect == unknownEffect
             }
             outcomes.append(outcome)
         }

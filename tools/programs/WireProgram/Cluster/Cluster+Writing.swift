@@ -4,6 +4,7 @@ import GRPC
 import KubeClient
 import Manifests
 import OfflineValidation
+import Timeouts
 import Wire
 
 struct WriteSettings: Sendable {
@@ -14,6 +15,8 @@ struct WriteSettings: Sendable {
     let isAtomic: Bool
     let isDryRun: Bool
     let fieldValidation: FieldValidation
+    /// Begins the request ID of each create, so that the bulk service recognizes a repetition.
+    let runID: String = "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
 }
 
 /// The server's response for one object.
@@ -24,11 +27,31 @@ struct WriteOutcome: Sendable {
     var reason = ""
     var message = ""
     var causes: [APIError.Cause] = []
-    /// Only from the bulk service. The REST client repeats requests by itself.
+    /// If it is positive, the object can be sent again. The REST client follows `Retry-After` by itself.
     var retryAfterSeconds = 0
     var warnings: [String] = []
 
+    /// Whether the write may have taken effect although it has failed.
+    var isUnknown: Bool = false
+
     var isSuccess: Bool { (200..<300).contains(code) }
+
+    /// For servers that do not report the effect: kube-apiserver, and earlier versions of Martlet.
+    mutating func inferEffect(isRepeatable: Bool) {
+        let isInterrupted: Bool = code == 500 && Self.interruptions.contains { message.hasPrefix("etcdserver: \($0)") }
+        isUnknown = isInterrupted || code == 504
+        if isInterrupted, isRepeatable { retryAfterSeconds = 1 }
+    }
+
+    private static let interruptions: [String] = [
+        "no leader", "leader changed", "request timed out", "server stopped", "unavailable",
+    ]
+}
+
+/// A call of the bulk service has ended early. The objects without an outcome can be sent again.
+struct LostConnection: Error {
+    let failure: Failure
+    let wasSent: Bool
 }
 
 extension Cluster {
@@ -36,10 +59,13 @@ extension Cluster {
 
     private static let batchObjectsMax = 100
     private static let batchBytesMax = 1024 * 1024
+    /// A server that sends no result for this long has stalled. It repeats operations for 30 seconds, as long as a webhook
+    /// may take.
+    private static let silenceMax: Duration = .seconds(90)
     /// Within the seats that a kube-apiserver's priority levels have for one user.
     private static let concurrentRequestsMax = 16
 
-    /// Creates or applies objects that do not depend on each other. Writes of the same object keep their order.
+    /// Creates or applies objects that do not depend on each other.
     ///
     /// - Parameter receive: Is called with outcomes as they arrive, also before an error.
     func write(_ writes: [Write], _ settings: WriteSettings, receive: ([WriteOutcome]) -> Void) async throws {
@@ -48,23 +74,18 @@ extension Cluster {
         guard !settings.isAtomic else {
             throw Failure(.usage, "--atomic needs Martlet's bulk service, which \(kubeconfig.authority) does not have")
         }
-        let lanes: [Int: [Write]] = Dictionary(grouping: writes) { id, manifest in
-            let name: String = manifest.identity.name
-            let number: Int = name.isEmpty ? id : [name, namespace(of: manifest, settings)].hashValue
-            return Int(number.magnitude % UInt(Self.concurrentRequestsMax))
-        }
-        var queues: [Int: ArraySlice<Write>] = lanes.mapValues { $0[...] }
-        try await withThrowingTaskGroup(of: (lane: Int, outcome: WriteOutcome).self) { group in
-            var idle = Array(lanes.keys)
+        var unsent: ArraySlice<Write> = writes[...]
+        try await withThrowingTaskGroup(of: WriteOutcome.self) { group in
+            var idleCount: Int = Self.concurrentRequestsMax
             while true {
-                for lane in idle {
-                    guard let write = queues[lane]?.popFirst(), let resource = resources[write.manifest.identity.ofKind]
-                    else { continue }
-                    group.addTask { (lane, try await request(write, resource, settings)) }
+                while idleCount > 0, let write = unsent.popFirst() {
+                    guard let resource = resources[write.manifest.identity.ofKind] else { continue }
+                    group.addTask { try await request(write, resource, settings) }
+                    idleCount -= 1
                 }
-                guard let (lane, outcome) = try await group.next() else { return }
+                guard let outcome = try await group.next() else { return }
                 receive([outcome])
-                idle = [lane]
+                idleCount += 1
             }
         }
     }
@@ -132,6 +153,7 @@ extension Cluster {
             outcome.reason = error.reason.rawValue
             outcome.message = error.message
             outcome.causes = error.details?.causes ?? []
+            outcome.inferEffect(isRepeatable: settings.applies)
         }
         return outcome
     }
@@ -158,7 +180,10 @@ extension Cluster {
     private func writeInBulk(_ writes: [Write], _ settings: WriteSettings, _ receive: ([WriteOutcome]) -> Void)
         async throws
     {
-        let call = try await GRPCClientCall.begin("Submit", kubeconfig: kubeconfig)
+        let call: GRPCClientCall
+        do { call = try await GRPCClientCall.begin("Submit", kubeconfig: kubeconfig) } catch let failure as Failure {
+            throw LostConnection(failure: failure, wasSent: false)
+        }
         let batches: [[Write]] = settings.isAtomic ? [writes] : Self.batches(of: writes)
         let sending = Task {
             for batch in batches {
@@ -167,16 +192,28 @@ extension Cluster {
             }
             await call.finish()
         }
-        var failure: Failure?
+        var failure: (any Error)?
         do {
-            while let message = try await call.nextMessage() { receive(try BulkMessages.outcomes(message)) }
+            // An atomic batch calls the webhooks of all its objects before its only result.
+            while let message = try await settings.isAtomic ? call.nextMessage() : Self.nextMessage(of: call) {
+                receive(try BulkMessages.outcomes(message))
+            }
         } catch let status as GRPCStatus {
-            failure = Failure(.unavailable, "\(status.message) (\(status.code))")
+            let ending = Failure(.unavailable, "\(status.message) (\(status.code))")
+            failure = status.code == .unavailable ? LostConnection(failure: ending, wasSent: true) : ending
         } catch { failure = unreadable("a batch") }
         await call.cancel()
         await sending.value
         await call.shutdown()
         if let failure { throw failure }
+    }
+
+    private static func nextMessage(of call: GRPCClientCall) async throws(GRPCStatus) -> [UInt8]? {
+        let result: Result<[UInt8]?, GRPCStatus>? = await within(silenceMax) {
+            do throws(GRPCStatus) { return .success(try await call.nextMessage()) } catch { return .failure(error) }
+        }
+        guard let result else { throw GRPCStatus(.unavailable, "the server has sent no result for \(silenceMax)") }
+        return try result.get()
     }
 
     private static func batches(of writes: [Write]) -> [[Write]] {

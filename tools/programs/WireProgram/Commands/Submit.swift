@@ -50,7 +50,7 @@ struct Submit: AsyncParsableCommand {
                 throw error
             }
             for line in submission.messages + [submission.summary] { LogOutput.writeLine(line) }
-            isRejected = submission.hasRejections
+            isRejected = submission.hasRejections || submission.unknownCount > 0
         }
         if isRejected { throw ExitCode.failure }
     }

@@ -13,6 +13,8 @@ struct Submission {
         case unchecked
         /// The message is empty for the other objects of a rejected atomic batch.
         case rejected(String)
+        /// It may have been written.
+        case unknown(String)
     }
 
     private var manifests: [Manifest]
@@ -24,10 +26,14 @@ struct Submission {
     /// The namespaces and the qualified custom kinds that this submission has created.
     private var newNamespaces: Set<String> = []
     private var newKinds: Set<String> = []
+    /// The objects of which an attempt may have taken effect.
+    private var doubtful: Set<Int> = []
 
-    /// A new definition is served after a moment, and a busy server asks for a retry. The pauses add up to a minute.
-    private static let pauses: [Duration] =
-        [100, 200, 700].map { .milliseconds($0) } + Array(repeating: .seconds(1), count: 59)
+    /// A new definition is served after a moment, a busy server asks for a retry, and a server restarts. This is how long
+    /// the objects are sent again while none of them gets its result.
+    private static let retryDurationMax: Duration = .seconds(60)
+    private static let firstPause: Duration = .milliseconds(100)
+    private static let pauseMax: Duration = .seconds(1)
 
     /// - Parameter isNamespaceNamed: Whether the user has named the namespace of the settings, so that an object of
     ///   another one is an issue like a duplicate field.
@@ -68,38 +74,78 @@ struct Submission {
         let progress = ProgressBar(total: unsent.count, unit: "objects")
         defer { progress.clear() }
         do {
-            for stage in settings.isAtomic ? [stages.flatMap { $0 }] : stages {
+            for stage in settings.isAtomic ? [stages.flatMap { $0 }] : stages.flatMap(rounds(of:)) {
                 try await send(stage, to: cluster, progress)
             }
         } catch let failure as Failure where failure.code == .unavailable {
             let done: Int = unsent.count { results[$0] != .unsent }
-            throw done == 0 ? failure : Failure(.unavailable, "after \(done) of \(unsent.count) objects: \(failure)")
+            let unknown: Int = doubtful.count { results[$0] == .unsent }
+            var text: String = done == 0 ? "\(failure)" : "after \(done) of \(unsent.count) objects: \(failure)"
+            if unknown > 0 { text += "; \(unknown) objects without a result may have been written" }
+            throw Failure(.unavailable, text)
         }
+    }
+
+    /// Divides objects so that each round has only one version of each. A retry then cannot overtake a later version.
+    private func rounds(of indices: [Int]) -> [[Int]] {
+        var rounds: [[Int]] = []
+        var counts: [[String]: Int] = [:]
+        for index in indices {
+            let identity: ObjectIdentity = manifests[index].identity
+            var round: Int = 0
+            if !identity.name.isEmpty {
+                let isNamespaced: Bool =
+                    Schema.kind(identity.apiVersion, identity.kind)?.resource?.isNamespaced != false
+                let namespace: String = identity.namespace.isEmpty ? settings.namespace : identity.namespace
+                let key: [String] = [identity.qualifiedKind, isNamespaced ? namespace : "", identity.name]
+                round = counts[key, default: 0]
+                counts[key] = round + 1
+            }
+            if round == rounds.count { rounds.append([]) }
+            rounds[round].append(index)
+        }
+        return rounds
     }
 
     private mutating func send(_ indices: [Int], to cluster: Cluster, _ progress: ProgressBar) async throws {
         var waiting: [Int] = indices
-        var pauses = Self.pauses[...]
+        var pause: Duration = Self.firstPause
+        var deadline: ContinuousClock.Instant?
         while true {
-            let pause: Duration? = pauses.popFirst()
-            var askedSeconds: Int = 0
-            var later: [Int] = []
-            let writes: [Cluster.Write] = waiting.map { ($0, manifests[$0]) }
-            try await cluster.write(writes, settings) { outcomes in
-                for outcome in outcomes where manifests.indices.contains(outcome.id) {
-                    if pause != nil, isTemporary(outcome) {
-                        later.append(outcome.id)
-                        askedSeconds = max(askedSeconds, min(outcome.retryAfterSeconds, pauses.count))
-                    } else {
-                        record(outcome)
-                        progress.advance(by: 1)
+            let isLast: Bool = deadline.map { $0 <= .now } ?? false
+            var asked: Duration = .zero
+            var later: [Int: WriteOutcome] = [:]
+            var lost: LostConnection?
+            do {
+                try await cluster.write(waiting.map { ($0, manifests[$0]) }, settings) { outcomes in
+                    let isPostponed: Bool = settings.isAtomic && outcomes.contains(where: isTemporary)
+                    for outcome in outcomes where manifests.indices.contains(outcome.id) {
+                        if outcome.isUnknown, !settings.isDryRun { doubtful.insert(outcome.id) }
+                        if isPostponed || isTemporary(outcome) {
+                            later[outcome.id] = outcome
+                            asked = max(asked, .seconds(min(outcome.retryAfterSeconds, 60)))
+                        } else {
+                            record(outcome)
+                            progress.advance(by: 1)
+                        }
                     }
                 }
+            } catch let error as LostConnection { lost = error }
+            let left: [Int] = waiting.filter { results[$0] == .unsent }
+            if lost?.wasSent == true, !settings.isDryRun { doubtful.formUnion(left.filter { later[$0] == nil }) }
+            guard !left.isEmpty else { return }
+            if left.count < waiting.count || deadline == nil {
+                deadline = .now + Self.retryDurationMax
+                pause = Self.firstPause
+            } else if isLast {
+                if let lost { throw lost.failure }
+                guard later.count == left.count else { throw cluster.unreadable("a batch") }
+                for outcome in later.values { record(outcome) }
+                return
             }
-            guard let pause, !later.isEmpty else { return }
-            if !settings.isAtomic { waiting = later.sorted() }
-            pauses = pauses.dropFirst(max(0, askedSeconds - 1))
-            try await Task.sleep(for: max(pause, .seconds(askedSeconds)))
+            if !settings.isAtomic { waiting = left }
+            try await Task.sleep(for: max(pause, asked))
+            pause = min(pause * 2, Self.pauseMax)
         }
     }
 
@@ -130,6 +176,11 @@ struct Submission {
 
     private mutating func result(ofFailure outcome: WriteOutcome) -> Result {
         let manifest: Manifest = manifests[outcome.id]
+        // An earlier attempt may have caused other rejections, or may take effect after them.
+        let isCertain: Bool =
+            !settings.applies && !settings.isAtomic
+            && (outcome.code == 400 || outcome.code == 422 || outcome.reason == "AlreadyExists")
+        if doubtful.contains(outcome.id), !isCertain { return .unknown(outcome.message) }
         guard !settings.isAtomic else { return .rejected(outcome.code == 424 ? "" : outcome.message) }
         let namespace: String = manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
         if settings.isDryRun, outcome.code == 404 {
@@ -163,6 +214,7 @@ struct Submission {
     // MARK: Results
 
     var hasRejections: Bool { results.contains { if case .rejected = $0 { true } else { false } } }
+    var unknownCount: Int { results.count { if case .unknown = $0 { true } else { false } } }
 
     /// The warnings and the rejections, in the order of the files.
     var messages: [String] {
@@ -171,6 +223,9 @@ struct Submission {
             var origin: Manifest.Origin = manifest.origin
             let texts: [String] = warnings[index, default: []].map {
                 "\(origin.place): \(manifest.identity.kind): warning: \(manifest.located($0))"
+            }
+            if case .unknown(let message) = results[index] {
+                return texts + ["\(origin.place): \(manifest.identity.kind): unknown outcome: \(message)"]
             }
             guard case .rejected(let message) = results[index], !message.isEmpty else { return texts }
             origin.line = faultLines[index] ?? origin.line
@@ -182,6 +237,7 @@ struct Submission {
         func count(_ result: Result) -> Int { results.count { $0 == result } }
         var text = "\(count(.written)) of \(results.count) objects \(settings.applies ? "applied" : "created")"
         if settings.isDryRun { text += " (dry run)" }
+        if unknownCount > 0 { text += "; \(unknownCount) may have been written" }
         if count(.present) > 0 { text += "; \(count(.present)) skipped, which every cluster has" }
         if count(.unchecked) > 0 {
             text += "; \(count(.unchecked)) not checked, since a dry run does not create their namespace or definition"
