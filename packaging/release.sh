@@ -77,6 +77,8 @@ install_documents() { # prefix
     install -D -m 0644 -t "$1/share/martlet/demo" "$here"/docs/demo/*.yaml
     install -m 0644 -t "$1/share/martlet" "$here/proto/martlet/bulk/v1/bulk.proto"
     install -D -m 0644 -t "$1/include" "$here/$strategy_header"
+    install -D -m 0644 -t "$1/share/martlet/go" "$here"/packaging/go/{*.go,go.mod} "$here/LICENSE"
+    install -D -m 0644 -t "$1/share/martlet/go/v1" "$here"/packaging/go/v1/*.go
 }
 
 # Installs a release under a prefix, whose files may lie below another root for now.

@@ -202,7 +202,8 @@ def test_the_archive_runs_where_it_is_unpacked(machine):
     folder = next((machine.root / "opt").iterdir())
     assert sorted(program.name for program in (folder / "bin").iterdir()) == ["kubectl-martlet", *PROGRAMS]
     for name in ("docs/testing.md", "docs/demo/three-tiers.yaml", "share/martlet/demo/three-tiers.yaml",
-                 "share/martlet/bulk.proto", "include/martlet_scheduler.h", "examples/bulk/c/create_pods.c"):
+                 "share/martlet/bulk.proto", "include/martlet_scheduler.h", "examples/bulk/c/create_pods.c",
+                 "share/martlet/go/go.mod", "share/martlet/go/client.go", "share/martlet/go/v1/bulk.pb.go"):
         assert (folder / name).is_file(), name
     needed = machine("ldd", f"/opt/{folder.name}/bin/martlet")
     names = {line.split()[0].split("/")[-1].split(".")[0] for line in needed.splitlines()}

@@ -3,19 +3,25 @@ import base64
 import datetime
 import itertools
 import json
+import queue
 import re
 import signal
 import subprocess
 import sys
+import threading
 from contextlib import closing
 
+import grpc
 import kubernetes.client as models
 import martlet
 import pytest
 import yaml
 from martlet.bulk import (
-    BulkError, Client, Create, Delete, KubeconfigError, Patch, RejectedError, Selection, Snapshot, Target, Update,
+    BulkError, Client, Create, Delete, KubeconfigError, Patch, RejectedError, Selection, Snapshot, Target,
+    UnknownOutcomeError, Update,
 )
+from martlet.bulk.sender import Sender
+from martlet.bulk.v1 import bulk_pb2
 
 WIDGETS = yaml.safe_load("""
 apiVersion: apiextensions.k8s.io/v1
@@ -136,6 +142,107 @@ def test_a_run_is_resumed_without_duplicates(client):
     assert len(names(client)) == 25
 
 
+def test_a_run_resumed_at_a_position_does_not_create_deleted_objects(client):
+    first = client.create([config_map()] * 3, run_id="run")
+    client.write([Delete(Target("v1", "configmaps", first[0].name))])
+    assert client.create([config_map()] * 2, run_id="run", first_index=2)[0] == first[2]
+    assert len(names(client)) == 3
+    with pytest.raises(ValueError, match="first_index"):
+        client.create([], first_index=-1)
+
+
+def test_a_queue_gets_each_outcome_before_its_next_operation(client):
+    operations = queue.Queue()
+    operations.put(Create(config_map()))
+    for outcome in client.submit(iter(operations.get, None)):
+        assert len(names(client)) == outcome.index + 1
+        operations.put(Create(config_map()) if outcome.index < 2 else None)
+    assert len(names(client)) == 3
+
+
+def test_write_iterates_in_the_callers_thread_and_sends_meanwhile(client):
+    def objects(caller):
+        assert threading.current_thread() is caller
+        with closing(client.follow(maps(client), timeout=300)) as events:
+            next(events)
+            yield config_map("a")
+            assert next(events).type == "ADDED"
+        raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        client.create(objects(threading.current_thread()))
+
+
+def intercept(monkeypatch, handle):
+    """`handle(operations, send)` returns the result of each call."""
+    call = Sender._call
+    monkeypatch.setattr(Sender, "_call", lambda self, operations: handle(operations, lambda: call(self, operations)))
+
+
+def test_creates_and_their_patches_share_batches(client, monkeypatch):
+    queued = threading.Event()
+    sizes = []
+
+    def operations():
+        for number in range(20):
+            yield Create(config_map(f"map-{number}"))
+            yield Patch(Target("v1", "configmaps", f"map-{number}", client.namespace), {})
+        queued.set()
+
+    def handle(batch, send):
+        queued.wait()
+        sizes.append(len(batch))
+        return send()
+
+    intercept(monkeypatch, handle)
+    assert [outcome.code for outcome in client.write(operations())] == [201, 200] * 20
+    assert len(sizes) < 20
+
+
+class LostConnection(grpc.RpcError):
+    def code(self):
+        return grpc.StatusCode.UNAVAILABLE
+
+    def details(self):
+        return "Socket closed"
+
+
+@pytest.mark.parametrize("is_lost", [True, False], ids=["connection", "leader of an earlier server"])
+def test_outcomes_are_true_after_a_lost_result(client, monkeypatch, is_lost):
+    versioned = config_map("c", key="new")
+    versioned["metadata"]["resourceVersion"] = client.create(map(config_map, "abcd"))[2].resource_version
+    calls = []
+
+    def handle(batch, send):
+        calls.append(result := send())
+        if len(calls) > 1:
+            return result
+        if is_lost:
+            raise LostConnection
+        return bulk_pb2.BatchResult(outcomes=[{"code": 500, "message": "etcdserver: request timed out"}])
+
+    def effect(operation, **options):
+        calls.clear()
+        try:
+            client.write([operation], **options)
+        except (RejectedError, UnknownOutcomeError) as error:
+            outcome, = error.outcomes
+            assert isinstance(error, RejectedError) == outcome.rejected != outcome.unknown
+            return "rejected" if outcome.rejected else "unknown"
+        return "ok"
+
+    intercept(monkeypatch, handle)
+    a, b, d = (Target("v1", "configmaps", name) for name in "abd")
+    assert effect(Create(config_map())) == "ok"
+    assert effect(Create(config_map("a"))) == effect(Create(config_map("Invalid"))) == "rejected"
+    assert effect(Delete(a)) == effect(Patch(b, {"metadata": {"finalizers": ["example.com/a"]}}), atomic=True) == "ok"
+    append = [{"op": "add", "path": "/metadata/finalizers/-", "value": "example.com/b"}]
+    assert effect(Patch(b, append, "json")) == "unknown"
+    assert effect(Update(versioned)) == effect(Delete(d), atomic=True) == "unknown"
+    stored = client.read(maps(client)).objects
+    assert len(stored) == 3 and stored[0]["metadata"]["finalizers"] == ["example.com/a", "example.com/b"]
+
+
 def test_writing_continues_after_a_restart(server, client):
     def objects():
         yield from [config_map()] * 25
@@ -162,7 +269,10 @@ def test_batches_in_flight_finish_before_an_error_of_the_input(client):
     outcomes = []
     with pytest.raises(TypeError, match="operation 25"):
         outcomes.extend(client.submit([*[Create(config_map())] * 25, None]))
-    assert len(outcomes) == len(names(client)) == 20
+    assert len(outcomes) == len(names(client)) == 25
+    with pytest.raises(TypeError, match="operation 1"):
+        client.write([Create(config_map()), None], atomic=True)
+    assert len(names(client)) == 25
 
 
 def test_models_of_the_official_client_are_accepted(client):
@@ -182,13 +292,13 @@ def test_models_of_the_official_client_are_accepted(client):
         client.create(models.V1ConfigMap())
 
 
-def test_a_json_patch_is_not_repeated_and_retries_end(server, client):
+def test_retries_end(server, client):
     with Client(server.kubeconfig, retry_seconds=0.2) as impatient:
         impatient.read(maps(client))
         server.kill()
         try:
-            with pytest.raises(BulkError, match="has a JSON patch"):
-                client.write([Patch(Target("v1", "configmaps", "a"), [], "json")])
+            with pytest.raises(BulkError, match="UNAVAILABLE"):
+                impatient.write([Patch(Target("v1", "configmaps", "a"), [], "json")])
             with pytest.raises(BulkError) as raised:
                 impatient.read(maps(client))
             assert raised.value.status == "UNAVAILABLE"

@@ -29,7 +29,7 @@ type Options struct {
 	FieldValidation string
 	// BatchSize is the maximum number of operations in a batch. The default is 500.
 	BatchSize int
-	// BatchesInFlight is how many batches one write sends before it waits for a result. The default is 4.
+	// BatchesInFlight is the maximum number of batches of one write that wait for their results. The default is 4.
 	BatchesInFlight int
 	// RetryFor is how long a call is retried after its first failure. The default is one minute.
 	RetryFor time.Duration

@@ -40,8 +40,20 @@ func CodeOf(err error) Code {
 	return Unknown
 }
 
-// RejectedError reports that the server rejected operations. It wraps the first cause, so functions such as
-// apierrors.IsAlreadyExists accept it.
+// UnknownOutcomeError reports that operations may or may not have taken effect. Others may have been rejected.
+type UnknownOutcomeError struct {
+	// Unknown is never empty.
+	Unknown []Outcome
+}
+
+func (e *UnknownOutcomeError) Error() string {
+	return fmt.Sprintf("operation %d: %v (%d unknown in total)", e.Unknown[0].Index, e.Unknown[0].Err, len(e.Unknown))
+}
+
+func (e *UnknownOutcomeError) Unwrap() error { return e.Unknown[0].Err }
+
+// RejectedError reports that the server rejected operations, which have no effect. It wraps the first cause, so
+// functions such as apierrors.IsAlreadyExists accept it.
 type RejectedError struct {
 	// Rejected is never empty.
 	Rejected []Outcome

@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/types"
 
 	bulkv1 "martlet.dev/bulk/v1"
 )
@@ -32,31 +31,37 @@ func (d *newDefinitions) mayBeUnknown() bool {
 	return writtenAt != nil && time.Since(*writtenAt) < definitionDelayMax
 }
 
-// execute sends a batch, and then those of its operations that the server could not execute yet.
-func (c *Client) execute(ctx context.Context, b *batch, options WriteOptions) ([]Outcome, error) {
-	request := c.request(b, options)
-	results := map[uint64]*bulkv1.Outcome{}
+// attempted is an operation with what its attempts have shown.
+type attempted struct {
+	*entry
+	latest             Outcome
+	mayHaveTakenEffect bool
+	// Whether it is safe to send it again if it may have taken effect.
+	isRepeatable bool
+}
+
+// execute sends a batch, and then those of its operations that can still succeed and are safe to repeat.
+func (c *Client) execute(ctx context.Context, batch []*entry, options WriteOptions) ([]Outcome, error) {
+	all := attemptsOf(batch, options)
+	pending := slices.Clone(all)
 	attempts := retries{client: c}
-	mayHaveArrived := false
 	for {
-		result, err := c.send(ctx, request)
-		if CodeOf(err) == Unavailable {
-			if b.hasJSONPatch {
-				return nil, fmt.Errorf("a batch with a JSON patch may have taken effect, and is not repeated: %w", err)
-			}
-			mayHaveArrived = true
-		}
+		result, err := c.send(ctx, c.request(pending, options))
 		if err != nil {
+			if mayHaveArrived(err) && !options.DryRun {
+				pending = repeatableAfter(err, pending)
+			}
+			// Even an empty batch is sent, so that no other batch takes this place before the server is back.
 			if err := attempts.recoverFrom(ctx, err); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		for _, outcome := range result.Outcomes {
-			results[outcome.Id] = outcome
+		var delay time.Duration
+		if pending, delay, err = c.record(result, pending, options); err != nil {
+			return nil, err
 		}
-		early, delay := c.earlyOperations(result)
-		if len(early) == 0 {
+		if len(pending) == 0 {
 			break
 		}
 		if !attempts.wait(ctx, delay) {
@@ -65,17 +70,79 @@ func (c *Client) execute(ctx context.Context, b *batch, options WriteOptions) ([
 			}
 			break
 		}
-		request.Operations = slices.DeleteFunc(request.Operations, func(operation *bulkv1.Operation) bool {
-			return !options.Atomic && !early[operation.Id]
-		})
 	}
-	if b.hasDefinition && !options.DryRun {
+	if !options.DryRun && slices.ContainsFunc(batch, func(e *entry) bool { return e.kind == definitionKind }) {
 		c.definitions.note(time.Now())
 	}
-	return outcomesOf(b, results, mayHaveArrived && !options.Atomic)
+	outcomes := make([]Outcome, len(all))
+	for index, operation := range all {
+		if outcomes[index] = operation.latest; operation.mayHaveTakenEffect {
+			outcomes[index] = operation.latest.afterUnknownAttempt(operation.message, options.Atomic)
+		}
+	}
+	return outcomes, nil
 }
 
-func (c *Client) request(b *batch, options WriteOptions) *bulkv1.Batch {
+func attemptsOf(batch []*entry, options WriteOptions) []*attempted {
+	// A JSON patch may append to a list. An atomic batch may delete an object and create it again.
+	isUnsafe := func(e *entry) bool {
+		return e.message.GetPatch().GetType() == bulkv1.PatchType_PATCH_TYPE_JSON ||
+			options.Atomic && e.message.GetDelete() != nil
+	}
+	isUnsafeAsWhole := options.Atomic && slices.ContainsFunc(batch, isUnsafe)
+	all := make([]*attempted, len(batch))
+	for index, e := range batch {
+		all[index] = &attempted{entry: e, isRepeatable: options.DryRun || !isUnsafeAsWhole && !isUnsafe(e)}
+	}
+	return all
+}
+
+func mayHaveArrived(err error) bool {
+	var network *net.OpError
+	return CodeOf(err) == Unavailable && !(errors.As(err, &network) && network.Op == "dial")
+}
+
+// repeatableAfter records a lost connection, and returns the operations to send again.
+func repeatableAfter(err error, sent []*attempted) []*attempted {
+	for _, operation := range sent {
+		operation.mayHaveTakenEffect = true
+		operation.latest = unknownOutcome(int(operation.message.Id), err)
+	}
+	return slices.DeleteFunc(sent, func(operation *attempted) bool { return !operation.isRepeatable })
+}
+
+// record notes the outcomes of an attempt, and returns the operations to send again after the delay.
+func (c *Client) record(
+	result *bulkv1.BatchResult, sent []*attempted, options WriteOptions,
+) (again []*attempted, delay time.Duration, err error) {
+	byID := make(map[uint64]*bulkv1.Outcome, len(sent))
+	for _, outcome := range result.Outcomes {
+		byID[outcome.Id] = outcome
+	}
+	for _, operation := range sent {
+		outcome := byID[operation.message.Id]
+		if outcome == nil {
+			return nil, 0, fmt.Errorf("the server sent no outcome for operation %d", operation.message.Id)
+		}
+		if operation.latest, err = decodeOutcome(outcome); err != nil {
+			return nil, 0, err
+		}
+		isInterrupted := isInterruptedAtEarlierServer(outcome)
+		if !options.DryRun && (isInterrupted || operation.latest.Effect == EffectUnknown) {
+			operation.mayHaveTakenEffect = true
+		}
+		if c.isEarly(outcome) || isInterrupted && operation.isRepeatable {
+			again = append(again, operation)
+			delay = max(delay, time.Duration(outcome.RetryAfterSeconds)*time.Second)
+		}
+	}
+	if options.Atomic && again != nil {
+		again = sent
+	}
+	return again, delay, nil
+}
+
+func (c *Client) request(operations []*attempted, options WriteOptions) *bulkv1.Batch {
 	request := &bulkv1.Batch{
 		Defaults:        &bulkv1.Target{Namespace: options.Namespace},
 		Encoding:        bulkv1.Encoding_ENCODING_KUBERNETES_PROTOBUF,
@@ -84,8 +151,8 @@ func (c *Client) request(b *batch, options WriteOptions) *bulkv1.Batch {
 		FieldManager:    c.options.FieldManager,
 		FieldValidation: c.options.FieldValidation,
 	}
-	for _, entry := range b.entries {
-		request.Operations = append(request.Operations, entry.message)
+	for _, operation := range operations {
+		request.Operations = append(request.Operations, operation.message)
 	}
 	return request
 }
@@ -107,52 +174,17 @@ func (c *Client) send(ctx context.Context, request *bulkv1.Batch) (*bulkv1.Batch
 	return result, nil
 }
 
-// earlyOperations returns the IDs of the operations that had no effect and may succeed after the delay.
-func (c *Client) earlyOperations(result *bulkv1.BatchResult) (ids map[uint64]bool, delay time.Duration) {
-	ids = map[uint64]bool{}
-	for _, outcome := range result.Outcomes {
-		if c.isEarly(outcome) {
-			ids[outcome.Id] = true
-			delay = max(delay, time.Duration(outcome.RetryAfterSeconds)*time.Second)
-		}
-	}
-	return ids, delay
-}
-
+// isEarly reports whether an operation may succeed later, and is safe to send again.
 func (c *Client) isEarly(outcome *bulkv1.Outcome) bool {
-	switch outcome.Code {
-	case http.StatusNotFound:
+	if outcome.Code == http.StatusNotFound {
 		return strings.HasPrefix(outcome.Message, "no matches for kind") && c.definitions.mayBeUnknown()
-	case http.StatusGatewayTimeout:
-		// The operation may have taken effect.
-		return false
 	}
 	return outcome.Code == http.StatusTooManyRequests || outcome.RetryAfterSeconds > 0
 }
 
-func outcomesOf(b *batch, results map[uint64]*bulkv1.Outcome, isRepeated bool) ([]Outcome, error) {
-	outcomes := make([]Outcome, 0, len(b.entries))
-	for _, entry := range b.entries {
-		result := results[entry.message.Id]
-		if result == nil {
-			return nil, fmt.Errorf("the server sent no outcome for operation %d", entry.message.Id)
-		}
-		outcome := Outcome{
-			Index: int(result.Id), Code: int(result.Code), Namespace: result.Namespace, Name: result.Name,
-			UID: types.UID(result.Uid), ResourceVersion: result.ResourceVersion, Warnings: result.Warnings,
-		}
-		if isRepeated && entry.message.GetDelete() != nil && result.Code == http.StatusNotFound {
-			// The first attempt may have deleted the object.
-			outcome.Code = http.StatusOK
-		}
-		if outcome.Code >= http.StatusMultipleChoices {
-			rejection := &apierrors.StatusError{}
-			if err := rejection.ErrStatus.Unmarshal(result.Status); err != nil {
-				return nil, fmt.Errorf("the status of operation %d cannot be read: %w", result.Id, err)
-			}
-			outcome.Err = rejection
-		}
-		outcomes = append(outcomes, outcome)
-	}
-	return outcomes, nil
+var interruption = regexp.MustCompile(`^etcdserver: (no leader|leader changed|request timed out|server stopped|unavailable)`)
+
+// isInterruptedAtEarlierServer recognizes a leader change at a server that neither repeats operations nor reports effects.
+func isInterruptedAtEarlierServer(outcome *bulkv1.Outcome) bool {
+	return outcome.Effect == bulkv1.Effect_EFFECT_UNSPECIFIED && interruption.MatchString(outcome.Message)
 }

@@ -16,7 +16,7 @@ import (
 
 // Operation is a [Create], [Update], [Apply], [Patch] or [Delete].
 type Operation interface {
-	encode(codec codec, defaultRequestID string) (entry, error)
+	encode(codec codec, defaultRequestID string) (encoded, error)
 }
 
 // Create creates an object. A user who repeats it with the same RequestID gets the first object, not an error.
@@ -66,34 +66,34 @@ type Target struct {
 	Subresource string
 }
 
-func (o Create) encode(codec codec, defaultRequestID string) (entry, error) {
+func (o Create) encode(codec codec, defaultRequestID string) (encoded, error) {
 	data, id, err := codec.encode(o.Object)
 	create := &bulkv1.Create{Object: data, RequestId: cmp.Or(o.RequestID, defaultRequestID)}
-	return entry{id, &bulkv1.Operation{Action: &bulkv1.Operation_Create{Create: create}}}, err
+	return encoded{id, &bulkv1.Operation{Action: &bulkv1.Operation_Create{Create: create}}}, err
 }
 
-func (o Update) encode(codec codec, _ string) (entry, error) {
+func (o Update) encode(codec codec, _ string) (encoded, error) {
 	data, id, err := codec.encode(o.Object)
-	return entry{id, &bulkv1.Operation{
+	return encoded{id, &bulkv1.Operation{
 		Target: &bulkv1.Target{Subresource: o.Subresource},
 		Action: &bulkv1.Operation_Update{Update: &bulkv1.Update{Object: data}},
 	}}, err
 }
 
-func (o Apply) encode(codec, string) (entry, error) {
+func (o Apply) encode(codec, string) (encoded, error) {
 	data, err := json.Marshal(o.Configuration)
 	if err != nil {
-		return entry{}, err
+		return encoded{}, err
 	}
 	var head struct {
 		Kind     string
 		Metadata struct{ Namespace, Name string }
 	}
 	if json.Unmarshal(data, &head) != nil || head.Kind == "" {
-		return entry{}, fmt.Errorf("%T has no kind, or invalid metadata: use an apply configuration", o.Configuration)
+		return encoded{}, fmt.Errorf("%T has no kind, or invalid metadata: use an apply configuration", o.Configuration)
 	}
 	id := identity{kind: head.Kind, objectName: objectName{head.Metadata.Namespace, head.Metadata.Name}}
-	return entry{id, &bulkv1.Operation{
+	return encoded{id, &bulkv1.Operation{
 		Target: &bulkv1.Target{Subresource: o.Subresource},
 		Action: &bulkv1.Operation_Apply{Apply: &bulkv1.Apply{Object: data, Force: o.Force}},
 	}}, nil
@@ -105,32 +105,32 @@ var patchTypes = map[types.PatchType]bulkv1.PatchType{
 	types.JSONPatchType:           bulkv1.PatchType_PATCH_TYPE_JSON,
 }
 
-func (o Patch) encode(codec, string) (entry, error) {
+func (o Patch) encode(codec, string) (encoded, error) {
 	patchType, ok := patchTypes[cmp.Or(o.Type, types.MergePatchType)]
 	if !ok {
-		return entry{}, fmt.Errorf("the patch type %q is not merge, strategic merge or JSON: use one, or Apply", o.Type)
+		return encoded{}, fmt.Errorf("the patch type %q is not merge, strategic merge or JSON: use one, or Apply", o.Type)
 	}
-	return entry{o.Target.identity(), &bulkv1.Operation{
+	return encoded{o.Target.identity(), &bulkv1.Operation{
 		Target: o.Target.message(),
 		Action: &bulkv1.Operation_Patch{Patch: &bulkv1.Patch{Type: patchType, Patch: bytes.Clone(o.Data)}},
 	}}, nil
 }
 
-func (o Delete) encode(codec, string) (entry, error) {
+func (o Delete) encode(codec, string) (encoded, error) {
 	deletion := &bulkv1.Delete{
 		Uid: string(o.UID), ResourceVersion: o.ResourceVersion, PropagationPolicy: string(o.PropagationPolicy),
 	}
 	if o.GracePeriodSeconds != nil {
 		deletion.Grace = &bulkv1.Delete_GracePeriodSeconds{GracePeriodSeconds: *o.GracePeriodSeconds}
 	}
-	return entry{o.Target.identity(), &bulkv1.Operation{
+	return encoded{o.Target.identity(), &bulkv1.Operation{
 		Target: o.Target.message(),
 		Action: &bulkv1.Operation_Delete{Delete: deletion},
 	}}, nil
 }
 
 func (t Target) identity() identity {
-	return identity{resource: t.Resource.Resource, objectName: objectName{t.Namespace, t.Name}}
+	return identity{objectName: objectName{t.Namespace, t.Name}}
 }
 
 func (t Target) message() *bulkv1.Target {

@@ -3,11 +3,13 @@ package bulk_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -45,20 +47,79 @@ func TestOperationsOnOneObjectKeepTheirOrder(t *testing.T) {
 
 func TestFourBatchesOfProtobufAreInFlight(t *testing.T) {
 	f := setUp()
-	var all sync.WaitGroup
-	all.Add(4)
+	var calls atomic.Int32
+	fourth := make(chan struct{})
 	f.intercept = func(batch *bulkv1.Batch, send sender) (*http.Response, error) {
 		if data := batch.Operations[0].GetCreate().Object; string(data[:3]) != "k8s" {
 			t.Errorf("not protobuf: %q", data)
 		}
-		all.Done()
-		all.Wait()
+		if calls.Add(1) == 4 {
+			close(fourth)
+		}
+		<-fourth
 		return send()
 	}
 	for index, outcome := range must(f.write(creates(40)...)) {
 		expect(t, outcome.Index, index)
 	}
 	expect(t, f.count(), 40)
+}
+
+func TestAQueueGetsEachOutcomeBeforeItsNextOperation(t *testing.T) {
+	f := setUp()
+	handled := make(chan struct{})
+	queue := func(yield func(bulk.Operation) bool) {
+		for count := 0; count < 3 && yield(create("")); count++ {
+			<-handled
+		}
+	}
+	for outcome, err := range f.Submit(ctx, queue, f.options) {
+		expect(t, must(outcome, err).Effect, bulk.EffectDone)
+		expect(t, f.count(), outcome.Index+1)
+		handled <- struct{}{}
+	}
+	expect(t, f.count(), 3)
+}
+
+func TestCancellingEndsAnIdleQueueAndItsPanicReachesTheCaller(t *testing.T) {
+	f := setUp()
+	idle, cancel := context.WithCancel(ctx)
+	over := make(chan struct{})
+	defer close(over)
+	var last error
+	for _, last = range f.Submit(idle, func(yield func(bulk.Operation) bool) { yield(create("")); <-over }, f.options) {
+		cancel()
+	}
+	cancel()
+	expect(t, last, context.Canceled)
+	defer func() { expect(t, recover(), any("broken")) }()
+	for range f.Submit(ctx, func(func(bulk.Operation) bool) { panic("broken") }, f.options) {
+	}
+}
+
+func TestCreatesAndTheirPatchesShareBatches(t *testing.T) {
+	f := setUp()
+	var operations []bulk.Operation
+	for n := range 20 {
+		name := fmt.Sprint("map-", n)
+		operations = append(operations, create(name), bulk.Patch{Target: target(name), Data: []byte("{}")})
+	}
+	queued := make(chan struct{})
+	var largest atomic.Int32
+	f.intercept = func(batch *bulkv1.Batch, send sender) (*http.Response, error) {
+		if <-queued; len(batch.Operations) == 10 {
+			largest.Store(10)
+		}
+		return send()
+	}
+	queue := func(yield func(bulk.Operation) bool) {
+		defer close(queued)
+		slices.Values(operations)(yield)
+	}
+	for outcome, err := range f.Submit(ctx, queue, f.options) {
+		expect(t, must(outcome, err).Code, 201-outcome.Index%2)
+	}
+	expect(t, largest.Load(), 10)
 }
 
 func TestBatchesStayBelowTheMessageLimit(t *testing.T) {
@@ -127,9 +188,16 @@ func TestAnOperationThatCannotBeEncodedEndsTheWrite(t *testing.T) {
 	for _, operation := range invalid {
 		outcomes, err := f.write(append(creates(11), operation)...)
 		expectError(t, err, "operation 11")
-		expect(t, len(outcomes), 10)
+		expect(t, len(outcomes), 11)
 	}
-	expect(t, f.count(), 10*len(invalid))
+	expect(t, f.count(), 11*len(invalid))
+	f.options.Atomic = true
+	_, err := f.write(create(""), nil)
+	expectError(t, err, "operation 1")
+	f.options.FirstIndex = -1
+	_, err = f.write(create(""))
+	expectError(t, err, "FirstIndex")
+	expect(t, f.count(), 11*len(invalid))
 }
 
 func TestAnAbandonedRunIsResumedWithoutDuplicates(t *testing.T) {
@@ -141,6 +209,17 @@ func TestAnAbandonedRunIsResumedWithoutDuplicates(t *testing.T) {
 	}
 	expect(t, must(f.write(creates(60)...))[0].UID, first.UID)
 	expect(t, f.count(), 60)
+}
+
+func TestARunResumedAtAPositionDoesNotCreateDeletedObjects(t *testing.T) {
+	f := setUp()
+	f.options.RunID = "run"
+	first := must(f.write(creates(3)...))
+	must(f.write(bulk.Delete{Target: target(first[0].Name)}))
+	f.options.FirstIndex = 2
+	resumed := must(f.write(creates(2)...))
+	expect(t, resumed[0], first[2])
+	expect(t, f.count(), 3)
 }
 
 func TestWritingContinuesThroughRestarts(t *testing.T) {
@@ -155,33 +234,93 @@ func TestWritingContinuesThroughRestarts(t *testing.T) {
 	expect(t, f.count(), 160)
 }
 
-func TestALostResultRepeatsEverythingButJSONPatches(t *testing.T) {
-	f := setUp()
-	must(f.write(create("a"), create("b")))
-	calls := 0
-	f.intercept = func(_ *bulkv1.Batch, send sender) (*http.Response, error) {
-		if calls++; calls == 2 {
-			return send()
-		}
-		must(io.ReadAll(must(send()).Body))
-		return nil, syscall.ECONNRESET
-	}
-	must(f.write(create(""), bulk.Delete{Target: target("a")}))
-	expect(t, f.count(), 2)
-	_, err := f.write(bulk.Patch{Target: target("b"), Type: types.JSONPatchType, Data: []byte("[]")})
-	expectError(t, err, "is not repeated")
-	expect(t, calls, 3)
-}
-
-func TestAThrottledOperationIsRepeatedAloneAndNotOvertaken(t *testing.T) {
-	f := setUp()
+// loseFirstResults makes the connection fail after the first execution of each operation.
+func (f *fixture) loseFirstResults() {
+	var executed sync.Map
 	f.intercept = func(batch *bulkv1.Batch, send sender) (*http.Response, error) {
-		if len(batch.Operations) == 2 {
-			return respond(&bulkv1.Outcome{Id: 0, Code: 201}, &bulkv1.Outcome{Id: 1, Code: 429, RetryAfterSeconds: 1})
+		if len(batch.Operations) > 0 {
+			if _, isRepeated := executed.LoadOrStore(batch.Operations[0].Id, true); !isRepeated {
+				must(io.ReadAll(must(send()).Body))
+				return nil, syscall.ECONNRESET
+			}
 		}
 		return send()
 	}
-	expect(t, codes(must(f.write(create("a"), create("b"), bulk.Delete{Target: target("b")}))), []int{201, 201, 200})
+}
+
+func TestOutcomesAreTrueAfterALostResult(t *testing.T) {
+	f := setUp()
+	versioned := configMap("c", "new")
+	versioned.ResourceVersion = must(f.write(create("a"), create("b"), create("c"), create("d")))[2].ResourceVersion
+	addFinalizer := []byte(`[{"op": "add", "path": "/metadata/finalizers/-", "value": "example.com/b"}]`)
+	for _, test := range []struct {
+		operation bulk.Operation
+		atomic    bool
+		effect    bulk.Effect
+	}{
+		{create(""), false, bulk.EffectDone},
+		{create("a"), false, bulk.EffectNotDone},
+		{create("Invalid"), false, bulk.EffectNotDone},
+		{bulk.Delete{Target: target("a")}, false, bulk.EffectDone},
+		{bulk.Patch{Target: target("b"), Data: []byte(`{"metadata": {"finalizers": ["example.com/a"]}}`)}, true,
+			bulk.EffectDone},
+		{bulk.Patch{Target: target("b"), Type: types.JSONPatchType, Data: addFinalizer}, false, bulk.EffectUnknown},
+		{bulk.Update{Object: versioned}, false, bulk.EffectUnknown},
+		{bulk.Delete{Target: target("d")}, true, bulk.EffectUnknown},
+	} {
+		f.loseFirstResults()
+		f.options.Atomic = test.atomic
+		outcomes, err := f.write(test.operation)
+		expect(t, outcomes[0].Effect, test.effect)
+		expect(t, errors.As(err, new(*bulk.RejectedError)), test.effect == bulk.EffectNotDone)
+		expect(t, errors.As(err, new(*bulk.UnknownOutcomeError)), test.effect == bulk.EffectUnknown)
+	}
+	stored := must(f.Read(ctx, f.maps)).Objects
+	expect(t, len(stored), 3)
+	expect(t, stored[0].(*corev1.ConfigMap).Finalizers, []string{"example.com/a", "example.com/b"})
+}
+
+func TestTheClientRepeatsWhatTheServerHasNot(t *testing.T) {
+	f := setUp()
+	jsonPatch := bulk.Patch{Target: target("a"), Type: types.JSONPatchType, Data: []byte("[]")}
+	ofEarlierServer := &bulkv1.Outcome{Code: 500, Message: "etcdserver: request timed out"}
+	for _, test := range []struct {
+		operation bulk.Operation
+		first     *bulkv1.Outcome
+		effect    bulk.Effect
+	}{
+		{create("a"), ofEarlierServer, bulk.EffectDone},
+		{jsonPatch, ofEarlierServer, bulk.EffectUnknown},
+		{create(""), &bulkv1.Outcome{Code: 500, Message: "failed calling webhook"}, bulk.EffectNotDone},
+		{create(""), &bulkv1.Outcome{Code: 504, Effect: bulkv1.Effect_EFFECT_UNKNOWN, RetryAfterSeconds: 1},
+			bulk.EffectDone},
+		{create(""), &bulkv1.Outcome{Code: 504, Effect: bulkv1.Effect_EFFECT_UNKNOWN}, bulk.EffectUnknown},
+	} {
+		var calls atomic.Int32
+		f.intercept = func(_ *bulkv1.Batch, send sender) (*http.Response, error) {
+			if calls.Add(1) == 1 {
+				return respond(test.first)
+			}
+			return send()
+		}
+		outcomes, _ := f.write(test.operation)
+		expect(t, outcomes[0].Effect, test.effect)
+	}
+}
+
+func TestAThrottledOperationIsNotOvertaken(t *testing.T) {
+	f := setUp()
+	var calls atomic.Int32
+	f.intercept = func(_ *bulkv1.Batch, send sender) (*http.Response, error) {
+		if calls.Add(1) == 1 {
+			return respond(&bulkv1.Outcome{Id: 0, Code: 429, RetryAfterSeconds: 1})
+		}
+		return send()
+	}
+	// The namespace of an operation may be named or not.
+	named := target("b")
+	named.Namespace = f.options.Namespace
+	expect(t, codes(must(f.write(create("b"), bulk.Delete{Target: named}))), []int{201, 200})
 	expect(t, f.count(), 0)
 }
 

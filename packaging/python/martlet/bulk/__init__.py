@@ -8,11 +8,11 @@
 """
 
 from martlet.bulk.client import Client
-from martlet.bulk.errors import BulkError, KubeconfigError, RejectedError
+from martlet.bulk.errors import BulkError, KubeconfigError, RejectedError, UnknownOutcomeError
 from martlet.bulk.operations import Apply, Create, Delete, Operation, Outcome, Patch, Target, Update
 from martlet.bulk.selections import Change, Selection, Snapshot
 
 __all__ = [
     "Apply", "BulkError", "Change", "Client", "Create", "Delete", "KubeconfigError", "Operation", "Outcome", "Patch",
-    "RejectedError", "Selection", "Snapshot", "Target", "Update",
+    "RejectedError", "Selection", "Snapshot", "Target", "UnknownOutcomeError", "Update",
 ]

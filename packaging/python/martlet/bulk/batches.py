@@ -1,11 +1,12 @@
 """Divides operations into batches that the server may execute in any order, and that can be repeated."""
 
+from collections import deque
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 import martlet.bulk.v1.bulk_pb2 as pb
 from martlet.bulk.models import fields_of, is_model, manifest_of
-from martlet.bulk.operations import Delete, Operation, Patch, encode
+from martlet.bulk.operations import Delete, Operation, Outcome, Patch, encode
 
 #: A quarter of the server's limit for a message.
 BYTES_MAX = 1 << 20
@@ -13,34 +14,27 @@ BYTES_MAX = 1 << 20
 _FOUNDATIONS = ("Namespace", "CustomResourceDefinition")
 
 
-@dataclass(frozen=True)
+@dataclass(eq=False)
 class Entry:
     """An operation, ready to be sent."""
 
-    operation: Operation
     message: pb.Operation
-    #: Of an operation with an object; empty for one with a target, which names its resource instead.
+    #: Empty for an operation with a target.
     kind: str
-    resource: str
+    #: Empty if the operation names none.
     namespace: str
     name: str
+    awaited_count: int = 0
+    followers: list["Entry"] = field(default_factory=list)
+    outcome: Outcome | None = None
 
-    @property
-    def is_repeatable(self) -> bool:
-        """A JSON patch may append to a list, so it must not take effect twice."""
-        return not (isinstance(self.operation, Patch) and self.operation.type == "json")
-
-    @property
-    def stage(self) -> str:
-        return self.kind if self.kind in _FOUNDATIONS else ""
-
-    def may_share_object(self, other: "Entry") -> bool:
-        """For entries with the same namespace and name. Only the server knows the resource of a kind."""
-        return bool(self.kind) != bool(other.kind) or (self.kind, self.resource) == (other.kind, other.resource)
+    def __post_init__(self) -> None:
+        self.byte_count: int = self.message.ByteSize()
+        self.stage = self.kind if self.kind in _FOUNDATIONS else ""
 
 
-def entries(operations: Iterable[Operation], namespace: str, run_id: str) -> Iterator[Entry]:
-    for index, operation in enumerate(operations):
+def entries(operations: Iterable[Operation], run_id: str, first_index: int) -> Iterator[Entry]:
+    for index, operation in enumerate(operations, first_index):
         if not isinstance(operation, Operation):
             raise TypeError(f"operation {index} is a {type(operation).__name__}, not Create, Apply, Update, Patch or "
                             "Delete")
@@ -48,8 +42,7 @@ def entries(operations: Iterable[Operation], namespace: str, run_id: str) -> Ite
             operation = replace(operation, object=manifest_of(operation.object))
         message = encode(operation, index, run_id)
         if isinstance(operation, Patch | Delete):
-            target = operation.target
-            yield Entry(operation, message, "", target.resource, target.namespace or namespace, target.name)
+            yield Entry(message, "", operation.target.namespace, operation.target.name)
             continue
         if not isinstance(operation.object, Mapping):
             raise TypeError(f"the object of operation {index} is a {type(operation.object).__name__}, not a dict or a "
@@ -58,45 +51,82 @@ def entries(operations: Iterable[Operation], namespace: str, run_id: str) -> Ite
         metadata = operation.object.get("metadata")
         metadata = fields_of(metadata) if is_model(metadata) else metadata
         metadata = metadata if isinstance(metadata, Mapping) else {}
-        yield Entry(operation, message, str(operation.object.get("kind")), "",
-                    str(metadata.get("namespace") or namespace), str(metadata.get("name") or ""))
+        yield Entry(message, str(operation.object.get("kind")), str(metadata.get("namespace") or ""),
+                    str(metadata.get("name") or ""))
 
 
-class Batch:
-    """Operations that are sent in one call."""
+class Window:
+    """The operations whose outcomes are not yielded yet. It decides which of them can be sent.
 
-    def __init__(self) -> None:
-        self.entries: list[Entry] = []
-        self.byte_count = 0
-        self._by_name: dict[tuple[str, str], list[Entry]] = {}
+    An operation waits for the earlier ones on its object, so that those in flight can be repeated in any order.
+    """
+
+    def __init__(self, batch_size: int, batches_in_flight: int, is_atomic: bool) -> None:
+        self.is_atomic = is_atomic
+        self._batch_size = batch_size
+        # With one more, a batch is ready when another one is finished.
+        self._batches_max = batches_in_flight + 1
+        self._entries: deque[Entry] = deque()
+        self._byte_count = 0
+        self._ready: deque[Entry] = deque()
+        #: The last unfinished operation on each object, by name and namespace.
+        self._last: dict[str, dict[str, Entry]] = {}
+
+    def accepts(self, entry: Entry) -> bool:
+        if self.is_atomic or not self._entries:
+            return True
+        return (len(self._entries) < self._batches_max * self._batch_size
+                and self._byte_count < self._batches_max * BYTES_MAX and entry.stage == self._entries[0].stage)
 
     def add(self, entry: Entry) -> None:
-        self.entries.append(entry)
-        self.byte_count += entry.message.ByteSize()
-        if entry.name:
-            self._by_name.setdefault((entry.namespace, entry.name), []).append(entry)
+        self._entries.append(entry)
+        self._byte_count += entry.byte_count
+        if entry.name and not self.is_atomic:
+            self._order(entry)
+        if entry.awaited_count == 0:
+            self._ready.append(entry)
 
-    def must_precede(self, later: Entry) -> bool:
-        namesakes = self._by_name.get((later.namespace, later.name), ())
-        return later.stage != self.entries[0].stage or any(map(later.may_share_object, namesakes))
+    def _order(self, entry: Entry) -> None:
+        """Only the server knows the resource of a kind, and whether an object has a namespace."""
+        namesakes = self._last.setdefault(entry.name, {})
+        if entry.namespace:
+            awaited = [namesakes[namespace] for namespace in (entry.namespace, "") if namespace in namesakes]
+        else:
+            awaited = list(namesakes.values())
+            namesakes.clear()
+        for earlier in awaited:
+            earlier.followers.append(entry)
+        entry.awaited_count = len(awaited)
+        namesakes[entry.namespace] = entry
 
-    def can_overlap(self, later: "Batch") -> bool:
-        """A batch that cannot be repeated is sent alone, so that another one's failure does not hide its outcomes."""
-        return (all(entry.is_repeatable for entry in self.entries + later.entries)
-                and not any(map(self.must_precede, later.entries)))
+    def take_batch(self) -> list[Entry]:
+        """Removes operations that are ready, if there are any."""
+        batch: list[Entry] = []
+        byte_count = 0
+        while self._ready:
+            byte_count += self._ready[0].byte_count
+            if batch and not self.is_atomic and (len(batch) == self._batch_size or byte_count > BYTES_MAX):
+                break
+            batch.append(self._ready.popleft())
+        return batch
 
+    def finish(self, batch: list[Entry], outcomes: list[Outcome]) -> None:
+        for entry, outcome in zip(batch, outcomes, strict=True):
+            entry.outcome = outcome
+            for follower in entry.followers:
+                follower.awaited_count -= 1
+                if follower.awaited_count == 0:
+                    self._ready.append(follower)
+            namesakes = self._last.get(entry.name, {})
+            if namesakes.get(entry.namespace) is entry:
+                del namesakes[entry.namespace]
+                if not namesakes:
+                    del self._last[entry.name]
 
-def batches(all_entries: Iterable[Entry], count_max: int, is_atomic: bool) -> Iterator[Batch]:
-    """Starts a new batch when one is full, before and after namespaces and CRDs, and when an object occurs again.
-
-    An operation that is retried therefore never overtakes a later one on the same object.
-    """
-    batch = Batch()
-    for entry in all_entries:
-        is_full = len(batch.entries) == count_max or batch.byte_count + entry.message.ByteSize() > BYTES_MAX
-        if batch.entries and not is_atomic and (is_full or batch.must_precede(entry)):
-            yield batch
-            batch = Batch()
-        batch.add(entry)
-    if batch.entries:
-        yield batch
+    def take_outcomes(self) -> list[Outcome]:
+        """Removes the operations before the first unfinished one."""
+        outcomes = []
+        while self._entries and (outcome := self._entries[0].outcome):
+            self._byte_count -= self._entries.popleft().byte_count
+            outcomes.append(outcome)
+        return outcomes

@@ -2,42 +2,33 @@
 
 from __future__ import annotations
 
-import dataclasses
+import contextvars
 import json
-import math
 import os
+import threading
 import time
 import uuid
 import warnings
-from collections import deque
 from collections.abc import Generator, Iterable, Iterator, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from typing import Literal
 
 import grpc
 
 import martlet.bulk.v1.bulk_pb2 as pb
 from martlet.bulk import kubeconfig as kubeconfigs
-from martlet.bulk.batches import Batch, Entry, batches, entries
+from martlet.bulk.batches import Window, entries
 from martlet.bulk.connection import Backoff, Connection
-from martlet.bulk.errors import RejectedError
+from martlet.bulk.errors import RejectedError, UnknownOutcomeError
 from martlet.bulk.models import is_model
-from martlet.bulk.operations import Apply, Create, Delete, Manifest, Operation, Outcome, decode
+from martlet.bulk.operations import Apply, Create, Manifest, Operation, Outcome
+from martlet.bulk.pipeline import Pipeline
 from martlet.bulk.selections import Change, Follower, Selection, Snapshot, request_fields
+from martlet.bulk.sender import NewDefinitions, Sender
 
 _BATCH_SIZE_MAX = 5000
-#: How long the kinds of a new CustomResourceDefinition may still be unknown.
-_DEFINITION_SECONDS = 10
 #: A call that lasts this long was connected: gRPC gives up connecting after 20 seconds.
 _CONNECTED_SECONDS = 30
-
-
-@dataclasses.dataclass(frozen=True)
-class _Call:
-    """An attempt to execute operations."""
-
-    entries: list[Entry]
-    future: grpc.Future
-    sent_at: float
 
 
 class Client:
@@ -49,7 +40,7 @@ class Client:
         field_manager: The manager of the fields that this client writes.
         field_validation: What the server does with unknown fields. By default it rejects them, as with kubectl.
         batch_size: The maximum number of operations in one call.
-        batches_in_flight: How many batches are sent before the result of the first is awaited.
+        batches_in_flight: The maximum number of batches of one write that wait for their results.
         retry_seconds: How long to repeat a call while the server is unavailable or asks for a retry.
     """
 
@@ -69,7 +60,7 @@ class Client:
         self._batch_size = batch_size
         self._batches_in_flight = batches_in_flight
         self._retry_seconds = retry_seconds
-        self._definition_written_at = -math.inf
+        self._definitions = NewDefinitions()
         self._connection = Connection(config)
 
     def __enter__(self) -> Client:
@@ -84,10 +75,10 @@ class Client:
     # Writing
 
     def create(self, objects: Iterable[Manifest], *, namespace: str | None = None, atomic: bool = False,
-               dry_run: bool = False, run_id: str | None = None) -> list[Outcome]:
+               dry_run: bool = False, run_id: str | None = None, first_index: int = 0) -> list[Outcome]:
         """Creates objects; see `write`."""
         return self.write(map(Create, _many(objects)), namespace=namespace, atomic=atomic, dry_run=dry_run,
-                          run_id=run_id)
+                          run_id=run_id, first_index=first_index)
 
     def apply(self, objects: Iterable[Manifest], *, namespace: str | None = None, atomic: bool = False,
               dry_run: bool = False, force: bool = False) -> list[Outcome]:
@@ -96,110 +87,65 @@ class Client:
         return self.write(operations, namespace=namespace, atomic=atomic, dry_run=dry_run)
 
     def write(self, operations: Iterable[Operation], *, namespace: str | None = None, atomic: bool = False,
-              dry_run: bool = False, run_id: str | None = None) -> list[Outcome]:
+              dry_run: bool = False, run_id: str | None = None, first_index: int = 0) -> list[Outcome]:
         """Executes all operations as `submit` does, and returns their outcomes. Server warnings become Python warnings.
 
+        The operations are iterated in the caller's thread.
+
         Raises:
+            UnknownOutcomeError: Operations may or may not have taken effect.
             RejectedError: Operations were rejected. Unless `atomic` is set, the others have taken effect.
         """
-        outcomes = list(self.submit(operations, namespace=namespace, atomic=atomic, dry_run=dry_run, run_id=run_id))
+        pipeline = self._pipeline(namespace, atomic, dry_run, first_index)
+        with ThreadPoolExecutor(1) as collector:
+            try:
+                collected = collector.submit(lambda: list(pipeline.outcomes()))
+                pipeline.feed(entries(operations, run_id or uuid.uuid4().hex, first_index))
+                outcomes = collected.result()
+            finally:
+                pipeline.stop()
         for text in dict.fromkeys(text for outcome in outcomes for text in outcome.warnings):
             warnings.warn(text, stacklevel=2)
+        if any(outcome.unknown for outcome in outcomes):
+            raise UnknownOutcomeError(outcomes)
         if not all(outcome.ok for outcome in outcomes):
             raise RejectedError(outcomes)
         return outcomes
 
     def submit(self, operations: Iterable[Operation], *, namespace: str | None = None, atomic: bool = False,
-               dry_run: bool = False, run_id: str | None = None) -> Iterator[Outcome]:
-        """Executes operations in batches while the caller iterates, and yields their outcomes in the same order.
+               dry_run: bool = False, run_id: str | None = None, first_index: int = 0) -> Iterator[Outcome]:
+        """Executes operations while the caller iterates, and yields their outcomes in the same order, as they arrive.
+
+        It sends what it has whenever fewer than `batches_in_flight` batches are in flight. The operations are iterated
+        in another thread, so they may wait for a queue.
 
         Operations on one object take effect in order. Namespaces and CustomResourceDefinitions take effect before the
         operations that follow them. A rejected operation raises nothing here. If a call fails or the caller stops
-        early, the batches in flight are cancelled, and may have partly taken effect.
+        early, the operations without an outcome may have taken effect. An iterator that is waiting then is not
+        interrupted, and its next operation is dropped.
 
         Args:
             namespace: For objects that name none. By default, the context's.
             atomic: All operations are one batch, which takes effect completely or not at all.
             run_id: Makes the call resumable. If it is repeated with the same ID and the same operations, also by
                 another process, objects that it has already created count as successes.
+            first_index: The index of the first operation. To resume a run after an outcome, pass only the later
+                operations, with the same `run_id` and that outcome's index plus one. Objects that were deleted since
+                are then not created again.
         """
-        namespace = namespace or self.namespace
+        pipeline = self._pipeline(namespace, atomic, dry_run, first_index)
+        prepared = entries(operations, run_id or uuid.uuid4().hex, first_index)
+        threading.Thread(target=contextvars.copy_context().run, args=(pipeline.feed, prepared), daemon=True).start()
+        yield from pipeline.outcomes()
+
+    def _pipeline(self, namespace: str | None, atomic: bool, dry_run: bool, first_index: int) -> Pipeline:
+        if first_index < 0:
+            raise ValueError("first_index must not be negative")
         settings = pb.Batch(
-            defaults=pb.Target(namespace=namespace), encoding=pb.ENCODING_JSON, atomic=atomic, dry_run=dry_run,
-            field_manager=self._field_manager, field_validation=self._field_validation)
-        prepared = entries(operations, namespace, run_id or uuid.uuid4().hex)
-        yield from self._pipeline(batches(prepared, self._batch_size, atomic), settings)
-
-    def _pipeline(self, source: Iterator[Batch], settings: pb.Batch) -> Iterator[Outcome]:
-        """Only first attempts overlap. A batch is retried when it is the oldest, so this needs no threads."""
-        in_flight: deque[tuple[Batch, _Call]] = deque()
-
-        def finish_oldest() -> list[Outcome]:
-            outcomes = self._finish(in_flight[0][1], settings)
-            in_flight.popleft()
-            return outcomes
-
-        try:
-            while True:
-                try:
-                    batch = next(source, None)
-                except Exception:
-                    # The caller's operations have raised it. What was sent before is not left half done.
-                    while in_flight:
-                        yield from finish_oldest()
-                    raise
-                if batch is None:
-                    break
-                while not all(earlier.can_overlap(batch) for earlier, _ in in_flight):
-                    yield from finish_oldest()
-                in_flight.append((batch, self._send(batch.entries, settings)))
-                while in_flight and (len(in_flight) >= self._batches_in_flight or in_flight[0][1].future.done()):
-                    yield from finish_oldest()
-            while in_flight:
-                yield from finish_oldest()
-        finally:
-            for _, call in in_flight:
-                call.future.cancel()
-
-    def _send(self, batch: list[Entry], settings: pb.Batch) -> _Call:
-        request = pb.Batch(operations=[entry.message for entry in batch])
-        request.MergeFrom(settings)
-        future = self._connection.stub.Write.future(request, metadata=self._connection.metadata)
-        return _Call(batch, future, time.monotonic())
-
-    def _finish(self, call: _Call, settings: pb.Batch) -> list[Outcome]:
-        """Waits for a batch, and repeats those of its operations that the server could not execute yet."""
-        outcomes: dict[int, Outcome] = {}
-        backoff = Backoff(self._retry_seconds)
-        batch = call.entries
-        may_have_arrived = False
-        while True:
-            try:
-                result = call.future.result()
-            except grpc.RpcError as error:
-                self._connection.recover(error, backoff, is_repeatable=all(one.is_repeatable for one in call.entries))
-                may_have_arrived |= error.code() == grpc.StatusCode.UNAVAILABLE
-                call = self._send(call.entries, settings)
-                continue
-            self._connection.has_responded = True
-            outcomes.update((message.id, decode(message)) for message in result.outcomes)
-            delays = {one.id: one.retry_after_seconds for one in result.outcomes if self._is_early(one, call.sent_at)}
-            if not delays or not backoff.wait(max(delays.values())):
-                break
-            call = self._send([one for one in call.entries if settings.atomic or one.message.id in delays], settings)
-        if not settings.dry_run and any(entry.kind == "CustomResourceDefinition" for entry in batch):
-            self._definition_written_at = time.monotonic()
-        found = [outcomes[entry.message.id] for entry in batch]
-        if may_have_arrived and not settings.atomic:
-            return [_after_repetition(entry, outcome) for entry, outcome in zip(batch, found, strict=True)]
-        return found
-
-    def _is_early(self, outcome: pb.Outcome, sent_at: float) -> bool:
-        """Whether an operation had no effect, and may succeed later."""
-        if outcome.code == 404 and outcome.message.startswith("no matches for kind"):
-            return sent_at < self._definition_written_at + _DEFINITION_SECONDS
-        # After a timeout, it is not known whether the operation took effect.
-        return bool(outcome.code != 504 and (outcome.retry_after_seconds > 0 or outcome.code == 429))
+            defaults=pb.Target(namespace=namespace or self.namespace), encoding=pb.ENCODING_JSON, atomic=atomic,
+            dry_run=dry_run, field_manager=self._field_manager, field_validation=self._field_validation)
+        sender = Sender(self._connection, settings, self._retry_seconds, self._definitions)
+        return Pipeline(sender, Window(self._batch_size, self._batches_in_flight, atomic), self._batches_in_flight)
 
     # Reading
 
@@ -262,10 +208,3 @@ def _many(objects: Iterable[Manifest]) -> Iterable[Manifest]:
     if isinstance(objects, Mapping | str) or is_model(objects):
         raise TypeError("pass a list of objects, even for one object")
     return objects
-
-
-def _after_repetition(entry: Entry, outcome: Outcome) -> Outcome:
-    """An object that a repeated deletion does not find may have been deleted by the first attempt."""
-    if isinstance(entry.operation, Delete) and outcome.code == 404:
-        return dataclasses.replace(outcome, code=200, reason="", message="")
-    return outcome

@@ -3,6 +3,7 @@
 import ipaddress
 import random
 import sys
+import threading
 import time
 import urllib.parse
 
@@ -54,6 +55,8 @@ class Connection:
         self._address, self._options = _destination(config.cluster)
         #: Until the server has responded once, a failure means a wrong address or CA, and is not retried.
         self.has_responded = False
+        #: Keeps threads from running a credential plugin at the same time.
+        self._reopening = threading.Lock()
         self._channel = self._open()
 
     @property
@@ -66,7 +69,7 @@ class Connection:
     def close(self) -> None:
         self._channel.close()
 
-    def recover(self, error: grpc.RpcError, backoff: Backoff, *, is_repeatable: bool = True) -> None:
+    def recover(self, error: grpc.RpcError, backoff: Backoff) -> None:
         """Returns when the failed call should be repeated.
 
         Raises:
@@ -77,28 +80,27 @@ class Connection:
         if status == grpc.StatusCode.UNAUTHENTICATED and not backoff.has_renewed_credentials:
             backoff.has_renewed_credentials = True
             return self._reopen()
-        if status == grpc.StatusCode.UNAVAILABLE and self.has_responded:
-            if not is_repeatable:
-                advice = "; the last batch has a JSON patch, which may have taken effect and is not repeated"
-            elif backoff.wait():
-                return self._reopen()
+        if status == grpc.StatusCode.UNAVAILABLE and self.has_responded and backoff.wait():
+            return self._reopen()
         if status == grpc.StatusCode.UNIMPLEMENTED:
             advice = "; only Martlet's API server has the bulk service"
         raise BulkError(f"{self._address}: {status.name}: {error.details()}{advice}", status.name) from None
 
     def _reopen(self) -> None:
         # Other calls may still use the old channel, which closes when the last of them has ended.
-        self._channel = self._open()
+        with self._reopening:
+            self._channel = self._open()
 
     def _open(self) -> grpc.Channel:
         found = credentials.read(self._config)
         tls = grpc.ssl_channel_credentials(
             self._config.cluster.data("certificate-authority"), found.key, found.certificate)
         channel = grpc.secure_channel(self._address, tls, self._options)
-        self._stub = BulkStub(channel)
-        self.metadata = credentials.impersonation(self._config.user)
+        metadata = credentials.impersonation(self._config.user)
         if found.token:
-            self.metadata.append(("authorization", f"Bearer {found.token}"))
+            metadata.append(("authorization", f"Bearer {found.token}"))
+        self.metadata = metadata
+        self._stub = BulkStub(channel)
         return channel
 
 

@@ -15,14 +15,24 @@ class KubeconfigError(BulkError):
     """A kubeconfig cannot be read, or has a setting that this client does not support."""
 
 
+class UnknownOutcomeError(BulkError):
+    """Operations may or may not have taken effect: those in `unknown`. Others of `outcomes` may have been rejected."""
+
+    def __init__(self, outcomes: list[Outcome]) -> None:
+        self.outcomes = outcomes
+        self.unknown = [outcome for outcome in outcomes if outcome.unknown]
+        first = self.unknown[0]
+        super().__init__(f"operation {first.index}: {first.message} ({len(self.unknown)} unknown in total)")
+
+
 class RejectedError(BulkError):
-    """The server rejected operations. `outcomes` has the outcomes of all operations, and `rejected` the failed ones."""
+    """The server rejected operations. `outcomes` has the outcomes of all, and `rejected` those without effect."""
 
     _SHOWN_MAX = 10
 
     def __init__(self, outcomes: list[Outcome]) -> None:
         self.outcomes = outcomes
-        self.rejected = [outcome for outcome in outcomes if not outcome.ok]
+        self.rejected = [outcome for outcome in outcomes if outcome.rejected]
         # In an atomic batch, the other operations have the code 424 and no reason of their own.
         causes = [outcome for outcome in self.rejected if outcome.code != 424]
         lines = [f"  operation {outcome.index}: {outcome.message}" for outcome in causes[:self._SHOWN_MAX]]

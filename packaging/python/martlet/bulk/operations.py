@@ -73,7 +73,10 @@ Operation = Create | Apply | Update | Patch | Delete
 
 @dataclass(frozen=True)
 class Outcome:
-    """The result of the operation with this index. `code` is the HTTP status that the REST API would return."""
+    """The result of the operation with this index. `code` is the HTTP status that the REST API would return.
+
+    Exactly one of `ok`, `rejected` and `unknown` is true.
+    """
 
     index: int
     code: int
@@ -84,10 +87,17 @@ class Outcome:
     uid: str = ""
     resource_version: str = ""
     warnings: tuple[str, ...] = ()
+    #: The operation may have taken effect, or may still do so. Its code is 504.
+    unknown: bool = False
 
     @property
     def ok(self) -> bool:
         return 200 <= self.code < 300
+
+    @property
+    def rejected(self) -> bool:
+        """The operation has no effect."""
+        return not self.ok and not self.unknown
 
 
 _PATCH_TYPES = {"merge": pb.PATCH_TYPE_MERGE, "strategic": pb.PATCH_TYPE_STRATEGIC_MERGE, "json": pb.PATCH_TYPE_JSON}
@@ -121,7 +131,7 @@ def encode(operation: Operation, index: int, run_id: str) -> pb.Operation:
 
 def decode(message: pb.Outcome) -> Outcome:
     return Outcome(message.id, message.code, message.reason, message.message, message.namespace, message.name,
-                   message.uid, message.resource_version, tuple(message.warnings))
+                   message.uid, message.resource_version, tuple(message.warnings), message.effect == pb.EFFECT_UNKNOWN)
 
 
 def _json(value: object) -> bytes:

@@ -1,0 +1,152 @@
+"""Sends batches, and repeats the operations that can still succeed and are safe to repeat."""
+
+import math
+import re
+import threading
+import time
+from dataclasses import dataclass
+
+import grpc
+
+import martlet.bulk.v1.bulk_pb2 as pb
+from martlet.bulk.batches import Entry
+from martlet.bulk.connection import Backoff, Connection
+from martlet.bulk.errors import BulkError
+from martlet.bulk.operations import Outcome, decode
+
+#: How long the kinds of a new CustomResourceDefinition may still be unknown.
+_DEFINITION_SECONDS = 10
+#: A leader change at a server that neither repeats operations nor reports effects.
+_INTERRUPTION = re.compile("etcdserver: (no leader|leader changed|request timed out|server stopped|unavailable)")
+
+
+@dataclass
+class NewDefinitions:
+    """When the client last wrote a CustomResourceDefinition."""
+
+    written_at: float = -math.inf
+
+
+@dataclass
+class _Attempted:
+    """An operation with what its attempts have shown."""
+
+    message: pb.Operation
+    #: Whether it is safe to send it again if it may have taken effect.
+    is_repeatable: bool
+    latest: Outcome | None = None
+    may_have_taken_effect: bool = False
+
+
+class Sender:
+    """For the batches of one write, each in a thread of its own. `settings` has their fields except the operations."""
+
+    def __init__(self, connection: Connection, settings: pb.Batch, retry_seconds: float,
+                 definitions: NewDefinitions) -> None:
+        self._connection = connection
+        self._settings = settings
+        self._retry_seconds = retry_seconds
+        self._definitions = definitions
+        self._lock = threading.Lock()
+        self._calls: list[grpc.Future] = []
+        self._is_cancelled = False
+
+    def execute(self, batch: list[Entry]) -> list[Outcome]:
+        is_unsafe_as_whole = self._settings.atomic and any(self._is_unsafe(entry.message) for entry in batch)
+        attempted = [_Attempted(one.message, not (is_unsafe_as_whole or self._is_unsafe(one.message))) for one in batch]
+        pending = attempted
+        backoff = Backoff(self._retry_seconds)
+        while True:
+            sent_at = time.monotonic()
+            try:
+                result = self._call(pending)
+            except grpc.RpcError as error:
+                if _may_have_arrived(error) and not self._settings.dry_run:
+                    for one in pending:
+                        one.may_have_taken_effect = True
+                        one.latest = _unknown(one.message.id, error.details() or "the connection was lost")
+                    pending = [one for one in pending if one.is_repeatable]
+                # Even an empty batch is sent, so that no other batch takes this place before the server is back.
+                self._connection.recover(error, backoff)
+                continue
+            self._connection.has_responded = True
+            pending, delay = self._record(result, pending, sent_at)
+            if not pending or not backoff.wait(delay):
+                break
+        if not self._settings.dry_run and any(entry.kind == "CustomResourceDefinition" for entry in batch):
+            self._definitions.written_at = time.monotonic()
+        return [self._outcome(one) for one in attempted]
+
+    def cancel(self) -> None:
+        with self._lock:
+            self._is_cancelled = True
+            for call in self._calls:
+                call.cancel()
+
+    def _is_unsafe(self, message: pb.Operation) -> bool:
+        """A JSON patch may append to a list. An atomic batch may delete an object and create it again."""
+        is_unsafe = message.patch.type == pb.PATCH_TYPE_JSON or self._settings.atomic and message.HasField("delete")
+        return is_unsafe and not self._settings.dry_run
+
+    def _call(self, operations: list[_Attempted]) -> pb.BatchResult:
+        request = pb.Batch(operations=[one.message for one in operations])
+        request.MergeFrom(self._settings)
+        with self._lock:
+            if self._is_cancelled:
+                raise grpc.FutureCancelledError()
+            call = self._connection.stub.Write.future(request, metadata=self._connection.metadata)
+            self._calls.append(call)
+        try:
+            return call.result()
+        finally:
+            with self._lock:
+                self._calls.remove(call)
+
+    def _record(self, result: pb.BatchResult, sent: list[_Attempted], sent_at: float) -> tuple[list[_Attempted], int]:
+        """Notes the outcomes of an attempt. Returns the operations to send again, and the seconds to wait before."""
+        by_id = {outcome.id: outcome for outcome in result.outcomes}
+        again = []
+        delay = 0
+        for one in sent:
+            outcome = by_id.get(one.message.id)
+            if outcome is None:
+                raise BulkError(f"the server sent no outcome for operation {one.message.id}")
+            one.latest = decode(outcome)
+            if one.latest.ok:
+                continue
+            is_interrupted = outcome.effect == pb.EFFECT_UNSPECIFIED and _INTERRUPTION.match(outcome.message)
+            if not self._settings.dry_run and (is_interrupted or one.latest.unknown):
+                one.may_have_taken_effect = True
+            if self._is_early(outcome, sent_at) or is_interrupted and one.is_repeatable:
+                again.append(one)
+                delay = max(delay, outcome.retry_after_seconds)
+        return sent if again and self._settings.atomic else again, delay
+
+    def _is_early(self, outcome: pb.Outcome, sent_at: float) -> bool:
+        """Whether an operation may succeed later, and is safe to send again."""
+        if outcome.code == 404 and outcome.message.startswith("no matches for kind"):
+            return sent_at < self._definitions.written_at + _DEFINITION_SECONDS
+        return bool(outcome.retry_after_seconds > 0 or outcome.code == 429)
+
+    def _outcome(self, attempted: _Attempted) -> Outcome:
+        """Corrects a rejection, which an earlier attempt may have caused or may outlast."""
+        outcome = attempted.latest
+        assert outcome is not None
+        if not attempted.may_have_taken_effect or not outcome.rejected:
+            return outcome
+        action = None if self._settings.atomic else attempted.message.WhichOneof("action")
+        # A create would have found its own object.
+        if action == "create" and (outcome.code in (400, 422) or outcome.reason == "AlreadyExists"):
+            return outcome
+        if action == "delete" and outcome.code == 404:
+            return Outcome(outcome.index, 200)
+        return _unknown(outcome.index, outcome.message)
+
+
+def _may_have_arrived(error: grpc.RpcError) -> bool:
+    is_unsent = (error.details() or "").startswith("failed to connect to all addresses")
+    return error.code() == grpc.StatusCode.UNAVAILABLE and not is_unsent
+
+
+def _unknown(index: int, cause: str) -> Outcome:
+    return Outcome(index, 504, "Timeout", f"the operation may have taken effect: {cause}", unknown=True)
