@@ -12,7 +12,8 @@ import pytest
 import yaml
 
 from conftest import eventually
-from members import Members
+from members import Members, ask
+from members import connect as connect_https
 from plane import BIN, ROOT, ControlPlane
 from waiting import PATIENCE_SECONDS
 
@@ -245,7 +246,7 @@ def test_concurrent_atomic_batches(bulk, server, stub):
 
 
 def test_atomic_batches_and_a_lost_leader(bulk, tmp_path):
-    """Each batch is there as a whole or not at all. What has no certain outcome is sent again, and nothing is made twice."""
+    """Each batch is there as a whole or not at all. The service repeats what has no certain outcome, and nothing is made twice."""
     members = Members(tmp_path, 3, "--disable", "controllers,scheduler").start()
     leader = members.leader()
     follower = members.planes[(leader + 1) % 3]
@@ -270,7 +271,7 @@ def test_atomic_batches_and_a_lost_leader(bulk, tmp_path):
         halfway.set()
         results += list(call)
         codes = {outcome.code for result in results for outcome in result.outcomes}
-        assert len(results) == 40 and all(code == 201 or code >= 500 for code in codes), codes
+        assert len(results) == 40 and codes == {201}, codes
         assert set(eventually(sizes).values()) == {10}
         again = list(bulk.Stub(channel).Submit(batches()))
         assert {outcome.code for result in again for outcome in result.outcomes} == {201}
@@ -308,6 +309,65 @@ def test_retry(bulk, stub):
     first, second = once(), once()
     assert first.code == second.code == 201
     assert (first.name, first.uid, first.resource_version) == (second.name, second.uid, second.resource_version)
+
+
+@pytest.mark.parametrize("similar", [0, 5])
+def test_a_retry_finds_its_object_when_an_earlier_name_has_become_free(bulk, stub, similar):
+    def create(name, request_id=""):
+        operation = created(bulk, "ConfigMap", name, 0, request_id, {"generateName": f"taken-{similar}-"})
+        return stub.Write(batch(bulk, [operation])).outcomes[0].name
+
+    def delete(name):
+        assert stub.Write(batch(bulk, [changed(bulk, "configmaps", name)])).outcomes[0].code == 200
+
+    first_choice = create("", "once")
+    delete(first_choice)
+    create(first_choice)
+    second_choice = create("", "once")
+    delete(first_choice)
+    # Similar creates make a recipe.
+    for number in range(similar):
+        create("", str(number))
+    assert create("", "once") == second_choice != first_choice
+
+
+def test_objects_have_the_same_results_as_over_https(bulk, stub, server):
+    def over_https(path, body):
+        return ask(connect_https(server), "POST", path, body)
+
+    group = "admissionregistration.k8s.io/v1"
+    patch = "[JSONPatch{op: 'add', path: '/data', value: {'named': string(has(object.metadata.name))}}]"
+    rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
+    for resource, spec in {
+        "mutatingadmissionpolicies": {
+            "matchConstraints": {"resourceRules": [rule], "objectSelector": {"matchLabels": {"mutated": "yes"}}},
+            "reinvocationPolicy": "Never", "mutations": [{"patchType": "JSONPatch", "jsonPatch": {"expression": patch}}]},
+        "mutatingadmissionpolicybindings": {"policyName": "named"},
+    }.items():
+        assert over_https(f"/apis/{group}/{resource}", {"metadata": {"name": "named"}, "spec": spec})[0] == 201
+    maps = "/api/v1/namespaces/default/configmaps"
+    mutated = {"generateName": "a-", "labels": {"mutated": "yes"}}
+    eventually(lambda: over_https(f"{maps}?dryRun=All", {"metadata": mutated})[1]["data"])
+    roles = "/apis/rbac.authorization.k8s.io/v1/clusterroles"
+    for path, version, kind, metadata in [
+        (roles, "rbac.authorization.k8s.io/v1", "ClusterRole", {"name": "same", "namespace": "default"}),
+        (roles, "rbac.authorization.k8s.io/v1", "ClusterRole", {"name": "admin", "namespace": "missing"}),
+        ("/api/v1/namespaces", "v1", "Namespace", {"name": "same", "namespace": "other"}),
+        ("/api/v1/namespaces/missing/configmaps", "v1", "ConfigMap", {"name": "same", "namespace": "missing"}),
+        (maps, "v1", "ConfigMap", {"name": "a/b"}),
+        (maps, "v1", "ConfigMap", {}),
+        (maps, "v1", "ConfigMap", {"name": "same", "uid": "given", "deletionTimestamp": "2026-01-01T00:00:00Z"}),
+        (maps, "v1", "ConfigMap", mutated),
+    ]:
+        body = {"apiVersion": version, "kind": kind, "metadata": metadata}
+        status, expected = over_https(f"{path}?dryRun=All", body)
+        operation = bulk.Operation(create=bulk.Create(object=json.dumps(body).encode(), request_id="same"))
+        outcome, = stub.Write(batch(bulk, [operation], dry_run=True, view=bulk.VIEW_OBJECT)).outcomes
+        assert (outcome.code, outcome.message) == (status, expected.get("message", "")), body
+        assert outcome.effect == (bulk.EFFECT_DONE if status == 201 else bulk.EFFECT_NOT_DONE)
+        if status == 201:
+            assert outcome.namespace == expected["metadata"].get("namespace", "")
+            assert yaml.safe_load(outcome.object) | {"metadata": None} == expected | {"metadata": None}
 
 
 def test_permissions(bulk, server):
@@ -504,6 +564,16 @@ def test_submit_and_export(server, tmp_path):
                    input=exported.stdout.replace("one", "two"))
     assert refused.returncode == 1 and "line 8: ConfigMap: " in refused.stderr and "0 of 3 objects applied" in refused.stderr
     assert names(server, "moved") == ["one"]
+
+
+def test_submit_applies_the_versions_of_a_cluster_scoped_object_in_order(server):
+    versions = [{"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
+                 "metadata": {"name": "of-chart", "namespace": f"chart-{number}", "labels": {"v": str(number)}}}
+                for number in range(3)]
+    done = subprocess.run([BIN / "martlet-wire", "submit", "--apply", "-f", "-", "--kubeconfig", server.kubeconfig],
+                          input=yaml.safe_dump_all(versions), capture_output=True, text=True, timeout=PATIENCE_SECONDS)
+    assert (done.returncode, done.stderr) == (0, "3 of 3 objects applied\n")
+    assert server.get("/apis/rbac.authorization.k8s.io/v1/clusterroles/of-chart")["metadata"]["labels"] == {"v": "2"}
 
 
 def test_submit_definition_and_object(server):

@@ -7,6 +7,7 @@ import subprocess
 
 import pytest
 
+from bulk_trial import run_trial
 from plane import BIN, CLIENTS, ROOT
 from ports import free_ports
 
@@ -15,7 +16,7 @@ DEBIAN = CLIENTS / "go/usr"
 
 @pytest.fixture(scope="module")
 def run(tmp_path_factory):
-    """Runs a command in a copy of the module, whose directory `example` has the manual's program."""
+    """Runs a command in a copy of the module, with the manual's program in `example` and the trial's in `trial`."""
     if not (CLIENTS / "go/version").exists():
         pytest.skip("Go could not be fetched")
     workspace = tmp_path_factory.mktemp("go")
@@ -23,6 +24,8 @@ def run(tmp_path_factory):
     (example,) = re.findall(r"```go\n(.*?)```", (ROOT / "docs/go.md").read_text(), re.DOTALL)
     (module / "example").mkdir()
     (module / "example/main.go").write_text(example)
+    (module / "trial").mkdir()
+    shutil.copy(ROOT / "Tests/EndToEnd/create_jobs.go", module / "trial")
     environment = os.environ | {
         "PATH": f"{BIN}:{DEBIAN}/lib/go/bin:{os.environ['PATH']}",
         "GOROOT": f"{DEBIAN}/lib/go",
@@ -50,6 +53,11 @@ def test_gofmt_and_vet_find_nothing(run):
 
 def test_the_tests_of_the_module_pass(run):
     assert "--- PASS: TestWritingContinuesThroughRestarts" in run("go", "test", "-v", "-vet=off", "-count=1", ".")
+
+
+def test_each_job_is_created_once_while_members_fail(run, tmp_path):
+    run("go", "build", "-o", tmp_path / "create_jobs", "./trial")
+    run_trial(tmp_path, lambda *arguments: [tmp_path / "create_jobs", *map(str, arguments)])
 
 
 def test_the_documented_program_runs(run):
