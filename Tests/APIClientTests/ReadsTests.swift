@@ -47,6 +47,19 @@ final class ReadsTests: Sendable {
         return woken.withLock { Set(exchange(&$0, with: [])) }
     }
 
+    @Test("do not include the counts by which the rarest value is chosen")
+    func rarest() async throws {
+        for name in ["a", "b"] { try await put(name, on: "n1") }
+        await reads(of: "chooser").recording {
+            #expect(informer.rarest(.node, among: ["n1", "n0"]) == "n0")
+            #expect(informer.rarest(.node, among: ["n1", "n3", "n2"]) == "n3")
+            #expect(informer.rarest(.node, among: []) == nil)
+            _ = informer.objects(.node, "n0")
+        }
+        #expect(try await put("c", on: "n1") == [])
+        #expect(try await put("c", on: "n0") == ["chooser"])
+    }
+
     @Test("wake it when an absent object arrives, or an object enters or leaves an index value")
     func wake() async throws {
         await reads(of: "by-key").recording { _ = ["there", "a"].map { informer.object(Self.key($0)) } }

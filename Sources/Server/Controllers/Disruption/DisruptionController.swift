@@ -56,7 +56,7 @@ public struct DisruptionController: Controller {
         guard let budget = budgets.view(PolicyV1.PodDisruptionBudget.self, key) else { return nil }
         let selector = try LabelSelector(checked: budget.spec.selector)
         let labels = SelectorKey(
-            key.namespace, selector: budget.spec.selector?.matchLabels ?? [:])
+            key.namespace, selector: budget.spec.selector?.matchLabels ?? [:], in: .label, of: pods)
         try Budget.require(steps: selector.steps(toMatch: pods.count(.label, labels.text)))
         let selected = pods.objects(.label, labels.text) { selector.matches($0.objectMeta.labels) }
             .map(CoreV1.Pod.init(unchecked:))

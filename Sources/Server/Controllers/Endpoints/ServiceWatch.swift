@@ -26,7 +26,7 @@ struct ServiceWatch: Sendable {
         guard let service = services.view(CoreV1.Service.self, key) else { return nil }
         guard service.selectsPods else { return ObservedService(service: service, pods: []) }
         let selector = service.spec.selector
-        let demanded = SelectorKey(key.namespace, selector: selector)
+        let demanded = SelectorKey(key.namespace, selector: selector, in: .label, of: pods)
         let selected = pods.objects(.label, demanded.text) { $0.objectMeta.labels.contains(all: selector) }
             .map(CoreV1.Pod.init(unchecked:))
         var zones: [String: String] = [:]

@@ -156,7 +156,8 @@ public struct HorizontalPodAutoscalerController: Controller {
             var exact: [String: String] = [:]
             // Any label narrows the search, and each lookup reads all requirements.
             for key in selector.requirements.prefix(16).map(\.key) { exact[key] = selector.exactValue(of: key) }
-            let candidates = pods.views(CoreV1.Pod.self, .label, SelectorKey(namespace, selector: exact).text)
+            let key = SelectorKey(namespace, selector: exact, in: .label, of: pods)
+            let candidates = pods.views(CoreV1.Pod.self, .label, key.text)
             guard Budget.spend(steps: selector.steps(toMatch: candidates.count)) else { return [] }
             return candidates.filter { selector.matches($0.metadata.labels) }
         } catch {

@@ -10,10 +10,10 @@ struct SelectorKey: Hashable, Sendable {
 
     private init(_ namespace: String, _ pair: String) { text = "\(namespace)/\(pair)" }
 
-    /// The key of a selector: the first of its pairs.
-    init(_ namespace: String, selector: [String: String]) {
-        let first = selector.min { $0.key < $1.key }
-        self.init(namespace, first.map { "\($0.key)=\($0.value)" } ?? "*")
+    /// The key of a selector: the pair that the fewest objects have now. Any of them finds all that it selects.
+    init(_ namespace: String, selector: [String: String], in index: ObjectIndex, of objects: Informer) {
+        let pairs = selector.map { SelectorKey(namespace, "\($0.key)=\($0.value)").text }.sorted()
+        text = objects.rarest(index, among: pairs) ?? SelectorKey(namespace, "*").text
     }
 
     /// The keys of all selectors that may select an object.

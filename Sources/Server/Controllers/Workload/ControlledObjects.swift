@@ -27,7 +27,7 @@ struct ControlledObjects<Owner: SelectingKind, Object: MessageView>: Sendable {
     /// Objects without a controller that `owner` may select. Not all of them match its selector.
     func orphans(for owner: Owner) -> [Object] {
         let labels = owner.objectSelector?.matchLabels ?? [:]
-        let key = SelectorKey(owner.tree.objectMeta.namespace, selector: labels)
+        let key = SelectorKey(owner.tree.objectMeta.namespace, selector: labels, in: .uncontrolledLabel, of: objects)
         return objects.objects(.uncontrolledLabel, key.text) { $0.objectMeta.labels.contains(all: labels) }
             .map(Object.init(unchecked:))
     }

@@ -189,6 +189,13 @@ extension Informer {
         read({ .indexed($0.position(of: index), value) }, count: { $0 }) { $0.count(index, value) }
     }
 
+    /// The first of the values that the fewest objects have in `index`. It is not recorded in the task's ``Reads``.
+    public func rarest(_ index: ObjectIndex, among values: [String]) -> String? {
+        guard values.count > 1 else { return values.first }
+        let counts = state.withLock { state in values.map { state.cache.count(index, $0) } }
+        return zip(values, counts).min { $0.1 < $1.1 }?.0
+    }
+
     /// Whether any object has a value in `index`.
     public func hasValues(_ index: ObjectIndex) -> Bool {
         read({ _ in .all }, count: { $0 ? 1 : 0 }) { $0.hasValues(index) }
