@@ -180,6 +180,7 @@ targets += group(
         systemLibrary("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev"),
         systemLibrary("CSodium", pkgConfig: "libsodium", apt: "libsodium-dev"),
         systemLibrary("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
+        cModule("CFastGzip"),
         cModule("CSignalStacks"),
         cModule("CCommit", headers: ".", [.define("MARTLET_REFLOG", to: "\"\(reflogPath())\"")]),
         cModule("CNoCommit", headers: "."),
@@ -197,8 +198,8 @@ targets += group(
         module(
             "Transport",
             uses: """
-                ByteText CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix PKI
-                Threads
+                ByteText CFastGzip CNghttp2 COpenSSL CZlib DequeModule Encodings NIOConcurrencyHelpers NIOCore NIOPosix
+                PKI Threads
                 """,
             lifetimes),
         module("GRPC", uses: "ByteText Encodings Transport"),

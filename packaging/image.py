@@ -16,7 +16,7 @@ import sys
 import tarfile
 
 import notices
-from components import Entry
+from components import Entry, archive_path
 
 COMPONENTS = ["kube-apiserver", "kube-controller-manager", "kube-scheduler"]
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
@@ -26,6 +26,7 @@ PACKAGES = [
     Entry("ca-certificates", "MPL-2.0", ""),
     Entry("libc6", "LGPL-2.1-or-later", ""),
     Entry("libgcc-s1", "GPL-3.0-or-later WITH GCC-exception-3.1", ""),
+    Entry("libisal2", "BSD-3-Clause", ""),
     Entry("tzdata", "LicenseRef-public-domain", ""),
 ]
 WRITABLE = ["tmp", "var/run/kubernetes"]
@@ -71,11 +72,11 @@ class Archive:
 
 
 def libraries(programs: list[pathlib.Path]) -> list[pathlib.Path]:
-    """The loader, the linked libraries, and libgcc_s, which glibc loads when a thread ends or a backtrace is made."""
+    """The loader, the linked libraries, and two that are loaded later: libgcc_s by glibc, and ISA-L for gzip."""
     listed = subprocess.run(["ldd", *programs], capture_output=True, text=True, check=True).stdout
     found = {pathlib.Path(path) for path in re.findall(r"(/\S+) \(0x", listed)}
     libgcc = next(path for path in found if path.name == "libc.so.6").with_name("libgcc_s.so.1")
-    return sorted(found | {libgcc})
+    return sorted(found | {libgcc, archive_path("libisal.so.2").with_name("libisal.so.2")})
 
 
 def add_notices(root: Archive, prefix: pathlib.Path) -> None:

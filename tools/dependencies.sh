@@ -107,8 +107,9 @@ lint_packages=(git shellcheck nodejs node-typescript python3 python3-venv)
 # Checks Swift, the C libraries and the caller's packages together, so that one run names all that is missing.
 need_build_packages() { # package...
     local status=0
-    (need_packages "${build_libraries[@]}" binutils-gold diffutils findutils g++ git mawk pkg-config python3 rsync \
-        util-linux "$@") || status=1
+    # ISA-L is not linked, but loaded when a server needs it.
+    (need_packages "${build_libraries[@]}" libisal-dev binutils-gold diffutils findutils g++ git mawk pkg-config \
+        python3 rsync util-linux "$@") || status=1
     need_swift
     [ "$status" = 0 ] || exit 1
 }

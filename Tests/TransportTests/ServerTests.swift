@@ -111,7 +111,7 @@ struct ServerTests {
                 #expect(zipped.headers["vary"] == "Accept-Encoding")
                 let bytes = try await zipped.body.collect(upTo: 300_000)
                 #expect(bytes.count < 10_000)
-                #expect(bytes.prefix(2) == [0x1f, 0x8b])
+                #expect(try GzippedMessage.expand(bytes, upTo: body.count) == body)
             }
         }
     }

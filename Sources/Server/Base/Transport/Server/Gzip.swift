@@ -11,7 +11,7 @@ final class GzipWriter: ResponseWriter, @unchecked Sendable {
     private var head: ResponseHead
     private var held: [[UInt8]] = []
     private var heldCount = 0
-    private var deflater: Deflater?
+    private var deflater: (any GzipStream)?
 
     init(head: ResponseHead, exchange: Exchange) {
         self.head = head
@@ -23,7 +23,8 @@ final class GzipWriter: ResponseWriter, @unchecked Sendable {
         held.append(bytes)
         heldCount += bytes.count
         guard heldCount > exchange.limits.gzipBytesMin else { return }
-        deflater = Deflater()
+        deflater = FastDeflater()
+        if deflater == nil { deflater = Deflater() }
         if deflater != nil {
             head.headers.set("content-encoding", "gzip")
             head.headers.add("vary", "Accept-Encoding")
@@ -60,7 +61,7 @@ final class GzipWriter: ResponseWriter, @unchecked Sendable {
 }
 
 /// One gzip stream, by default at level 1 as in kube-apiserver. Owns zlib's state (about 256 KB) and frees it.
-@safe final class Deflater {
+@safe final class Deflater: GzipStream {
     static let pieceBytesMax = 65_536
     private let stream: UnsafeMutablePointer<z_stream>
 
