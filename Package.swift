@@ -187,6 +187,7 @@ targets += group(
         cModule("CNotices"),
         cModule("CPortability", uses: "COpenSSL", headers: "."),
         module("BuildInfo", uses: "ByteText CNoCommit", [.enableExperimentalFeature("Extern")]),
+        module("Caching", uses: "Wire"),
         module("Monitoring", uses: "ByteText"),
         module("PKI", uses: "ByteText COpenSSL CSodium Encodings"),
         module("RegularExpressions", uses: "ByteText Wire"),
@@ -228,7 +229,7 @@ targets += group(
 targets += group(
     "Sources/Server/Access",
     [
-        module("Authentication", uses: "APIErrors ByteText Encodings Kubernetes Wire", onCallersExecutor),
+        module("Authentication", uses: "APIErrors ByteText Caching Encodings Kubernetes Wire", onCallersExecutor),
         module(
             "Authorization",
             uses: "APIErrors Authentication ByteText Encodings Kubernetes Monitoring Threads Wire", onCallersExecutor),
@@ -238,8 +239,8 @@ targets += group(
             "AuthorizationWebhooks",
             uses:
                 """
-                APIErrors Authentication Authorization ByteText CEL KubeClient Kubernetes Monitoring PKI Timeouts
-                Transport Wire
+                APIErrors Authentication Authorization ByteText Caching CEL KubeClient Kubernetes Monitoring PKI
+                Timeouts Transport Wire
                 """
         ),
         module("FlowControl", uses: "ByteText Monitoring", onCallersExecutor),
@@ -272,8 +273,8 @@ targets += group(
         module(
             "Registry",
             uses: """
-                APIErrors Authentication Authorization ByteText CEL Discovery Encodings Kubernetes Monitoring PKI
-                PodSecurity Store StoreCore Tables Threads Timeouts Validation Wire
+                APIErrors Authentication Authorization ByteText Caching CEL Discovery Encodings Kubernetes Monitoring
+                PKI PodSecurity Store StoreCore Tables Threads Timeouts Validation Wire
                 """, onCallersExecutor),
         module("Webhooks", uses: "KubeClient Registry Timeouts Transport"),
     ])
@@ -320,8 +321,8 @@ targets += group(
         module(
             "Scheduler",
             uses: """
-                APIClient APIErrors ByteText CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI Posix
-                SchedulerEngine StrategyHost Threads Timeouts Transport Wire
+                APIClient APIErrors ByteText Caching CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI
+                Posix SchedulerEngine StrategyHost Threads Timeouts Transport Wire
                 """),
     ])
 
@@ -332,7 +333,9 @@ targets += group(
     [
         module(
             "Controllers",
-            uses: "APIClient APIErrors Authentication ByteText CEL Encodings Kubernetes Logging Monitoring PKI Wire"),
+            uses: """
+                APIClient APIErrors Authentication ByteText Caching CEL Encodings Kubernetes Logging Monitoring PKI Wire
+                """),
         module(
             "Backups",
             uses: """
@@ -484,6 +487,7 @@ targets += group(
             uses: "API APIErrors Authentication Authorization Bulk CaseFiles GRPC Kubernetes Registry Wire",
             data: ["Cases"]),
         tests("Backups", uses: "Backups CaseFiles Registry Store StoreCore", data: ["Cases"]),
+        tests("Caching", uses: "Caching SeededRandomness Wire"),
         tests("CaseFiles", uses: "CaseFiles"),
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),

@@ -183,7 +183,7 @@ struct ServiceAccountTokenTests {
     ) -> Authenticator {
         Authenticator(
             serviceAccounts: ServiceAccountTokens(
-                issuers: [Self.audience], audiences: [Self.audience], tokensMax: 4,
+                issuers: [Self.audience], audiences: [Self.audience],
                 verify: { $0.hasPrefix("good") ? payload : nil },
                 lookup: { _, _, name in objects[name] }),
             audiences: [Self.audience])

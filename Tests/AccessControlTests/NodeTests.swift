@@ -63,6 +63,14 @@ private struct Cluster: NodeRelations {
     func pods(on node: String, in namespace: String?) -> [CoreV1.Pod] {
         pods.filter { $0.spec.nodeName == node && (namespace == nil || $0.metadata.namespace == namespace) }
     }
+    func isNeeded(_ need: PodNeed, in namespace: String, on node: String) -> Bool {
+        pods(on: node, in: namespace).contains { PodNeed.all(of: $0).contains(need) }
+    }
+    func claims(on node: String) -> [(namespace: String, name: String)] {
+        pods(on: node, in: nil).flatMap { pod in
+            PodNeed.all(of: pod).filter { $0.kind == .claim }.map { (pod.metadata.namespace, $0.name) }
+        }
+    }
     func isPod(_ name: String, in namespace: String, on node: String) -> Bool {
         pods(on: node, in: namespace).contains { $0.metadata.name == name }
     }

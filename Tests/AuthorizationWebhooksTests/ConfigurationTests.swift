@@ -110,7 +110,7 @@ struct AccessQuestionTests {
     @Test("answers are used again until they are too old, and the least used are given up")
     func cache() {
         var cache = AnswerCache()
-        cache.add(Verdict(.allow), on: asked, until: .seconds(5), now: .zero)
+        cache.add(Verdict(.allow), on: asked, questionBytes: 500, until: .seconds(5))
         let found1 = cache.verdict(on: asked, now: .seconds(4))
         #expect(found1?.decision == .allow)
         let found2 = cache.verdict(on: asked, now: .seconds(5))
@@ -119,15 +119,15 @@ struct AccessQuestionTests {
         other.user.name = "bob"
         let found3 = cache.verdict(on: other, now: .zero)
         #expect(found3 == nil)
-        for number in 0...AnswerCache.answersMax {
+        let count = 2 * AnswerCache.bytesMax / 10_000
+        for number in 0...count {
             other.name = "\(number)"
-            cache.add(Verdict(.allow), on: other, until: .seconds(100), now: .seconds(Int64(number)) / 1000)
+            cache.add(Verdict(.allow), on: other, questionBytes: 10_000, until: .seconds(100))
         }
-        #expect(cache.count <= AnswerCache.answersMax)
         other.name = "0"
         let found4 = cache.verdict(on: other, now: .seconds(9))
         #expect(found4 == nil)
-        other.name = "\(AnswerCache.answersMax)"
+        other.name = "\(count)"
         let found5 = cache.verdict(on: other, now: .seconds(9))
         #expect(found5 != nil)
     }

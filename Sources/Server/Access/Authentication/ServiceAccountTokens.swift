@@ -43,10 +43,10 @@ public struct ServiceAccountTokens: Sendable {
     private let verify: Verify
     private let lookup: Lookup
     private let recordUse: RecordUse
-    private let verified: VerifiedTokenCache
+    private let verified: VerifiedTokens = VerifiedTokens()
 
     public init(
-        issuers: [String], audiences: [String], tokensMax: Int = 4096,
+        issuers: [String], audiences: [String],
         verify: @escaping Verify, lookup: @escaping Lookup, recordUse: @escaping RecordUse = { _, _, _ in }
     ) {
         self.issuers = issuers
@@ -54,7 +54,6 @@ public struct ServiceAccountTokens: Sendable {
         self.verify = verify
         self.lookup = lookup
         self.recordUse = recordUse
-        verified = VerifiedTokenCache(tokensMax: tokensMax)
     }
 
     /// Returns the user of `token`, or nil if it is not a service account's token of this server.
@@ -77,12 +76,12 @@ public struct ServiceAccountTokens: Sendable {
 
     /// Returns the claims of a token that this server signed. Each signature is verified once.
     private func verified(_ token: String) -> VerifiedToken? {
-        if let known = verified[token] { return known }
+        if let known = verified.token(token) { return known }
         guard let payload = verify(token), let claims = ServiceAccountClaims(payload),
             claims.isLegacy || issuers.contains(claims.issuer)
         else { return nil }
         let known = VerifiedToken(claims)
-        verified[token] = known
+        verified.insert(known, for: token)
         return known
     }
 

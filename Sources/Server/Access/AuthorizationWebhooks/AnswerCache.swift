@@ -1,36 +1,20 @@
 import Authorization
+import Caching
 
 /// Answers of a webhook that are used again until they are too old.
 struct AnswerCache: Sendable {
-    static let answersMax = 8192
+    static let bytesMax: Int = 16 << 20
 
-    private struct Answer {
-        var verdict: Verdict
-        var end: Duration
-        var lastUse: Duration
-    }
-
-    private var answers: [Attributes: Answer] = [:]
-
-    var count: Int { answers.count }
+    private var answers = BoundedCache<Attributes, (verdict: Verdict, end: Duration)>(bytesMax: bytesMax)
 
     mutating func verdict(on asked: Attributes, now: Duration) -> Verdict? {
-        guard let answer = answers[asked], now < answer.end else { return nil }
-        answers[asked]?.lastUse = now
+        guard let answer = answers.value(for: asked), now < answer.end else { return nil }
         return answer.verdict
     }
 
-    mutating func add(_ verdict: Verdict, on asked: Attributes, until end: Duration, now: Duration) {
-        if answers.count >= Self.answersMax {
-            answers = answers.filter { now < $0.value.end }
-            // Room for many at once, as looking for the oldest takes long.
-            let surplus = answers.count - Self.answersMax * 7 / 8
-            if surplus > 0 {
-                for (asked, _) in answers.sorted(by: { $0.value.lastUse < $1.value.lastUse }).prefix(surplus) {
-                    answers[asked] = nil
-                }
-            }
-        }
-        answers[asked] = Answer(verdict: verdict, end: end, lastUse: now)
+    /// - Parameter questionBytes: The size of the attributes in JSON.
+    mutating func add(_ verdict: Verdict, on asked: Attributes, questionBytes: Int, until end: Duration) {
+        let bytes = 2 * questionBytes + verdict.reason.utf8.count + verdict.error.utf8.count
+        answers.insert((verdict, end), for: asked, bytes: bytes)
     }
 }

@@ -28,8 +28,6 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     }
 
     private static let firstPause = Duration.milliseconds(500)
-    /// Longer requests may be attempts to fill the memory.
-    private static let cachedBytesMax = 10_000
     /// Threads that wait for this webhook at a time.
     private static let blockedMax = 1_000
 
@@ -68,7 +66,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
         }
         switch answer {
         case .answered(let verdict):
-            keep(verdict, on: asked, now: environment.uptime())
+            keep(verdict, on: asked, questionBytes: body.count)
             return verdict
         case .failed(let failure):
             if !settings.refusesWithoutAnswer { environment.metrics.recordIgnoredFailure(failure.result, of: name) }
@@ -106,15 +104,11 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
         return unanswered(errors.count == 1 ? errors[0] : "[\(errors.joined(separator: ", "))]")
     }
 
-    private func keep(_ verdict: Verdict, on asked: Attributes, now: Duration) {
+    private func keep(_ verdict: Verdict, on asked: Attributes, questionBytes: Int) {
         let lifetime = verdict.decision == .allow ? settings.allowedLifetime : settings.refusedLifetime
-        let texts = [
-            asked.namespace, asked.verb, asked.apiGroup, asked.apiVersion, asked.resource, asked.subresource,
-            asked.name,
-            asked.path,
-        ]
-        guard lifetime > .zero, texts.reduce(0, { $0 + $1.utf8.count }) < Self.cachedBytesMax else { return }
-        answers.withLock { $0.add(verdict, on: asked, until: now + lifetime, now: now) }
+        guard lifetime > .zero else { return }
+        let end = environment.uptime() + lifetime
+        answers.withLock { $0.add(verdict, on: asked, questionBytes: questionBytes, until: end) }
     }
 
     // MARK: Questions

@@ -1,4 +1,5 @@
 public import Authentication
+import Caching
 public import KubeClient
 import Kubernetes
 import PKI
@@ -12,14 +13,18 @@ import Wire
 /// - Source: plugin/pkg/authenticator/token/webhook of apiserver.
 public final class TokenWebhook: Sendable {
     private static let timeout: Duration = .seconds(30)
-    private static let cachedMax: Int = 8192
+
+    /// By the digests of the tokens. Random tokens must not push out those of users, so they have their own cache.
+    private struct Answers {
+        var accepted = BoundedCache<[UInt8], (user: UserInfo, end: ContinuousClock.Instant)>(bytesMax: 16 << 20)
+        var rejected = BoundedCache<[UInt8], ContinuousClock.Instant>(bytesMax: 1 << 20)
+    }
 
     private let connection: ClusterConnection
     private let apiVersion: String
     private let audiences: [String]
     private let cacheLifetime: Duration
-    /// By the digest of the token. A nil user is a token that the server does not know.
-    private let cache = Mutex<[[UInt8]: (user: UserInfo?, end: ContinuousClock.Instant)]>([:])
+    private let answers: Mutex<Answers> = Mutex(Answers())
 
     /// - Throws: `TLSError` if the certificates or the key are invalid.
     public init(_ server: Kubeconfig, version: String, audiences: [String], cacheLifetime: Duration) throws {
@@ -32,7 +37,8 @@ public final class TokenWebhook: Sendable {
     /// Returns nil for a token that the server does not accept. Failures are not cached.
     public func user(of token: String) async throws(Authenticator.Refusal) -> UserInfo? {
         let key: [UInt8] = SHA256.digest(Array(token.utf8))
-        if let known = cache.withLock({ $0[key] }), ContinuousClock.now < known.end { return known.user }
+        if let known = answers.withLock({ $0.accepted.value(for: key) }), .now < known.end { return known.user }
+        if let end = answers.withLock({ $0.rejected.value(for: key) }), .now < end { return nil }
         let status: AuthenticationV1.TokenReviewStatus
         do { status = try await review(token) } catch {
             throw Authenticator.Refusal(message: "the token webhook has failed: \(error)")
@@ -44,11 +50,15 @@ public final class TokenWebhook: Sendable {
             user = UserInfo(
                 name: status.user.username, uid: status.user.uid, groups: status.user.groups, extra: status.user.extra)
         }
-        cache.withLock { [user] cache in
-            // Random tokens must not push out those of users.
-            if cache.count >= Self.cachedMax { cache = cache.filter { $1.user != nil && $1.end > .now } }
-            if cache.count >= Self.cachedMax { cache = [:] }
-            cache[key] = (user, .now + cacheLifetime)
+        let end: ContinuousClock.Instant = .now + cacheLifetime
+        answers.withLock { [user] answers in
+            guard let user else {
+                answers.accepted.remove(key)
+                return answers.rejected.insert(end, for: key, bytes: 64)
+            }
+            answers.rejected.remove(key)
+            let texts = [user.name, user.uid] + user.groups + user.extra.flatMap { [$0.key] + $0.value }
+            answers.accepted.insert((user, end), for: key, bytes: texts.reduce(256) { $0 + $1.utf8.count + 48 })
         }
         return user
     }

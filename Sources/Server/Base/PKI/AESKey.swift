@@ -22,17 +22,20 @@ public struct AESKey: Sendable, Hashable {
     public func sealed(_ plain: [UInt8], context: [UInt8]) -> [UInt8] {
         let nonce = SecureRandom.bytes(count: Self.nonceBytes)
         var tag = [UInt8](repeating: 0, count: Self.tagBytes)
-        guard let encrypted = run(.encryption, plain, nonce, context: context, tag: &tag) else {
+        guard let encrypted = run(.encryption, plain[...], nonce, context: context, tag: &tag) else {
             preconditionFailure("AES-GCM is not there")
         }
         return nonce + encrypted + tag
     }
 
     /// Decrypts the result of ``sealed(_:context:)``; nil if key, context or bytes are others.
-    public func opened(_ sealed: [UInt8], context: [UInt8]) -> [UInt8]? {
+    public func opened(_ sealed: [UInt8], context: [UInt8]) -> [UInt8]? { opened(slice: sealed[...], context: context) }
+
+    /// As ``opened(_:context:)``, without a copy of the bytes.
+    public func opened(slice sealed: ArraySlice<UInt8>, context: [UInt8]) -> [UInt8]? {
         guard sealed.count >= Self.nonceBytes + Self.tagBytes else { return nil }
         var tag = Array(sealed.suffix(Self.tagBytes))
-        let encrypted = Array(sealed[Self.nonceBytes..<sealed.count - Self.tagBytes])
+        let encrypted = sealed.dropFirst(Self.nonceBytes).dropLast(Self.tagBytes)
         return run(.decryption, encrypted, Array(sealed.prefix(Self.nonceBytes)), context: context, tag: &tag)
     }
 
@@ -40,7 +43,7 @@ public struct AESKey: Sendable, Hashable {
     public func chained(_ plain: [UInt8]) -> [UInt8] {
         let vector = SecureRandom.bytes(count: Self.blockBytes)
         var noTag: [UInt8] = []
-        guard let encrypted = run(.encryption, plain, vector, context: nil, tag: &noTag) else {
+        guard let encrypted = run(.encryption, plain[...], vector, context: nil, tag: &noTag) else {
             preconditionFailure("AES-CBC is not there")
         }
         return vector + encrypted
@@ -51,7 +54,7 @@ public struct AESKey: Sendable, Hashable {
         guard chained.count >= 2 * Self.blockBytes, chained.count % Self.blockBytes == 0 else { return nil }
         var noTag: [UInt8] = []
         return run(
-            .decryption, Array(chained.dropFirst(Self.blockBytes)), Array(chained.prefix(Self.blockBytes)),
+            .decryption, chained.dropFirst(Self.blockBytes), Array(chained.prefix(Self.blockBytes)),
             context: nil, tag: &noTag)
     }
 
@@ -59,7 +62,7 @@ public struct AESKey: Sendable, Hashable {
 
     /// Uses GCM if there is a context, else CBC. Returns nil if the tag or the padding is wrong.
     private func run(
-        _ direction: Direction, _ input: [UInt8], _ vector: [UInt8], context: [UInt8]?, tag: inout [UInt8]
+        _ direction: Direction, _ input: ArraySlice<UInt8>, _ vector: [UInt8], context: [UInt8]?, tag: inout [UInt8]
     ) -> [UInt8]? {
         guard let state = unsafe EVP_CIPHER_CTX_new() else { preconditionFailure("there is no memory for AES") }
         defer {
@@ -76,8 +79,12 @@ public struct AESKey: Sendable, Hashable {
             }
             guard unsafe EVP_CipherUpdate(state, nil, &count, context, Int32(context.count)) == 1 else { return nil }
         }
+        count = 0
         var output = [UInt8](repeating: 0, count: input.count + Self.blockBytes)
-        guard unsafe EVP_CipherUpdate(state, &output, &count, input, Int32(input.count)) == 1 else { return nil }
+        let status = unsafe input.withUnsafeBufferPointer { input in
+            unsafe input.isEmpty ? 1 : EVP_CipherUpdate(state, &output, &count, input.baseAddress, Int32(input.count))
+        }
+        guard status == 1 else { return nil }
         var last = [UInt8](repeating: 0, count: Self.blockBytes)
         var lastCount: Int32 = 0
         guard unsafe EVP_CipherFinal_ex(state, &last, &lastCount) == 1 else { return nil }
@@ -86,7 +93,8 @@ public struct AESKey: Sendable, Hashable {
             guard isRead == 1 else { return nil }
         }
         output.removeLast(output.count - Int(count))
-        return output + last.prefix(Int(lastCount))
+        output += last.prefix(Int(lastCount))
+        return output
     }
 
     private var countingCipher: OpaquePointer? {

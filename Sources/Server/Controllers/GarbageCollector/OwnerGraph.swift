@@ -1,4 +1,5 @@
 import APIClient
+import Caching
 import Kubernetes
 import Wire
 
@@ -49,10 +50,7 @@ struct OwnerGraph: Sendable {
     /// Counts the recorded versions.
     private(set) var clock: Int = 0
     /// Owners that the server did not find, with the ``clock`` from before the request.
-    private var absent: [OwnerAddress: Int] = [:]
-    private static let absentMax: Int = 4096
-    /// A reference can have a name and a UID of any length, and these entries outlive their dependents.
-    private static let absentBytesMax: Int = 512
+    private var absent: BoundedCache<OwnerAddress, Int> = BoundedCache(bytesMax: 2 << 20)
     /// References to owners in other namespaces that have been reported.
     private var reported = RecentSet<Reference>(countMax: 4096)
 
@@ -88,16 +86,14 @@ struct OwnerGraph: Sendable {
 
     /// An undelete reuses UIDs, so an owner's absence says nothing about dependents that have appeared since.
     func isAbsent(_ owner: OwnerAddress, for dependent: Node) -> Bool {
-        absent[owner].map { dependent.recordedAt <= $0 } ?? false
+        absent.peek(owner).map { dependent.recordedAt <= $0 } ?? false
     }
 
     /// Records that the server had no such owner.
     ///
     /// - Parameter asked: The ``clock`` from before the request.
     mutating func markAbsent(_ owner: OwnerAddress, asked: Int) {
-        guard owner.key.name.utf8.count + owner.uid.utf8.count <= Self.absentBytesMax else { return }
-        if absent.count >= Self.absentMax { absent = [:] }
-        absent[owner] = asked
+        absent.insert(asked, for: owner, bytes: owner.key.name.utf8.count + owner.uid.utf8.count + 128)
     }
 
     /// The owners of an object that are in namespaces which it cannot refer to. Each is returned once.

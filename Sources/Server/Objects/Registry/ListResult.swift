@@ -12,13 +12,16 @@ public struct ListResult: Sendable {
     private let storedType: MessageType
     private let conversion: Conversion?
     private let kind: CustomKind?
-    /// Objects that a webhook has converted, by the revision of their stored versions.
-    var converted: [Revision: [UInt8]] = [:]
+    /// Objects that a webhook has converted.
+    var converted: ConvertedObjects.Results = [:]
+    /// False if the reader uses only an object's metadata and its row in a table. It may then get a summary instead.
+    package var needsContent: Bool = true
     /// The kind in the response.
     package let listKind: String
     /// The revision at which all pages are read.
     public let revision: Revision
-    let selection: Selection
+    var selection: Selection { filter.selection }
+    private let filter: ListFilter
     /// The token for the objects after the limit; nil if there are none.
     public let continueToken: String?
     /// The number of objects after the limit, if it is known.
@@ -39,7 +42,7 @@ public struct ListResult: Sendable {
     /// - Throws: 410 if `revision` is compacted, before the response begins.
     init(
         _ source: ListSource, _ readability: Readability, type: MessageType, range: KeyRange,
-        at revision: Revision, selection: Selection, limit: Int, conversion: Conversion?,
+        at revision: Revision, filter: ListFilter, limit: Int, conversion: Conversion?,
         definition: ResourceDefinition?, token: (_ lastKey: [UInt8]) -> String
     ) throws(APIError) {
         self.source = source
@@ -50,20 +53,20 @@ public struct ListResult: Sendable {
         kind = definition?.custom
         listKind = conversion == nil ? definition?.listKind ?? "\(type.kind)List" : "\(self.type.kind)List"
         self.revision = revision
-        self.selection = selection
+        self.filter = filter
         guard revision >= source.storage.compactedRevision else { throw .expiredList }
         guard limit > 0 else {
             (self.range, continueToken, remainingCount) = (range, nil, nil)
             return
         }
-        let cut = try Self.cut(source, type, range, revision, selection, limit)
+        let cut = try Self.cut(source, type, range, revision, filter, limit)
         guard let lastKey = cut.lastKey, let rest = cut.rest else {
             (self.range, continueToken, remainingCount) = (range, nil, nil)
             return
         }
         self.range = KeyRange(from: range.start, to: lastKey + [0])
         continueToken = token(lastKey)
-        guard selection.isEverything else {
+        guard filter.selection.isEverything else {
             remainingCount = nil
             return
         }
@@ -82,8 +85,10 @@ public struct ListResult: Sendable {
     /// Finds the key of the last object within the limit.
     private static func cut(
         _ source: ListSource, _ type: MessageType, _ range: KeyRange, _ revision: Revision,
-        _ selection: Selection, _ limit: Int
+        _ filter: ListFilter, _ limit: Int
     ) throws(APIError) -> Cut {
+        let selection = filter.selection
+        let usesSummaries = filter.usesSummaries(needsContent: false)
         var cut = Cut()
         var matched = 0
         var next = range
@@ -91,12 +96,24 @@ public struct ListResult: Sendable {
             while true {
                 var lastSeen: [UInt8] = []
                 let page = selection.isEverything ? limit : pageObjects
-                let hasMore = try source.page(of: next, at: revision, limit: page) { key, value, _ in
+                func count(_ key: RawSpan, isSelected: Bool) -> Bool {
                     lastSeen = key.array
-                    guard matched <= limit, selection.matches(value, type: type) else { return true }
+                    guard isSelected else { return true }
                     if matched < limit { cut.lastKey = lastSeen }
                     matched += 1
                     return true
+                }
+                func preview(_ key: RawSpan, _ revision: Revision, _ storedBytes: Int) -> Bool? {
+                    guard usesSummaries else { return nil }
+                    switch filter.verdict(on: key, revision, storedBytes: storedBytes, needsContent: false) {
+                    case nil: return nil
+                    case .unselected: return count(key, isSelected: false)
+                    case .summary: return count(key, isSelected: true)
+                    }
+                }
+                let hasMore = try source.page(of: next, at: revision, limit: page, previewing: preview) {
+                    key, value, _ in
+                    count(key, isSelected: matched <= limit && selection.matches(value, type: type))
                 }
                 let isCut = selection.isEverything ? hasMore : matched > limit
                 if isCut, let lastKey = cut.lastKey {
@@ -167,13 +184,11 @@ public struct ListResult: Sendable {
     /// Converts a custom object to the served version; nil if the stored bytes can be returned.
     ///
     /// - Throws: 500 for an object that a webhook has to convert and has not.
-    private func shown(
-        _ value: RawSpan, _ revision: Revision, _ needsConversion: Bool
-    ) throws(APIError) -> [UInt8]? {
+    private func shown(_ value: RawSpan, _ needsConversion: Bool) throws(APIError) -> [UInt8]? {
         guard let kind, !kind.isStored(value, as: type) else { return nil }
-        guard kind.webhook != nil else { return try kind.shown(value.array, as: type) }
+        guard kind.webhook != nil else { return try kind.converted(stored: value, to: type) }
         if needsConversion { return nil }
-        guard let converted = converted[revision] else {
+        guard let converted = converted[ConvertedObjects.Key(value, as: type, of: kind)] else {
             throw .internalError("a stored \(type.kind) was not converted to \(type.apiVersion)")
         }
         return converted
@@ -189,21 +204,42 @@ public struct ListResult: Sendable {
         var failure: APIError?
         let hasMore: Bool
         let objectsMax: Int = limit
+        let usesSummaries = filter.usesSummaries(needsContent: needsContent)
+        /// Returns whether the page continues.
+        func count(_ key: RawSpan, bytes size: Int) -> Bool {
+            visited += 1
+            bytes += size
+            let isLast = visited == objectsMax || bytes >= Self.pageBytes
+            if isLast { lastKey = key.array }
+            return !isLast
+        }
         do throws(StoreError) {
-            hasMore = try source.page(of: page, at: revision, limit: objectsMax) { key, value, revision in
-                (visited, bytes) = (visited + 1, bytes + value.byteCount)
-                let isLast = visited == objectsMax || bytes >= Self.pageBytes
-                if isLast { lastKey = key.array }
+            hasMore = try source.page(of: page, at: revision, limit: objectsMax) { key, revision, storedBytes in
+                guard usesSummaries else { return nil }
+                switch filter.verdict(on: key, revision, storedBytes: storedBytes, needsContent: needsContent) {
+                case nil: return nil
+                case .unselected: return count(key, bytes: 0)
+                case .summary(let summary):
+                    // The array outlives the span, which ends with this statement.
+                    do throws(APIError) { try visit(unsafe summary.span.bytes, revision) } catch {
+                        failure = error
+                        return false
+                    }
+                    return count(key, bytes: summary.count)
+                }
+            } _: { key, value, revision in
                 do throws(APIError) {
                     if let problem = readability.problem(of: value, as: storedType, revision) {
                         throw problem.error(key: key.array, revision: revision)
                     }
-                    try show(value, revision, needsConversion, visit)
+                    if filter.matches(value, at: key, revision, needsContent: needsContent) {
+                        try show(value, revision, needsConversion, visit)
+                    }
                 } catch {
                     failure = error
                     return false
                 }
-                return !isLast
+                return count(key, bytes: value.byteCount)
             }
         } catch { throw APIError(store: error) }
         if let failure { throw failure }
@@ -211,13 +247,12 @@ public struct ListResult: Sendable {
         return hasMore ? KeyRange(from: lastKey + [0], to: page.end) : nil
     }
 
-    /// Calls `visit` with a stored object in the requested version, if it is selected.
+    /// Calls `visit` with a selected object in the requested version, unless that version is not selected.
     private func show(
         _ value: RawSpan, _ revision: Revision, _ needsConversion: Bool,
         _ visit: (RawSpan, Revision) throws(APIError) -> Void
     ) throws(APIError) {
-        guard selection.matches(value, type: storedType) else { return }
-        if let shown = try shown(value, revision, needsConversion) {
+        if let shown = try shown(value, needsConversion) {
             // The array outlives the span, which ends with this block.
             let bytes = unsafe shown.span.bytes
             guard kind?.webhook == nil || selection.matches(bytes, type: type) else { return }

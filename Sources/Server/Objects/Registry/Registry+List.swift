@@ -32,12 +32,14 @@ extension Registry {
             token = given
         }
         let revision = at
+        let isBatch = if case .batch = storage { true } else { false }
+        let filter = ListFilter(selection, type: operation.type, summaries: isBatch ? nil : summaries)
         do throws(APIError) {
             let list = try ListResult(
                 source(of: operation, selection, below: prefix, at: revision), hub.readability, type: operation.type,
                 range: range,
                 at: revision,
-                selection: selection, limit: parameters.limit, conversion: operation.conversion,
+                filter: filter, limit: parameters.limit, conversion: operation.conversion,
                 definition: operation.definition
             ) { lastKey in
                 ContinueToken(revision: revision, start: Array(lastKey.dropFirst(prefix.count)) + [0]).text

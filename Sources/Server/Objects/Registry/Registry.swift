@@ -32,7 +32,7 @@ public final class Registry: Sendable {
     let tokens: TokenRequests
     package let admission: AdmissionChain
     let nodes: NodePodIndex
-    private let decodedObjects: DecodedObjects
+    let summaries: Summaries
     let quotaReserve: QuotaReserve
     let recipes: RecipeBook
     /// Nil if writes are real.
@@ -92,7 +92,7 @@ public final class Registry: Sendable {
         self.environment = environment
         resources = ServedResources(optionalAPIs, showsMetrics: showsMetrics)
         (remoteChange, converter, tokenUses) = (Bell(), CurrentConverter(), TokenUses())
-        (policy, decodedObjects) = (RBACPolicyCache(), DecodedObjects())
+        (policy, summaries) = (RBACPolicyCache(), Summaries())
         quotaReserve = QuotaReserve()
         recipes = RecipeBook()
         rehearsal = nil
@@ -142,7 +142,7 @@ public final class Registry: Sendable {
         (resources, remoteChange, converter) = (other.resources, other.remoteChange, other.converter)
         (addresses, tokenUses, tokens) = (other.addresses, other.tokenUses, other.tokens)
         (authorizer, policy, admission) = (other.authorizer, other.policy, other.admission)
-        (nodes, decodedObjects) = (other.nodes, other.decodedObjects)
+        (nodes, summaries) = (other.nodes, other.summaries)
     }
 
     /// Executes an authorized operation, in the version of the request.
@@ -210,7 +210,10 @@ public final class Registry: Sendable {
         let found = try find(
             operation.type, operation.resource, namespace: operation.namespace, name: name)
         guard let found, let kind = operation.definition?.custom, problem(of: found) == nil else { return found }
-        return try kind.current(found)
+        // A write is about to replace the object, so it is not worth caching.
+        guard operation.verb == .get, kind.webhook == nil else { return try kind.current(found) }
+        let bytes = try kind.shown(found.bytes, as: found.type) ?? found.bytes
+        return EncodedObject(type: found.type, bytes: bytes, revision: found.revision)
     }
 
     func find(
@@ -236,9 +239,11 @@ public final class Registry: Sendable {
         let entry: ObjectStorage.Entry?
         do throws(StoreError) { entry = try storage.get(key) } catch { throw APIError(store: error) }
         guard let entry else { return nil }
-        let tree = try decodedObjects.tree(key, entry) { () throws(APIError) in
-            try storage.object(entry, as: Kind.messageType, known).tree()
-        }
+        let isCached = entry.isStored && entry.valueBytes <= Summaries.decodedBytesMax
+        if isCached, let tree = summaries.decoded.value(at: key, entry.revision) { return Kind(tree) }
+        let tree = try storage.object(entry, as: Kind.messageType, known).tree()
+        // Bytes that are not canonical are decoded at once, which takes more memory.
+        if isCached { summaries.decoded.insert(tree, at: key, entry.revision, bytes: 4 * entry.valueBytes) }
         return Kind(tree)
     }
 
@@ -248,14 +253,25 @@ public final class Registry: Sendable {
         rehearsal?.read(type)
         let key = layout.key(type, resource, namespace: namespace, name: name)
         let entry: ObjectStorage.Entry?
-        do throws(StoreError) { entry = try storage.get(key) } catch { throw APIError(store: error) }
+        do throws(StoreError) {
+            if case .store(let store) = storage, let known = summaries.headers.last(at: key),
+                try store.uncheckedHead(of: key)?.revision == known.revision
+            {
+                return known.value
+            }
+            entry = try storage.get(key)
+        } catch { throw APIError(store: error) }
         guard let entry else { return nil }
-        return try entry.withValue { (bytes) throws(APIError) in
+        let header: ObjectHeader = try entry.withValue { (bytes) throws(APIError) in
             if let problem = hub.readability.problem(of: bytes, as: type, entry.revision) {
                 throw .internalError("a stored \(type.kind) cannot be read: \(problem)")
             }
             do throws(ProtobufError) { return try ObjectHeader(bytes) } catch { throw .damaged(type, error) }
         }
+        if entry.isStored, entry.valueBytes >= Summaries.largeBytesMin {
+            summaries.headers.insert(header, at: key, entry.revision, bytes: key.count + 192)
+        }
+        return header
     }
 
     /// Waits before a lookup is repeated for an object that another component is about to create.

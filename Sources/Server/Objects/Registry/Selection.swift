@@ -18,6 +18,9 @@ public struct Selection: Sendable {
     let isEverything: Bool
     /// Whether the object must be decoded. Name, namespace and labels can be read without that.
     let needsTree: Bool
+    /// The fields in the selector, each once.
+    private let fieldNames: [String]
+    private let servedType: MessageType
 
     /// A watch keeps a few hundred bytes for each.
     private static let labelRequirementsMax: Int = 10_000
@@ -32,6 +35,7 @@ public struct Selection: Sendable {
         conversion = operation.conversion
         kind = operation.definition?.custom
         type = operation.type
+        servedType = operation.servedType
         selectable = Self.selectableFields(of: operation)
         do throws(SelectorError) {
             labels =
@@ -59,6 +63,32 @@ public struct Selection: Sendable {
         needsTree = fields.requirements.contains {
             $0.field != "metadata.name" && $0.field != "metadata.namespace"
         }
+        fieldNames = needsTree ? Set(fields.requirements.map(\.field)).sorted() : []
+    }
+
+    /// Everything other than the object that ``fieldValues(of:type:)`` depends on.
+    var fieldsVariant: [UInt8] {
+        Array("\(kind?.generation ?? 0) \(servedType.apiVersion) \(fieldNames.joined(separator: " "))".utf8)
+    }
+
+    /// Returns the values of the selector's fields in a stored object; nil if it cannot be decoded, or needs a webhook.
+    func fieldValues(of bytes: RawSpan, type: MessageType) -> [String]? {
+        if conversion == nil, kind == nil {
+            var values: [String] = []
+            for name in fieldNames {
+                guard let text = selectable.text(of: name, bytes: bytes) else { break }
+                values.append(text)
+            }
+            if values.count == fieldNames.count { return values }
+        }
+        guard !takesWebhook(bytes), let tree = self.tree(of: bytes, as: type) else { return nil }
+        let served = conversion?.served(tree) ?? tree
+        return fieldNames.map { selectable.text(of: $0, in: served) }
+    }
+
+    /// Whether the field selector matches the result of ``fieldValues(of:type:)``.
+    func matches(fieldValues values: [String]) -> Bool {
+        fields.matches { name in fieldNames.firstIndex(of: name).map { values[$0] } ?? "" }
     }
 
     /// Whether a stored object is selected. If a webhook has to convert it before its fields can be read, only the

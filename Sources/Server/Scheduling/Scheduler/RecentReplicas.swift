@@ -1,3 +1,4 @@
+import Caching
 import Kubernetes
 import SchedulerEngine
 import Synchronization
@@ -19,12 +20,12 @@ final class RecentReplicas: Sendable {
     private struct Entry: Sendable {
         let pod: CoreV1.Pod
         let traits: ReplicaTraits
+        let byteCount: Int
     }
 
-    private static let ownersMax: Int = 256
     /// A binding adds the labels of the node's zone, so the pods of one owner have several sets of labels.
     private static let entriesOfOwnerMax: Int = 4
-    /// An entry holds its pod, also after the pod's deletion. All entries together take at most 32 MB.
+    /// An entry holds its pod, also after the pod's deletion.
     static let podBytesMax: Int = 32 * 1024
 
     /// The fields in which replicas differ, and that no trait depends on.
@@ -32,19 +33,19 @@ final class RecentReplicas: Sendable {
         CoreV1.PodSpec.messageType, "nodeName", "volumes", "hostname", "containers", "initContainers")
     private static let ofContainer: FieldNumbers = numbers(CoreV1.Container.messageType, "volumeMounts", "env")
 
-    private let entries: Mutex<[String: [Entry]]> = Mutex([:])
+    private let entries: Mutex<BoundedCache<String, [Entry]>> = Mutex(BoundedCache(bytesMax: 8 << 20))
 
     /// Returns nil for a pod that has been changed, whose requests may be those in its status.
     func traits(of pod: CoreV1.Pod, owner: String) -> ReplicaTraits? {
         guard pod.metadata.generation <= 1 else { return nil }
-        let known: [Entry] = entries.withLock { $0[owner] } ?? []
+        let known: [Entry] = entries.withLock { $0.value(for: owner) } ?? []
         if let entry = known.last(where: { Self.haveSameTraits($0.pod, pod) }) { return entry.traits }
-        let entry: Entry = Entry(pod: pod, traits: ReplicaTraits(pod))
-        guard ObjectCodec.bytes(pod.tree).count <= Self.podBytesMax else { return entry.traits }
-        entries.withLock { entries in
-            if known.isEmpty, entries.count >= Self.ownersMax { entries = [:] }
-            entries[owner] = known.suffix(Self.entriesOfOwnerMax - 1) + [entry]
-        }
+        let entry: Entry = Entry(pod: pod, traits: ReplicaTraits(pod), byteCount: ObjectCodec.bytes(pod.tree).count)
+        guard entry.byteCount <= Self.podBytesMax else { return entry.traits }
+        let kept: [Entry] = known.suffix(Self.entriesOfOwnerMax - 1) + [entry]
+        // The traits are at most as large as the pod.
+        let bytes = kept.reduce(owner.utf8.count) { $0 + 2 * $1.byteCount + 1024 }
+        entries.withLock { $0.insert(kept, for: owner, bytes: bytes) }
         return entry.traits
     }
 

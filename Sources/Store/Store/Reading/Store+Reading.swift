@@ -35,13 +35,31 @@ extension Store {
         try storedForm(of: key, at: nil)?.modRevision
     }
 
-    /// As ``get(_:at:)``, with the value as it is in the log.
-    func storedForm(of key: [UInt8], at revision: Revision?) throws(StoreError) -> StoredEntry? {
-        let (place, segments) = try shared.state.withLock { state throws(StoreError) in
+    /// Returns the revision and size of a version without checking its value, for a caller that may already know it.
+    package func uncheckedHead(
+        of key: [UInt8], at revision: Revision? = nil
+    ) throws(StoreError) -> (revision: Revision, storedBytes: Int)? {
+        let (place, segments) = try self.place(of: key, at: revision)
+        guard let place else { return nil }
+        guard let change = segments[place.segment]?.withBytes({ Change(at: Int(place.offset), in: $0) }) else {
+            // This read reports the damage.
+            return try storedForm(of: key, at: revision).map { ($0.modRevision, $0.valueBytes) }
+        }
+        countRead(0, segments)
+        return (change.modRevision, change.valueBytes)
+    }
+
+    private func place(of key: [UInt8], at revision: Revision?) throws(StoreError) -> (Place?, SegmentSet) {
+        try shared.state.withLock { state throws(StoreError) in
             let revision = revision ?? state.durable
             try state.core.checkReadable(revision, current: state.durable)
             return (state.core.place(of: key, at: revision), state.segments)
         }
+    }
+
+    /// As ``get(_:at:)``, with the value as it is in the log.
+    func storedForm(of key: [UInt8], at revision: Revision?) throws(StoreError) -> StoredEntry? {
+        let (place, segments) = try self.place(of: key, at: revision)
         guard let place else { return nil }
         let entry = try reportingDamage { () throws(StoreError) in try StoredEntry(place, in: segments) }
         countRead(entry.valueBytes, segments)
@@ -114,10 +132,23 @@ extension Store {
         of range: KeyRange, at revision: Revision? = nil, limit: Int? = nil,
         _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
     ) throws(StoreError) -> RangeSummary {
+        try withPage(of: range, at: revision, limit: limit, previewing: { _, _, _ in nil }, visit)
+    }
+
+    /// Gets an entry before its value is checked or decrypted. Returns nil to have it visited, or else whether the page
+    /// continues.
+    package typealias Preview = (_ key: RawSpan, _ modRevision: Revision, _ storedBytes: Int) -> Bool?
+
+    /// As ``withPage(of:at:limit:_:)``, for a caller that may already know an entry.
+    package func withPage(
+        of range: KeyRange, at revision: Revision?, limit: Int?, previewing preview: Preview,
+        _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
+    ) throws(StoreError) -> RangeSummary {
         let found = try find(range, at: revision, limit: limit ?? .max)
         let (visited, bytesRead) = try reportingDamage { () throws(StoreError) in
-            guard let encryption else { return try found.segments.visit(found.matches.places, visit) }
-            return try found.segments.visit(found.matches.places) { (key, stored, version) throws(StoreError) in
+            let places = found.matches.places
+            guard let encryption else { return try found.segments.visit(places, preview, visit) }
+            return try found.segments.visit(places, preview) { (key, stored, version) throws(StoreError) in
                 guard let value = encryption.decrypted(stored, of: key) else { return try visit(key, stored, version) }
                 return try visit(key, value.raw, version)
             }
@@ -132,7 +163,7 @@ extension Store {
     package func forEachStoredValue(in range: KeyRange, _ visit: (RawSpan) -> Void) throws(StoreError) {
         let found = try find(range, at: nil, limit: .max)
         let (_, bytesRead) = try reportingDamage { () throws(StoreError) in
-            try found.segments.visit(found.matches.places) { (_, stored, _) throws(StoreError) in
+            try found.segments.visit(found.matches.places, { _, _, _ in nil }) { (_, stored, _) throws(StoreError) in
                 visit(stored)
                 return true
             }
@@ -199,9 +230,15 @@ extension Store {
 extension Segment {
     /// Returns how many bytes the entry has, and what `visit` returns.
     fileprivate func visit(
-        _ place: Place, in bytes: RawSpan,
+        _ place: Place, in bytes: RawSpan, _ preview: Store.Preview,
         _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
     ) throws(StoreError) -> (bytes: Int, goesOn: Bool) {
+        if let head = Change(at: Int(place.offset), in: bytes),
+            let goesOn = preview(bytes.extracting(head.keyOffset..<head.valueOffset), head.modRevision, head.valueBytes)
+        {
+            // The system maps the pages around the one that is read.
+            return (min(head.stride, 64 * 1024), goesOn)
+        }
         guard let change = Change(checkedAt: Int(place.offset), in: bytes) else {
             throw .damaged(file: path, LogDamage(offset: Int(place.offset), reason: .contents))
         }
@@ -220,7 +257,7 @@ extension SegmentSet {
     /// Visits entries in the order of their places, until `visit` returns false. Returns how many it visited, and how
     /// many bytes they have.
     fileprivate func visit(
-        _ places: [Place],
+        _ places: [Place], _ preview: Store.Preview,
         _ visit: (RawSpan, RawSpan, EntryVersion) throws(StoreError) -> Bool
     ) throws(StoreError) -> (count: Int, bytes: Int) {
         var (next, bytesRead, goesOn) = (0, 0, true)
@@ -231,7 +268,7 @@ extension SegmentSet {
             // As long as entries lie in one segment, it is looked up once.
             try segment.withBytes { bytes throws(StoreError) in
                 while goesOn, next < places.count, places[next].segment == segment.sequence {
-                    let entry = try segment.visit(places[next], in: bytes, visit)
+                    let entry = try segment.visit(places[next], in: bytes, preview, visit)
                     (next, bytesRead, goesOn) = (next + 1, bytesRead + entry.bytes, entry.goesOn)
                 }
             }

@@ -55,11 +55,16 @@ public struct SelectableFields: Sendable {
     /// The same for the bytes of a built-in object; nil if they have to be decoded for that.
     public func matches(_ selector: FieldSelector, bytes: RawSpan) -> Bool? {
         for condition in selector.conditions {
-            guard let sources = paths[condition.field], sources.count == 1, let text = sources[0].text(in: bytes)
-            else { return nil }
+            guard let text = text(of: condition.field, bytes: bytes) else { return nil }
             guard condition.matches(text) else { return false }
         }
         return true
+    }
+
+    /// The value of a field in the bytes of a built-in object; nil if they have to be decoded for that.
+    public func text(of field: String, bytes: RawSpan) -> String? {
+        guard let sources = paths[field], sources.count == 1 else { return nil }
+        return sources[0].text(in: bytes)
     }
 
     /// The values of all fields in `object`, to match it against many selectors.
@@ -68,7 +73,7 @@ public struct SelectableFields: Sendable {
     }
 
     /// The first of a field's sources that is not empty.
-    private func text(of field: String, in object: Message) -> String {
+    public func text(of field: String, in object: Message) -> String {
         if let text = structure?.selectableText(of: field, in: object.content) { return text }
         for path in paths[field] ?? [] {
             let text = path.text(in: object)

@@ -9,6 +9,8 @@ extension ResponseEncoder {
     /// Encodes a list part by part, so that neither its length nor the size of its objects affects memory use. Only a
     /// sorted table is encoded as a whole.
     func list(_ list: ListResult) throws(APIError) -> APIResponse {
+        var list = list
+        list.needsContent = form.shape == .object || form.shape == .table && tableObjects == .object
         let json: JSONListParts
         switch (form.shape, form.encoding) {
         case (.object, .protobuf): return try response(ProtobufListParts(list, metaVersion: nil))

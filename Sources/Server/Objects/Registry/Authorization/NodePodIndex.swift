@@ -10,6 +10,7 @@ final class NodePodIndex: NodeRelations {
     /// The field by which the objects of a node are selected.
     static let nodeField: String = "spec.nodeName"
 
+    let needs: PodNeeds
     private let storage: ObjectStorage
     private let hub: WatchHub
     private let pods: NameIndex = NameIndex(CoreV1.Pod.messageType, by: nodeField)
@@ -20,6 +21,7 @@ final class NodePodIndex: NodeRelations {
     init(_ storage: ObjectStorage, _ hub: WatchHub) {
         self.storage = storage
         self.hub = hub
+        needs = PodNeeds(storage, hub)
     }
 
     /// Loads the existing objects and observes changes.
@@ -32,9 +34,15 @@ final class NodePodIndex: NodeRelations {
 
     // MARK: Lookups
 
-    func pods(on node: String, in namespace: String?) -> [CoreV1.Pod] {
-        pods.names(node).filter { namespace == nil || $0.namespace == namespace }
-            .compactMap { find($0.name, in: $0.namespace) }
+    /// - Complexity: O(1) for a repeated need; else O(pods of the node), of which only changed ones are decoded.
+    func isNeeded(_ need: PodNeed, in namespace: String, on node: String) -> Bool {
+        needs.isNeeded(need, in: namespace, on: node, by: pods.names(node))
+    }
+
+    func claims(on node: String) -> [(namespace: String, name: String)] {
+        pods.names(node).flatMap { pod in
+            needs.all(of: pod, on: node).filter { $0.kind == .claim }.map { (pod.namespace, $0.name) }
+        }
     }
 
     func isPod(_ name: String, in namespace: String, on node: String) -> Bool {

@@ -28,7 +28,7 @@ struct CustomEntry: Sendable {
     ///
     /// - Parameter before: The definition's current entry, whose unchanged parts are reused.
     /// - Complexity: O(size of the definition) to hash its schemas, which are not decoded.
-    init(_ bytes: [UInt8], before: CustomEntry?) throws(ProtobufError) {
+    init(_ bytes: [UInt8], before: CustomEntry?, conversions: ConvertedObjects) throws(ProtobufError) {
         let tree = try ObjectCodec.message(
             bytes, as: ApiextensionsV1.CustomResourceDefinition.messageType,
             omitting: ApiextensionsV1.CustomResourceValidation.messageType)
@@ -44,7 +44,7 @@ struct CustomEntry: Sendable {
         if let before, before.facts == facts {
             (kind, definitions, storage) = (before.kind, before.definitions, before.storage)
         } else {
-            (kind, definitions, storage) = Self.make(definition, facts, versions.map { Array(bytes[$0]) })
+            (kind, definitions, storage) = Self.make(definition, facts, versions.map { Array(bytes[$0]) }, conversions)
         }
         if isTerminating { kind.isTerminating.set() }
     }
@@ -74,7 +74,8 @@ struct CustomEntry: Sendable {
     }
 
     private static func make(
-        _ definition: ApiextensionsV1.CustomResourceDefinition, _ facts: Facts, _ stored: [[UInt8]]
+        _ definition: ApiextensionsV1.CustomResourceDefinition, _ facts: Facts, _ stored: [[UInt8]],
+        _ conversions: ConvertedObjects
     ) -> (CustomKind, [ResourceDefinition], ResourceDefinition?) {
         let (spec, names) = (definition.spec, facts.names)
         var types: [String: MessageType] = [:]
@@ -92,7 +93,7 @@ struct CustomEntry: Sendable {
                     customKind: names.kind, group: spec.group, version: storageVersion,
                     resource: Resource(
                         ApiextensionsV1.CustomResourceDefinitionVersion(), of: spec, names)),
-            webhook: spec.conversion?.strategy == "Webhook" ? spec.conversion?.webhook : nil)
+            webhook: spec.conversion?.strategy == "Webhook" ? spec.conversion?.webhook : nil, conversions: conversions)
         guard facts.isServed else { return (kind, [], nil) }
         var served: [ResourceDefinition] = []
         var storage: ResourceDefinition?

@@ -1,5 +1,6 @@
 import APIErrors
 import Kubernetes
+import Synchronization
 import Wire
 
 /// The common properties of all versions of a custom kind, for one generation of its definition.
@@ -15,11 +16,18 @@ final class CustomKind: Sendable {
     package let webhook: ApiextensionsV1.WebhookConversion?
     /// Set when the definition is being deleted. No new objects are accepted then.
     let isTerminating = Latch()
+    /// No other kind in this process has it, so what is cached for an earlier definition is never found.
+    let generation: Int = CustomKind.generations.add(1, ordering: .relaxed).newValue
+    /// Shared by all kinds.
+    let conversions: ConvertedObjects
+
+    private static let generations: Atomic<Int> = Atomic(0)
 
     init(
         name: String, listKind: String, types: [String: MessageType], storage: MessageType,
-        webhook: ApiextensionsV1.WebhookConversion?
+        webhook: ApiextensionsV1.WebhookConversion?, conversions: ConvertedObjects
     ) {
+        self.conversions = conversions
         (self.name, self.listKind, self.types) = (name, listKind, types)
         (self.storage, self.webhook) = (storage, webhook)
     }

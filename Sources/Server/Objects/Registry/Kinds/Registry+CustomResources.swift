@@ -101,7 +101,14 @@ extension CustomKind {
     func shown(_ bytes: [UInt8]?, as type: MessageType) throws(APIError) -> [UInt8]? {
         guard let bytes else { return nil }
         if unsafe isStored(bytes.span.bytes, as: type) { return bytes }
-        return ObjectCodec.bytes(converted(try read(bytes), to: type))
+        return try bytes.withRawSpan { (stored) throws(APIError) in try converted(stored: stored, to: type) }
+    }
+
+    /// As ``shown(_:as:)``, for bytes that are not stored in that form.
+    func converted(stored: RawSpan, to type: MessageType) throws(APIError) -> [UInt8] {
+        try conversions.bytes(for: ConvertedObjects.Key(stored, as: type, of: self)) { () throws(APIError) in
+            ObjectCodec.bytes(converted(try read(stored.array), to: type))
+        }
     }
 
     /// Converts a stored object to its requested type. If that requires a webhook, the object keeps its stored version.

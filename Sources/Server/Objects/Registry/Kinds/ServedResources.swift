@@ -6,6 +6,7 @@ import Wire
 
 /// The current catalog, synchronized with the CustomResourceDefinitions in the store.
 package final class ServedResources: Sendable {
+    let conversions: ConvertedObjects = ConvertedObjects()
     private let catalog: Mutex<ResourceCatalog>
 
     package init(_ optionalAPIs: OptionalAPIs = OptionalAPIs(), showsMetrics: Bool = true) {
@@ -65,7 +66,7 @@ package final class ServedResources: Sendable {
         let collection = "\(parts[1])/\(parts[0])"
         let before = current.entry(collection: collection)
         // A definition that cannot be decoded is ignored. The hub reports it to operators.
-        var entry = bytes.flatMap { try? CustomEntry($0, before: before) }
+        var entry = bytes.flatMap { try? CustomEntry($0, before: before, conversions: conversions) }
         // Earlier versions of the program accepted definitions whose name does not match their resource.
         if entry?.resourceName != String(parts[0]) { entry = nil }
         catalog.withLock { $0.set(entry, collection: collection) }

@@ -1,4 +1,5 @@
 import ByteText
+import Caching
 import Synchronization
 
 /// A parsed Accept header.
@@ -14,19 +15,13 @@ package struct AcceptHeader: Sendable {
     }
 
     /// A cache of parsed headers. Each request has one, and clients send few different ones.
-    private static let known = Mutex<[String: AcceptHeader]>([:])
-    private static let knownMax = 256
-    private static let knownBytesMax = 1024
+    private static let known: Mutex<BoundedCache<String, AcceptHeader>> = Mutex(BoundedCache(bytesMax: 256 << 10))
 
     package static func read(_ text: String) -> AcceptHeader {
-        if let header = known.withLock({ $0[text] }) { return header }
+        if let header = known.withLock({ $0.value(for: text) }) { return header }
         let header = AcceptHeader(text)
-        if text.utf8.count <= knownBytesMax {
-            known.withLock { known in
-                if known.count >= knownMax { known.removeAll() }
-                known[text] = header
-            }
-        }
+        let bytes = text.heapBytes + header.forms.capacity * MemoryLayout<ResponseFormat>.stride
+        known.withLock { $0.insert(header, for: text, bytes: bytes) }
         return header
     }
 }

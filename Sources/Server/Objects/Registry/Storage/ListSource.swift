@@ -19,11 +19,19 @@ struct ListSource: Sendable {
     var names: [[UInt8]]?
 
     /// As ``ObjectStorage/page(of:at:limit:_:)``. With ``names``, the rest of a range may turn out to be empty.
+    ///
+    /// - Parameter preview: Not called for the objects of a batch.
     func page(
-        of range: KeyRange, at revision: Revision, limit: Int, _ visit: ObjectStorage.Visitor
+        of range: KeyRange, at revision: Revision, limit: Int, previewing preview: Store.Preview,
+        _ visit: ObjectStorage.Visitor
     ) throws(StoreError) -> Bool {
-        guard let names, case .store(let store) = storage else {
+        guard case .store(let store) = storage else {
             return try storage.page(of: range, at: revision, limit: limit, visit)
+        }
+        guard let names else {
+            return try store.withPage(of: range, at: revision, limit: limit, previewing: preview) {
+                (key, value, version) throws(StoreError) in try visit(key, value, version.modRevision)
+            }.hasMore
         }
         var left: Int = limit
         var goesOn: Bool = true
@@ -32,8 +40,13 @@ struct ListSource: Sendable {
             key.replaceSubrange(prefix.count..<key.count, with: name)
             guard range.contains(key) else { break }
             guard left > 0, goesOn else { return true }
-            guard let entry = try store.get(key, at: revision) else { continue }
+            guard let head = try store.uncheckedHead(of: key, at: revision) else { continue }
             left -= 1
+            if let continues = key.withRawSpan({ preview($0, head.revision, head.storedBytes) }) {
+                goesOn = continues
+                continue
+            }
+            guard let entry = try store.get(key, at: revision) else { continue }
             goesOn = try key.withRawSpan { (key) throws(StoreError) in
                 try entry.withValue { (value) throws(StoreError) in try visit(key, value, entry.modRevision) }
             }

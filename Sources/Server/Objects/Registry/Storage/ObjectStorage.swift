@@ -42,6 +42,9 @@ package enum ObjectStorage: Sendable {
             }
         }
 
+        /// Whether its revision identifies it outside of a batch too.
+        var isStored: Bool { if case .stored = self { true } else { false } }
+
         package var valueBytes: Int {
             switch self {
             case .stored(let entry): entry.valueBytes

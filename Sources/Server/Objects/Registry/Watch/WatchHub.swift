@@ -15,6 +15,7 @@ package final class WatchHub: Sendable {
     /// Whether the store has all changes of the cluster.
     let confirmation: Mutex<ReadConfirmation> = Mutex(ReadConfirmation())
     let labels: LabelIndexes
+    let changes: ChangeIndex = ChangeIndex()
     private let state: Mutex<State>
     private let unreadable: Mutex<UnreadableObjects>
     /// What this process has encoded and is writing, by the fingerprint of its key.
@@ -229,13 +230,13 @@ package final class WatchHub: Sendable {
     }
 
     /// Reads the objects of changes from the log. Returns nil if an old or a new version cannot be read.
-    func events(_ changes: some Sequence<WatchEvent>) -> [ObjectEvent]? {
+    func events(_ changes: some Sequence<PastChange>) -> [ObjectEvent]? {
         let known = readability
         var events: [ObjectEvent] = []
         for change in changes {
-            let key = change.entry.key
+            let key = change.key
             guard let name = layout.collectionName(of: key), let subject = self.subject(of: name) else { continue }
-            let object = change.isDelete ? nil : change.entry
+            let object = change.object
             for case let version? in [object, change.previous] {
                 guard version.withValue({ known.problem(of: $0, as: subject.type, version.modRevision) }) == nil
                 else { return nil }

@@ -321,13 +321,11 @@ public final class WatchSession: Sendable {
         do throws(StoreError) {
             if history.needsReading {
                 let position = state.withLock { $0.position }
-                let batch = try hub.store.events(
-                    in: hub.range(of: type, namespace: namespace), after: position, through: history.through,
-                    limit: Self.historyEvents, previousValues: true)
+                let (changes, through) = try self.changes(after: position, through: history.through)
                 let oldest = hub.store.compactedRevision
                 // The previous value of a change may be compacted, which would change the type of the event.
                 if position < oldest { throw .compacted(requested: position, oldest: oldest) }
-                history.add(batch)
+                history.add(changes, through: through)
             }
             let part = history.nextPart()
             // Nor can the type be known of what cannot be read. The client lists again.
@@ -350,6 +348,22 @@ public final class WatchSession: Sendable {
                         requested: asked.number, oldest: oldest.number))
             ])
         }
+    }
+
+    /// Reads the next changes that the watch may receive, and returns the revision up to which they are complete.
+    private func changes(after: Revision, through last: Revision) throws(StoreError) -> ([PastChange], Revision) {
+        let range = hub.range(of: type, namespace: namespace)
+        guard let query = ChangeIndex.Query(interest, of: type) else {
+            let batch = try hub.store.events(
+                in: range, after: after, through: last, limit: Self.historyEvents, previousValues: true)
+            return (batch.events.map(PastChange.init), batch.through)
+        }
+        let (found, through) = try hub.changes.find(query, after: after, through: last, hub)
+        var changes: [PastChange] = []
+        for (key, revision) in found where range.contains(key) {
+            changes.append(try PastChange(of: key, at: revision, in: hub.store))
+        }
+        return (changes, through)
     }
 
     private func live() -> [Item]? {
@@ -451,7 +465,7 @@ extension WatchSession.State {
 struct WatchHistory {
     /// The revision of the last change.
     let through: Revision
-    private var events: ArraySlice<WatchEvent> = []
+    private var events: ArraySlice<PastChange> = []
     /// The revision up to which `events` are complete.
     private var readThrough = Revision.none
 
@@ -463,15 +477,18 @@ struct WatchHistory {
     /// Whether the next changes have to be read from the log.
     var needsReading: Bool { events.isEmpty }
 
-    mutating func add(_ batch: WatchBatch) { (events, readThrough) = (batch.events[...], batch.through) }
+    mutating func add(_ changes: [PastChange], through: Revision) {
+        events = changes[...]
+        readThrough = through
+    }
 
     /// Removes and returns the next changes, and the revision up to which the watch has then returned all.
-    mutating func nextPart() -> (events: ArraySlice<WatchEvent>, through: Revision) {
+    mutating func nextPart() -> (events: ArraySlice<PastChange>, through: Revision) {
         var (end, bytes) = (events.startIndex, 0)
         while end < events.endIndex {
             let isOfNext = end > events.startIndex && events[end].revision > events[end - 1].revision
             if isOfNext, bytes >= Self.partBytes { break }
-            bytes += events[end].entry.valueBytes + (events[end].previous?.valueBytes ?? 0)
+            bytes += events[end].byteCount
             end += 1
         }
         let part = events[..<end]

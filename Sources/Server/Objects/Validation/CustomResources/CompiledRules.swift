@@ -52,7 +52,7 @@ final class CompiledRules: Sendable {
             guard Budget.spend(steps: 100) else { return [] }
             rules.append(CompiledRule(source, Self.environment(node, isResource: isResource, source), node))
         }
-        known.withLock { $0[key] = rules }
+        if Budget.spend() { known.withLock { $0[key] = rules } }
         return rules
     }
 

@@ -1,3 +1,5 @@
+import ByteText
+import Caching
 import CEL
 import SchedulerEngine
 import Synchronization
@@ -5,11 +7,8 @@ import Wire
 
 /// Evaluates the selectors of claims and classes, which are compiled once.
 final class DeviceSelectors: DeviceSelecting {
-    /// Largest number of compiled expressions that are kept.
-    static let expressionsMax = 1024
-
     private typealias Compiled = Result<DeviceExpression, DeviceExpression.Problem>
-    private let expressions = Mutex<[TextKey: Compiled]>([:])
+    private let expressions = Mutex(BoundedCache<TextKey, Compiled>(bytesMax: 16 << 20))
 
     func selects(
         _ device: DeviceDescription, of driver: String, by source: String, steps: inout Int
@@ -33,15 +32,13 @@ final class DeviceSelectors: DeviceSelecting {
     }
 
     private func compiled(_ source: String) -> Compiled {
-        if let known = expressions.withLock({ $0[source] }) { return known }
+        if let known = expressions.withLock({ $0.value(for: TextKey(source)) }) { return known }
         let compiled: Compiled
         do throws(DeviceExpression.Problem) { compiled = .success(try DeviceExpression(source)) } catch {
             compiled = .failure(error)
         }
-        expressions.withLock { expressions in
-            if expressions.count >= Self.expressionsMax { expressions = [:] }
-            expressions[source] = compiled
-        }
+        // Each character may be a node of the compiled expression.
+        expressions.withLock { $0.insert(compiled, for: TextKey(source), bytes: 64 * source.utf8.count) }
         return compiled
     }
 }

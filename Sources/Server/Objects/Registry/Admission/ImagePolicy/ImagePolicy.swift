@@ -1,4 +1,5 @@
 import APIErrors
+import Caching
 import Kubernetes
 import PKI
 import Synchronization
@@ -15,9 +16,6 @@ public protocol ImagePolicyBackend: Sendable {
 /// The configuration of the plugin ImagePolicyWebhook, and the cached decisions of its backend.
 public final class ImagePolicy: Sendable {
     public static let timeout: Duration = .seconds(30)
-    private static let cachedMax: Int = 1024
-    /// A response may repeat the review, so a client can make it long.
-    private static let cachedResponseBytesMax: Int = 16 * 1024
 
     /// Has the address of the backend and the credentials for it.
     public let kubeconfigPath: String
@@ -26,7 +24,8 @@ public final class ImagePolicy: Sendable {
     private let deniedLifetime: Duration
     private let firstBackoff: Duration
     /// By the digest of the review.
-    private let cache: Mutex<[[UInt8]: (status: ImageReviewStatus, at: Timestamp)]> = Mutex([:])
+    private let cache: Mutex<BoundedCache<[UInt8], (status: ImageReviewStatus, at: Timestamp)>> = Mutex(
+        BoundedCache(bytesMax: 4 << 20))
 
     init(_ configuration: Value) throws(ConfigurationError) {
         let fields: [String] = ["kubeConfigFile", "allowTTL", "denyTTL", "retryBackoff", "defaultAllow"]
@@ -52,7 +51,7 @@ public final class ImagePolicy: Sendable {
     ) async throws(WebhookFailure) -> ImageReviewStatus {
         let key: [UInt8] = SHA256.digest(review)
         let now: Timestamp = request.registry.environment.now()
-        if let known = cache.withLock({ $0[key] }), known.at <= now,
+        if let known = cache.withLock({ $0.value(for: key) }), known.at <= now,
             now - known.at < (known.status.isAllowed ? allowedLifetime : deniedLifetime)
         {
             return known.status
@@ -64,13 +63,7 @@ public final class ImagePolicy: Sendable {
                 (_: Duration) async throws(WebhookFailure) -> WebhookAnswer in try await backend.post(review)
             }
         let status = try ImageReviewStatus(answer)
-        guard answer.body.count <= Self.cachedResponseBytesMax else { return status }
-        cache.withLock { cache in
-            if cache.count >= Self.cachedMax, let oldest = cache.min(by: { $0.value.at < $1.value.at }) {
-                cache[oldest.key] = nil
-            }
-            cache[key] = (status, now)
-        }
+        cache.withLock { $0.insert((status, now), for: key, bytes: 2 * answer.body.count + 64) }
         return status
     }
 }

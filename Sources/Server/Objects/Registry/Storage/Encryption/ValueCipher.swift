@@ -75,7 +75,7 @@ struct ValueCipher: Sendable, Hashable {
     func decrypt(_ stored: [UInt8], path: [UInt8], _ services: EncryptionAtRest.KeyServices) -> [UInt8]? {
         guard stored.starts(with: prefix) else { return nil }
         switch key {
-        case .aesgcm(let key): return key.opened(encrypted(stored), context: path)
+        case .aesgcm(let key): return key.opened(slice: stored.dropFirst(prefix.count), context: path)
         case .aescbc(let key): return key.unchained(encrypted(stored))
         case .secretbox(let key): return key.opened(encrypted(stored))
         case .service(let settings): return services(settings).decrypt(encrypted(stored), path: path)
