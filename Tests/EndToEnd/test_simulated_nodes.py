@@ -118,6 +118,20 @@ def test_the_flag_makes_all_pods_strict(tmp_path):
     wait_for(kubectl, "default", "web", "Running")
 
 
+def test_a_flag_or_a_namespace_ends_pods_that_do_not_restart(tmp_path):
+    flags = ("--simulated-run-duration=0s", "--disable-admission-plugins=ServiceAccount")
+    kubectl = Kubectl(KUBECTLS["new"], ControlPlane(tmp_path, "--simulated-nodes", "1", *flags).start())
+    kubectl("annotate", "namespace", "kube-public", PREFIX + "run-duration=1h")
+    create(kubectl, "default", "server")
+    create(kubectl, "kube-public", "long", restartPolicy="Never")
+    create(kubectl, "kube-public", "own", annotations={"run-duration": "0s"}, restartPolicy="Never")
+    create(kubectl, "default", "task", restartPolicy="Never")
+    wait_for(kubectl, "default", "task", "Succeeded")
+    wait_for(kubectl, "kube-public", "own", "Succeeded")
+    wait_for(kubectl, "default", "server", "Running")
+    wait_for(kubectl, "kube-public", "long", "Running")
+
+
 @new_kubectl
 def test_logs_come_from_annotations_and_are_followed_until_the_end(kubectl, namespace):
     create(kubectl, namespace, "web", annotations={"logs": "one\r\ntwo\n\nfür\n", "logs.prepare": "prepared"},

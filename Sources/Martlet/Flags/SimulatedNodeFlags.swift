@@ -14,6 +14,11 @@ struct SimulatedNodeFlags: ParsableArguments {
             "Simulated nodes do not start pods that a kubelet would not start, such as pods with a missing Secret."
                 + " Without this flag, such pods only get a Warning event."))
     var simulatedStrict = false
+    @Option(
+        help: ArgumentHelp(
+            "Run time of pods on simulated nodes whose restart policy is Never or OnFailure, unless they or their"
+                + " namespace have the annotation run-duration.", valueName: "duration"))
+    var simulatedRunDuration: String?
     @Option(help: ArgumentHelp("CPU capacity of each simulated node. Default: 4.", valueName: "quantity"))
     var nodeCpu: String?
     @Option(help: ArgumentHelp("Memory capacity of each simulated node. Default: 32Gi.", valueName: "quantity"))
@@ -38,6 +43,7 @@ struct SimulatedNodeFlags: ParsableArguments {
             ("--simulated-strict", simulatedStrict && !hasCopiedNodes), ("--node-cpu", nodeCpu != nil),
             ("--node-memory", nodeMemory != nil), ("--node-pods", nodePods != nil), ("--node-zones", nodeZones != nil),
             ("--node-labels", !nodeLabels.isEmpty),
+            ("--simulated-run-duration", simulatedRunDuration != nil && !hasCopiedNodes),
         ]
         guard count == 0, let unused = given.first(where: \.isSet) else { return }
         throw SettingError(unused.flag, "applies to simulated nodes: add --simulated-nodes 1 or more")
@@ -83,6 +89,9 @@ struct SimulatedNodeFlags: ParsableArguments {
     private func shape(count: Int) throws(SettingError) -> NodeTemplate {
         var template = NodeTemplate()
         template.isStrict = simulatedStrict
+        if let text = simulatedRunDuration {
+            template.runDuration = try checked("--simulated-run-duration") { try NodeTemplate.duration(text) }
+        }
         if let nodeCpu { template.cpu = try checked("--node-cpu") { try NodeTemplate.capacity(nodeCpu) } }
         if let nodeMemory { template.memory = try checked("--node-memory") { try NodeTemplate.capacity(nodeMemory) } }
         if let nodePods {

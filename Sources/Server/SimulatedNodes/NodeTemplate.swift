@@ -19,6 +19,8 @@ public struct NodeTemplate: Sendable {
     public var recordsEvents = true
     /// Whether pods that a kubelet would not start wait or fail, unless they or their namespace specify otherwise.
     public var isStrict = false
+    /// Run time of pods that do not always restart, unless they or their namespace specify one.
+    public var runDuration: Duration?
     /// Duration of a node's lease. As a kubelet, the node renews it after a quarter of this time.
     public var leaseSeconds = Self.leaseSecondsUsual
     /// Nodes that exist already, and are simulated in addition.

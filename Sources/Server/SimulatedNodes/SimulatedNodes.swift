@@ -163,10 +163,12 @@ public final class SimulatedNodes: Sendable {
             logger.warning("\(key): no address left on \(place.name)")
             return .failed
         }
-        var simulated = SimulatedPod(pod: pod, place: place, podIP: address, now: time.now)
-        if failure == .notReady { simulated.isHeldUnready = true }
-        if simulated.mayBeResized || simulated.needsAdmission { simulated.load = load(besides: pod, place) }
         do throws(APIError) {
+            let runDuration = try await examiner.defaultRunDuration(of: pod, pods: pods(of: index))
+            var simulated = SimulatedPod(
+                pod: pod, place: place, podIP: address, now: time.now, defaultRunDuration: runDuration)
+            if failure == .notReady { simulated.isHeldUnready = true }
+            if simulated.mayBeResized || simulated.needsAdmission { simulated.load = load(besides: pod, place) }
             let result = try await examiner.examine(pod, on: node, pods: pods(of: index))
             simulated.lacksVolumes = result.lacksVolumes
             simulated.problems = result.problems

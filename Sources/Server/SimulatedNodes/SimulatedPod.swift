@@ -39,14 +39,15 @@ struct SimulatedPod: Sendable {
     private(set) var exitCode: Int = 0
     let restartPolicy: String
 
-    init(pod: CoreV1.Pod, place: NodeLocation, podIP: String, now: Timestamp) {
+    /// - Parameter defaultRunDuration: Applies if the pod has no annotation for it.
+    init(pod: CoreV1.Pod, place: NodeLocation, podIP: String, now: Timestamp, defaultRunDuration: Duration? = nil) {
         self.pod = pod
         self.place = place
         self.podIP = podIP
         self.now = now
         restartPolicy = pod.spec.restartPolicy
         isHeldUnready = annotation("ready") == "false"
-        runDuration = duration("run-duration") ?? (isTask ? Self.taskDuration : nil)
+        runDuration = duration("run-duration") ?? defaultRunDuration ?? (isTask ? Self.taskDuration : nil)
         if runDuration != nil { exitCode = annotation("exit-code").flatMap { Int32($0) }.map(Int.init) ?? 0 }
     }
 
@@ -385,8 +386,10 @@ struct SimulatedPod: Sendable {
     }
 
     /// Parses a duration in Go's format; nil if it is missing or invalid.
-    func duration(_ name: String) -> Duration? {
-        guard let text = annotation(name) else { return nil }
+    func duration(_ name: String) -> Duration? { Self.duration(name, of: pod.metadata) }
+
+    static func duration(_ name: String, of metadata: MetaV1.ObjectMeta) -> Duration? {
+        guard let text = metadata.annotation(annotationPrefix + name) else { return nil }
         do throws(GoDurationError) {
             return try GoDuration(parsing: text).duration
         } catch {

@@ -69,6 +69,12 @@ public struct MartletNodes: AsyncParsableCommand {
     @Flag(help: "Do not start pods that a kubelet would not start, such as pods with a missing Secret.")
     var simulatedStrict = false
 
+    @Option(
+        help: ArgumentHelp(
+            "Run time of pods on simulated nodes whose restart policy is Never or OnFailure, unless they or their"
+                + " namespace have the annotation run-duration.", valueName: "duration"))
+    var simulatedRunDuration: String?
+
     public init() {}
 
     public func run() async throws {
@@ -115,6 +121,9 @@ public struct MartletNodes: AsyncParsableCommand {
         shape.namePrefix = prefix
         shape.recordsEvents = events
         shape.isStrict = simulatedStrict
+        if let text = simulatedRunDuration {
+            shape.runDuration = try checked("--simulated-run-duration") { try NodeTemplate.duration(text) }
+        }
         let lease = NodeTemplate.leaseSecondsRange
         guard lease.contains(nodeLeaseDurationSeconds) else {
             throw ValidationError("--node-lease-duration-seconds: between \(lease.lowerBound) and \(lease.upperBound)")

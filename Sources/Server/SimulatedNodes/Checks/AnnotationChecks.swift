@@ -40,7 +40,9 @@ enum AnnotationChecks {
     }
 
     static func problems(of namespace: CoreV1.Namespace) -> [PodProblem] {
-        problems(simulated(namespace.metadata), ["strict": .flag], of: "namespace \(namespace.metadata.name)")
+        problems(
+            simulated(namespace.metadata), ["run-duration": .duration, "strict": .flag],
+            of: "namespace \(namespace.metadata.name)")
     }
 
     private static let nodeFormats: [String: Format] = ["node": .flag, "ready": .flag, "unreachable": .flag]

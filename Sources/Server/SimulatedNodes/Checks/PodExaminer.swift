@@ -70,6 +70,17 @@ final class PodExaminer: Sendable {
         return Result(lacksVolumes: claims.lacksVolumes, problems: isStrict ? problems : [])
     }
 
+    /// Returns the run time that the namespace or the flag gives to a pod that may end, and has none of its own.
+    func defaultRunDuration(of pod: CoreV1.Pod, pods: Informer) async throws(APIError) -> Duration? {
+        guard pod.spec.restartPolicy != "Always", !pod.status.hasEnded,
+            SimulatedPod.duration("run-duration", of: pod.metadata) == nil
+        else { return nil }
+        guard case .found(let namespace) = try await read(CoreV1.Namespace.self, nil, pod.metadata.namespace, reader)
+        else { return shape.runDuration }
+        report(AnnotationChecks.problems(of: namespace), of: pod, pods)
+        return SimulatedPod.duration("run-duration", of: namespace.metadata) ?? shape.runDuration
+    }
+
     private static func strictSetting(_ metadata: MetaV1.ObjectMeta) -> Bool? {
         metadata.annotation(SimulatedPod.annotationPrefix + "strict").flatMap { Bool($0) }
     }
