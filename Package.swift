@@ -487,8 +487,11 @@ targets += group(
         tests("CEL", uses: "CaseFiles CEL Wire", data: ["Cases"]),
         tests("Console", uses: "Console Transport"),
         tests(
-            "ControlPlane", uses: "ControlPlane Forwarding Joining Logging PKI Posix Registry Store TemporaryFiles Wire"
-        ),
+            "ControlPlane",
+            uses: """
+                Controllers ControlPlane Forwarding Joining Kubernetes Logging PKI Posix Registry Store TemporaryFiles
+                Wire
+                """),
         tests(
             "Controllers",
             uses: """

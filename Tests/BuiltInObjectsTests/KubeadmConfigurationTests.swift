@@ -71,7 +71,7 @@ struct KubeadmConfigurationTests {
         #expect(try Self.values(maps["kube-proxy"], "config.conf")["clusterCIDR"] == nil)
     }
 
-    @Test("is never overwritten, and made again after a deletion")
+    @Test("leaves an operator's own, and is made again after a deletion")
     func kept() async throws {
         let api = FakeAPI(time: ManualTime())
         let configuration = KubeadmConfiguration(
@@ -89,6 +89,53 @@ struct KubeadmConfigurationTests {
         for object in configuration.objects { try await api.ensure(object) }
         let made = try await api.get(CoreV1.ConfigMap.self, namespace: "kube-system", name: "kubeadm-config")
         #expect(made.data["ClusterConfiguration"]?.contains("192.0.2.1:6443") == true)
+    }
+
+    private static func configuration(_ host: String, others: [String] = []) -> KubeadmConfiguration {
+        KubeadmConfiguration(
+            server: "https://\(host):6443", otherServers: others.map { "https://\($0):6443" }, version: "v1.36.0",
+            services: .standard, pods: "10.244.0.0/16")
+    }
+
+    private static func follows(_ stored: CoreV1.ConfigMap, _ configuration: KubeadmConfiguration) -> Bool {
+        configuration.objects[0].correction(stored.tree) != nil
+    }
+
+    @Test("follows the server until it is edited")
+    func following() throws {
+        var stored = try #require(CoreV1.ConfigMap(Self.configuration("192.0.2.1").objects[0].object))
+        let moved = Self.configuration("192.0.2.2")
+        #expect(Self.follows(stored, moved))
+        #expect(!Self.follows(stored, Self.configuration("192.0.2.1")))
+        #expect(!Self.follows(stored, Self.configuration("192.0.2.2", others: ["192.0.2.1"])))
+        stored.data["own"] = ""
+        #expect(!Self.follows(stored, moved))
+    }
+
+    @Test(
+        "takes over what an earlier version wrote",
+        arguments: [["kube-apiserver"], ["kube-apiserver", "kubectl-edit"], ["kubeadm"], []] as [[String]])
+    func earlier(managers: [String]) throws {
+        var stored = try #require(CoreV1.ConfigMap(Self.configuration("192.0.2.1").objects[0].object))
+        stored.metadata.annotations = [:]
+        stored.metadata.managedFields = managers.map { name in MetaV1.ManagedFieldsEntry { $0.manager = name } }
+        #expect(Self.follows(stored, Self.configuration("192.0.2.2")) == (managers == ["kube-apiserver"]))
+    }
+
+    @Test(
+        "is stale with an address of no member, or another range",
+        arguments: [
+            ("192.0.2.1", "10.244.0.0/16", ""), ("192.0.2.2", "10.244.0.0/16", ""), ("api.test", "10.244.0.0/16", ""),
+            ("[2001:db8::1]", "10.244.0.0/16", "controlPlaneEndpoint server"),
+            ("127.0.0.1", nil, "controlPlaneEndpoint podSubnet server clusterCIDR"),
+        ] as [(String, String?, String)])
+    func stale(host: String, pods: String?, fields: String) {
+        let written = KubeadmConfiguration(
+            server: "https://\(host):6443", version: "v1.36.0", services: .standard, pods: pods)
+        let maps = written.objects.compactMap { CoreV1.ConfigMap($0.object) }
+            .filter { KubeadmConfiguration.checkedNames.contains($0.metadata.name) }
+        let current = Self.configuration("192.0.2.1", others: ["192.0.2.2"])
+        #expect(maps.flatMap(current.staleSettings).map(\.field).joined(separator: " ") == fields)
     }
 
     @Test("is open to new nodes, and to nodes for their upgrade")

@@ -69,6 +69,9 @@ struct EndpointsTests {
         #expect(slice.endpoints.count == 1000 && slice.metadata.annotations == ["note": "b"])
         #expect(slice.metadata.labels["team"] == "a" && slice.metadata.labels[EndpointLabel.headless] == "")
         #expect(note.reason == "TooManyAddressesToMirror" && note.message.hasSuffix("1 addresses were skipped"))
+        guard case .announce(let fewer)? = EndpointsMirror.reconcile(endpoints, service, [], addressesMax: 900).last
+        else { return #expect(Bool(false)) }
+        #expect(fewer.message.hasSuffix("101 addresses were skipped"))
         endpoints.metadata.annotations["control-plane.alpha.kubernetes.io/leader"] = "{}"
         #expect(EndpointsMirror.reconcile(endpoints, service, []).isEmpty)
     }

@@ -47,5 +47,6 @@ struct LegacyTokenTests {
         for since in ["2025-09-21", "", "long ago"] {
             #expect(!LegacyTokenReview(trackedSince: since, now: now).isPossible)
         }
+        #expect(LegacyTokenReview(trackedSince: "2025-09-21", now: now, unusedMax: .seconds(24 * 3600)).isPossible)
     }
 }

@@ -51,3 +51,17 @@ cis:
     --kubelet-certificate-authority=CA --shutdown-delay-duration=0s
   kube-controller-manager: --feature-gates=RotateKubeletServerCertificate=true --profiling=false --terminated-pod-gc-threshold=10
   kube-scheduler: --profiling=false
+kind:
+  kube-apiserver: --runtime-config= --feature-gates=
+  kube-controller-manager: --enable-hostpath-provisioner=true --cluster-name=kind
+  kube-scheduler: --feature-gates=
+kamaji:
+  kube-apiserver: >-
+    --etcd-compaction-interval=0 --etcd-prefix=/default_tenant --kubelet-preferred-address-types=Hostname,InternalIP,ExternalIP
+    --egress-selector-config-file=DIR/konnectivity.json
+    --enable-admission-plugins=CertificateApproval,CertificateSigning,CertificateSubjectRestriction,DefaultIngressClass,DefaultStorageClass
+    --enable-admission-plugins=DefaultTolerationSeconds,LimitRanger,MutatingAdmissionWebhook,NamespaceLifecycle,PersistentVolumeClaimResize
+    --enable-admission-plugins=Priority,ResourceQuota,RuntimeClass,ServiceAccount,StorageObjectInUseProtection,TaintNodesByCondition
+    --enable-admission-plugins=ValidatingAdmissionWebhook
+  kube-controller-manager: --cluster-name=tenant
+  kube-scheduler: --leader-elect=true

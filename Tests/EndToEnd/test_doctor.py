@@ -85,6 +85,24 @@ def test_problems_go_away_with_their_remedies(plane):
     assert report["complete"]
 
 
+def test_settings_for_nodes_follow_the_flags_and_are_reported_once_edited(tmp_path):
+    maps = "/api/v1/namespaces/kube-system/configmaps"
+    plane = ControlPlane(tmp_path, API_ONLY).start()
+    proxy = eventually(lambda: plane.get(f"{maps}/kube-proxy"))
+    proxy["data"]["config.conf"] += "mode: nftables\n"
+    assert ask(connect(plane), "PUT", f"{maps}/kube-proxy", proxy)[0] == 200
+    eventually(lambda: plane.get(f"{maps}/kubeadm-config")["data"])
+    assert plane.stop() == 0
+    plane.flags = (API_ONLY, "--allocate-node-cidrs", "--cluster-cidr=198.19.0.0/16")
+    plane.start()
+    eventually(lambda: "198.19.0.0/16" in plane.get(f"{maps}/kubeadm-config")["data"]["ClusterConfiguration"])
+    stale = "clusterCIDR in the ConfigMap kube-system/kube-proxy is missing, but the server has 198.19.0.0/16"
+    eventually(lambda: stale in said(doctor(plane.kubeconfig), "network"))
+    assert plane.get(f"{maps}/kube-proxy")["data"] == proxy["data"]
+    assert ask(connect(plane), "DELETE", f"{maps}/kube-proxy")[0] == 200
+    eventually(lambda: not said(doctor(plane.kubeconfig), "network"))
+
+
 def test_a_dead_conversion_webhook_is_named_by_its_definition(tmp_path):
     plane = ControlPlane(tmp_path, API_ONLY).start()
     schema = {"openAPIV3Schema": {"type": "object"}}

@@ -82,12 +82,12 @@ def test_the_table_has_each_flag_of_kubernetes(component):
 
 def test_all_rejected_flags_are_reported_at_once():
     done = martlet(
-        SERVER, "--tracing-config-file=a", "--goaway-chance=0.001", "--profiling", "--storage-backend", "etcd2"
+        SERVER, "--tracing-config-file=a", "--profiling", "--disable-http2-serving", "--storage-backend", "etcd2"
     )
     assert done.returncode == 64
     assert [line.split()[0] for line in done.stderr.splitlines()] == [
         "--tracing-config-file",
-        "--profiling",
+        "--disable-http2-serving",
         "--storage-backend",
     ]
 
@@ -184,6 +184,7 @@ def test_the_check_lists_every_problem_and_changes_nothing(tmp_path, etcd):
         SERVER,
         f"--etcd-servers={etcd.urls}",
         "--profiling=true",
+        "--service-account-lookup=false",
         "--no-such-flag=1",
         "--nor-this",
         "--feature-gates=No=true",
@@ -218,7 +219,9 @@ def test_the_check_lists_every_problem_and_changes_nothing(tmp_path, etcd):
         ("fails", SERVER),
         ("no effect", f"{SERVER} --goaway-chance"),
         ("fails", f"{SERVER} --enable-admission-plugins"),
-        *(("fails", f"{SERVER} --{name}") for name in ("profiling", "no-such-flag", "nor-this", "feature-gates")),
+        ("no effect", f"{SERVER} --profiling"),
+        ("fails", f"{SERVER} --service-account-lookup"),
+        *(("fails", f"{SERVER} --{name}") for name in ("no-such-flag", "nor-this", "feature-gates")),
     }
     assert etcd.revision == revision
     etcd.ctl("snapshot", "save", tmp_path / "backup.db")
@@ -260,6 +263,26 @@ def test_the_admission_plugins_of_the_cis_benchmark(tmp_path):
     connection = connect(plane)
     eventually(lambda: 429 in [ask(connection, "POST", f"{core}/events", event("default"))[0] for _ in range(10)])
     post(plane, "/api/v1/namespaces/kube-public/events", event("kube-public"))
+
+
+def test_flags_for_slices_volumes_and_the_node_port_of_the_server(tmp_path):
+    flags = ("--max-endpoints-per-slice=2", "--enable-hostpath-provisioner", "--kubernetes-service-node-port=30443")
+    plane = ControlPlane(tmp_path, "--simulated-nodes=1", "--disable-admission-plugins=ServiceAccount", *flags).start()
+    core = "/api/v1/namespaces/default"
+    assert plane.get(f"{core}/services/kubernetes")["spec"]["ports"][0]["nodePort"] == 30443
+    service = {"ports": [{"port": 1}], "selector": {"a": "a"}}
+    post(plane, f"{core}/services", {"metadata": {"name": "a"}, "spec": service})
+    for name in "abc":
+        pod = {"metadata": {"name": name, "labels": {"a": "a"}}, "spec": {"containers": [{"name": "a", "image": "a"}]}}
+        post(plane, f"{core}/pods", pod)
+    slices = "/apis/discovery.k8s.io/v1/endpointslices?labelSelector=kubernetes.io/service-name=a"
+    eventually(lambda: sum(len(item["endpoints"]) for item in plane.get(slices)["items"]) == 3)
+    assert max(len(item["endpoints"]) for item in plane.get(slices)["items"]) <= 2
+    host_paths = {"metadata": {"name": "a"}, "provisioner": "kubernetes.io/host-path"}
+    post(plane, "/apis/storage.k8s.io/v1/storageclasses", host_paths)
+    claim = {"storageClassName": "a", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}}
+    post(plane, f"{core}/persistentvolumeclaims", {"metadata": {"name": "a"}, "spec": claim})
+    eventually(lambda: plane.get(f"{core}/persistentvolumeclaims/a")["status"]["phase"] == "Bound")
 
 
 def test_a_webhook_reviews_unknown_tokens(tmp_path):

@@ -15,7 +15,7 @@ struct GoCommandLineTests {
         ("--secure_port 1 -v=2 -v 3", "--secure-port=1 --v=2 --v=3"),
         ("--feature-gates=A=true --own a --feature-gates B=false", "--feature-gates=A=true,B=false --own a"),
         ("--goaway-chance 0.001 --profiling=False --cloud-config= --secure-port=1", "--secure-port=1"),
-        ("--legacy-service-account-token-clean-up-period=8760h0m0s --max-endpoints-per-slice=100", ""),
+        ("--emulated-version=kube=1.36 --profiling --storage-backend=etcd3", ""),
         ("--disable-force-detach-on-timeout", "--disable-force-detach-on-timeout=true"),
     ])
     func isTranslated(_ given: String, _ expected: String) {
@@ -29,12 +29,19 @@ struct GoCommandLineTests {
         #expect(found.words == ["--authorization-mode", "", "--etcd-prefix", "", "--feature-gates=A=true"])
     }
 
+    @Test func hasOnlyValuesReportedThatAskForSomethingElse() {
+        #expect(line("--profiling=False --kubelet-port=10250").ignored.isEmpty)
+        #expect(line("--profiling --kubelet-port=1").ignored == ["profiling", "kubelet-port"])
+    }
+
     @Test func hasAllItsProblemsReported() {
-        let found = line("--profiling --anonymous-auth=yes --tracing-config-file a --kubelet-port=1 --secure-port")
-            .problems
+        let found = line(
+            "--disable-http2-serving --anonymous-auth=yes --tracing-config-file a --storage-backend=etcd2 --secure-port"
+        ).problems
         #expect(
             found.map(\.flag) == [
-                "--profiling", "--anonymous-auth", "--tracing-config-file", "--kubelet-port", "--secure-port",
+                "--disable-http2-serving", "--anonymous-auth", "--tracing-config-file", "--storage-backend",
+                "--secure-port",
             ])
     }
 }

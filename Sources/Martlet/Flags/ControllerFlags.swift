@@ -34,6 +34,16 @@ struct ControllerFlags: ParsableArguments {
         help: ArgumentHelp(
             "Whether a volume stays attached to an unhealthy node that has not unmounted it after six minutes."))
     var disableForceDetachOnTimeout: Bool = false
+    @Option(help: "Whether claims get new volumes from the provisioners of their storage classes.")
+    var enableDynamicProvisioning: Bool = true
+    @Option(help: "Whether storage classes of kubernetes.io/host-path get directories of the node, for tests.")
+    var enableHostpathProvisioner: Bool = false
+    @Option(help: "Maximum number of endpoints in an EndpointSlice.")
+    var maxEndpointsPerSlice: Int = ControllerSettings().sliceEndpointsMax
+    @Option(help: "Maximum number of addresses of an Endpoints subset that are mirrored to EndpointSlices.")
+    var mirroringMaxEndpointsPerSubset: Int = ControllerSettings().mirroredAddressesMax
+    @Option(help: "Time without a use after which a generated service account token Secret is invalidated.")
+    var legacyServiceAccountTokenCleanUpPeriod: String = "8760h"
     @Option(help: "Fraction by which a metric may differ from its target without scaling.")
     var horizontalPodAutoscalerTolerance: Double = AutoscalerSettings().tolerance
     @Option(help: "Time for which an autoscaler does not scale down below one of its recommendations.")
@@ -89,6 +99,14 @@ struct ControllerFlags: ParsableArguments {
             nodeStartupGracePeriod, "--node-startup-grace-period", example: "1m", min: (.seconds(1), "1s"))
         settings.nodeEvictionRates = try evictionRates()
         settings.forcesDetach = !disableForceDetachOnTimeout
+        settings.provisionsVolumes = enableDynamicProvisioning
+        settings.provisionsHostPaths = enableHostpathProvisioner
+        settings.sliceEndpointsMax = try Self.sliceSize(maxEndpointsPerSlice, "--max-endpoints-per-slice")
+        settings.mirroredAddressesMax = try Self.sliceSize(
+            mirroringMaxEndpointsPerSubset, "--mirroring-max-endpoints-per-subset")
+        settings.legacyTokenUnusedMax = try Self.duration(
+            legacyServiceAccountTokenCleanUpPeriod, "--legacy-service-account-token-clean-up-period", example: "8760h",
+            min: (.zero, "0s"))
         settings.autoscalers = try autoscalers()
         settings.nodeNetworks = try nodeNetworks()
         settings.hasCloudRoutes = configureCloudRoutes
@@ -107,6 +125,11 @@ struct ControllerFlags: ParsableArguments {
         case let other?: throw SettingError("--cloud-provider", "takes external, not \"\(other)\"")
         }
         return settings
+    }
+
+    private static func sliceSize(_ count: Int, _ flag: String) throws(SettingError) -> Int {
+        guard (1...1000).contains(count) else { throw SettingError(flag, "takes 1 to 1000") }
+        return count
     }
 
     private static func duration(

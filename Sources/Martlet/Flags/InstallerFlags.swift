@@ -24,6 +24,8 @@ struct InstallerFlags: ParsableArguments {
     var tlsSniCertKey: [String] = []
     @Option(help: "lease and master-count maintain the endpoints of the kubernetes Service; none does not.")
     var endpointReconcilerType: String = "lease"
+    @Option(help: "Node port of the kubernetes Service when it is created; 0 for a Service of type ClusterIP.")
+    var kubernetesServiceNodePort: Int = 0
     @Option(help: "Kubeconfig file that defines the webhook for token authentication.")
     var authenticationTokenWebhookConfigFile: String?
     @Option(help: "API version of the TokenReviews for the webhook: v1 or v1beta1.")
@@ -50,6 +52,10 @@ struct InstallerFlags: ParsableArguments {
             throw SettingError("--endpoint-reconciler-type", "takes lease, master-count or none")
         }
         settings.maintainsEndpoints = endpointReconcilerType != "none"
+        guard kubernetesServiceNodePort == 0 || settings.nodePorts.ports.contains(kubernetesServiceNodePort) else {
+            throw SettingError("--kubernetes-service-node-port", "takes 0, or a port in \(settings.nodePorts)")
+        }
+        settings.serviceNodePort = kubernetesServiceNodePort
         for text in tlsSniCertKey { try settings.certificates.addNamed(text) }
         settings.tokenWebhook = try tokenWebhook(audiences: settings.audiences)
         for override in etcdServersOverrides.split(separator: ",") {

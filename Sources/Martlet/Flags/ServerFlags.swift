@@ -49,7 +49,8 @@ struct ServerFlags: ParsableArguments {
     @OptionGroup var tokenLifetime: TokenLifetimeFlags
     @Option(
         help: ArgumentHelp(
-            "Service CIDR, or one per IP family: 10.0.0.0/16,fd00::/112. Default: 10.0.0.0/16. After the"
+            "Service CIDR, or one per IP family: 10.0.0.0/16,fd00::/112. Default: 10.0.0.0/16, or another"
+                + " range if this machine has a route into it and no nodes are simulated. After the"
                 + " first start, you can only add a second family."))
     var serviceClusterIpRange: String?
     @Option(help: "Range of node ports. Services keep the ports that they were allocated from an earlier range.")

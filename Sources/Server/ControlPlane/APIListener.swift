@@ -76,29 +76,25 @@ struct APIListener: Sendable {
         _ settings: Settings, _ range: ServiceRange, _ backend: any StorageBackend,
         isServing: @escaping @Sendable () -> Bool
     ) -> BuiltInObjects.Publication {
-        let reachable =
+        let advertised =
             settings.advertisedHost.map { APIAddress(host: $0, port: address.port) } ?? Self.advertised(address)
         var publication = BuiltInObjects.Publication(
-            range: range, port: address.port, address: reachable,
-            nodeURL: AdvertisedAddress.isOpenToOthers(listeningAt: address.host) ? reachable?.url ?? url : url,
+            range: range, port: address.port, address: advertised,
+            nodeURL: AdvertisedAddress.isOpenToOthers(listeningAt: address.host) ? advertised?.url ?? url : url,
             endpointURL: settings.endpoint.map { "https://\($0.authority)" }, hasOthers: settings.cluster.opensPeerPort)
         publication.hostsOfAll = backend.apiServerHosts
         publication.hasEndpoints = settings.maintainsEndpoints
         publication.isServing = isServing
+        // Only the endpoints have the address of such a server. Its certificate and its nodes do without.
+        if settings.endpoint != nil, settings.advertisedHost == nil, !settings.cluster.opensPeerPort {
+            publication.currentAddress = { [address] in Self.reachable(address) }
+        }
         return publication
     }
 
     /// The server's address for clients on other machines; nil if they cannot reach it.
     private static func advertised(_ address: HTTPServer.Address) -> APIAddress? {
-        var routes = ""
-        do throws(FileError) {
-            routes = String(decoding: try Files.read("/proc/net/route"), as: UTF8.self)
-        } catch {
-            Logger(label: "serve").warning("the default route is not known: \(error)")
-        }
-        let host = AdvertisedAddress.choose(
-            host: address.host, addresses: Files.hostAddresses, routes: routes)
-        guard let host else {
+        guard let found = reachable(address) else {
             Logger(label: "serve").info(
                 """
                 this machine has no address that others can reach, so the service kubernetes has no \
@@ -106,7 +102,13 @@ struct APIListener: Sendable {
                 """)
             return nil
         }
-        return APIAddress(host: host, port: address.port)
+        return found
+    }
+
+    private static func reachable(_ address: HTTPServer.Address) -> APIAddress? {
+        AdvertisedAddress.choose(
+            host: address.host, addresses: Files.hostAddresses, routes: MachineNetworks.readRoutes()
+        ).map { APIAddress(host: $0, port: address.port) }
     }
 
     /// The server's URL for clients on this machine. Replaces a wildcard address by loopback.

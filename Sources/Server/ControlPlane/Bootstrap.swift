@@ -96,6 +96,12 @@ struct Bootstrap {
         }
         builtIn.servingAuthority = String(decoding: ownPEM, as: UTF8.self)
         builtIn.podRange = settings.controllers.nodeNetworks?.description
+        // A given serving certificate has the address of the Service `kubernetes` in the standard range.
+        if settings.expectsRealNodes, identity != nil {
+            builtIn.newServiceRange = MachineNetworks(routes: MachineNetworks.readRoutes())
+                .freeServiceRange(pods: settings.controllers.nodeNetworks?.range)
+        }
+        builtIn.serviceNodePort = settings.serviceNodePort
         builtIn.runsControllers = settings.runsControllers
         builtIn.runsScheduler = settings.runsScheduler
         builtIn.optionalAPIs = settings.optionalAPIs

@@ -4,6 +4,7 @@ import APIErrors
 import Authentication
 import Backups
 import BuiltInObjects
+import Controllers
 import InProcess
 import Kubernetes
 import Logging
@@ -80,6 +81,9 @@ package struct ControlPlane {
         if found.uid != nil || !found.exists { try directory.rules.check(cluster: found.uid) }
         let (range, isRangeAssumed) = try await bootstrap.createObjects(registry)
         try directory.record(cluster: await bootstrap.cluster(recorded: recorded).uid, keys, backend.store)
+        if settings.expectsRealNodes {
+            measurements.network.watch(services: range, pods: settings.controllers.nodeNetworks?.range)
+        }
         // The certificate must contain the address of the service `kubernetes` in this cluster.
         let listener = try await APIListener(
             server, settings, identity?.serving(extraNames: settings.servingNames(range)), monitor, time)
@@ -105,7 +109,9 @@ package struct ControlPlane {
             Service(on: .everyMember) { await snapshots.run() },
             Service(on: .agreeingMember) { await lease?.keepAlive() },
             Service(on: .everyMember) { await bootstrap.builtIn.record(registry.tokenUses) },
-            Service(on: .leader) { await bootstrap.builtIn.maintain(publication) }.guarded(as: "built-in-objects"),
+            Service(on: .leader) {
+                await bootstrap.builtIn.maintain(publication) { measurements.network.record($0) }
+            }.guarded(as: "built-in-objects"),
             Service(on: .everyMember) { await FreeMemory.keepReturning(time) },
         ]
         if isRangeAssumed { services.append(Service(on: .everyMember) { await bootstrap.confirm(range, time) }) }

@@ -10,6 +10,7 @@ final class Measurements: Sendable {
     let workQueues = WorkQueueMetrics()
     let controllers: ControllerMetrics = ControllerMetrics()
     let scheduler = SchedulerMetrics()
+    let network: NetworkMonitor = NetworkMonitor()
     let features: MetricFamily
     let certificates: CertificateMonitor
     /// Set when there is an API server for its events.
@@ -23,6 +24,6 @@ final class Measurements: Sendable {
 
     var families: [MetricFamily] {
         disk.families + workQueues.families + controllers.families + scheduler.families + [features]
-            + certificates.families + (crashGuard.withLock { $0 }?.families ?? [])
+            + certificates.families + network.families + (crashGuard.withLock { $0 }?.families ?? [])
     }
 }

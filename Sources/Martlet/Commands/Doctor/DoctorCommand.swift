@@ -11,8 +11,8 @@ struct DoctorCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(
         commandName: "doctor", abstract: "Check the health of a cluster, and suggest remedies.",
         discussion: """
-            Reads every member, and checks quorum, versions, shared settings, certificates, backups, space and \
-            webhooks. Changes nothing, and also works without quorum.
+            Reads every member, and checks quorum, versions, shared settings, certificates, backups, space, \
+            webhooks and the nodes' network settings. Changes nothing, and also works without quorum.
 
                 martlet doctor --kubeconfig /var/lib/martlet/admin.kubeconfig
                 martlet doctor --json | jq '.findings[] | select(.status != "ok")'

@@ -30,6 +30,8 @@ struct ControllerManagerProgram: AsyncParsableCommand {
     var serviceClusterIpRange: String?
     @Option(help: "Whether each controller uses its own service account.")
     var useServiceAccountCredentials = true
+    @Option(help: "Whether to run the garbage collector.")
+    var enableGarbageCollector: Bool = true
 
     mutating func run() async throws {
         do {
@@ -47,6 +49,7 @@ struct ControllerManagerProgram: AsyncParsableCommand {
 
     func settings(_ features: Features) throws(SettingError) -> ControllerSettings {
         var settings = try controllers.settings(hasSimulatedNodes: false, runsCloud: false)
+        if !enableGarbageCollector { settings.controllers.removeAll { $0 == GarbageCollector.name } }
         settings.timeZone = TimeZones.find
         settings.releasesQuotas = true
         settings.localTimeZone = TimeZones.local

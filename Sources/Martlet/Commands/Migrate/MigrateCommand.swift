@@ -88,6 +88,7 @@ struct MigrateCommand: ParsableCommand {
                         case .implemented: ["implemented", ""]
                         case .noEffect: ["no effect", ""]
                         case .only(let values): ["no effect", "only with the value \(values[0])"]
+                        case .fixed(let value): ["no effect", "Martlet behaves as with \(value)"]
                         case .rejected(let reason): ["rejected", reason]
                         }
                     rows.append([component.name, "--\(name)"] + treatment)

@@ -37,7 +37,7 @@ struct GoCommandLine {
             if let problem = flag.problem(with: value) {
                 problems.append(SettingError("--\(name)", problem))
             } else if flag.treatment != .implemented {
-                if flag.treatment == .noEffect { ignored.append(name) }
+                if flag.ignores(value) { ignored.append(name) }
             } else if flag.isList, let position = listPositions[name] {
                 if !value.isEmpty { words[position] += ",\(value)" }
             } else if value.isEmpty {

@@ -5,7 +5,8 @@ extension KubernetesFlag {
     ///
     /// - `implemented`: Martlet has the flag.
     /// - `no-effect`: the flag tunes a mechanism that Martlet does not have, or one that needs no tuning.
-    /// - `only VALUES`: these values restate what Martlet does. Others are rejected.
+    /// - `only VALUES`: these values restate what Martlet does. Ignoring others would be unsafe, so they are rejected.
+    /// - `as VALUE`: this value restates what Martlet does. Others have no effect.
     /// - `rejected REASON`: ignoring the flag would be unsafe.
     static let table: String = """
         ACS implemented:
@@ -16,11 +17,11 @@ extension KubernetesFlag {
             log-flush-frequency log-json-info-buffer-size log-json-split-stream? log-text-info-buffer-size
             log-text-split-stream? permit-address-sharing? permit-port-sharing? show-hidden-metrics-for-version vmodule
         ACS only 1.36|kube=1.36: emulated-version
-        ACS only false: contention-profiling? disable-http2-serving? profiling?
+        ACS only false: disable-http2-serving?
+        ACS as false: contention-profiling? profiling?
         ACS rejected clients could use other curves: tls-curve-preferences
         ACS rejected objects are stored as v1.36 stores them: min-compatibility-version
         AC implemented: service-cluster-ip-range
-        AC only true: enable-garbage-collector?
         CS implemented:
             authentication-kubeconfig authorization-always-allow-paths, authorization-kubeconfig kubeconfig
             leader-elect-lease-duration leader-elect-renew-deadline leader-elect-resource-name
@@ -50,7 +51,8 @@ extension KubernetesFlag {
             enable-priority-and-fairness? encryption-provider-config encryption-provider-config-automatic-reload?
             endpoint-reconciler-type etcd-cafile etcd-certfile etcd-compaction-interval etcd-keyfile etcd-prefix
             etcd-servers, etcd-servers-overrides, event-ttl kubelet-certificate-authority kubelet-client-certificate
-            kubelet-client-key kubelet-preferred-address-types, max-mutating-requests-inflight max-requests-inflight
+            kubelet-client-key kubelet-preferred-address-types, kubernetes-service-node-port
+            max-mutating-requests-inflight max-requests-inflight
             oidc-ca-file oidc-client-id oidc-groups-claim oidc-groups-prefix oidc-issuer-url oidc-required-claim
             oidc-signing-algs, oidc-username-claim oidc-username-prefix proxy-client-cert-file proxy-client-key-file
             request-timeout requestheader-allowed-names, requestheader-client-ca-file
@@ -70,12 +72,11 @@ extension KubernetesFlag {
             kubelet-timeout lease-reuse-duration-seconds livez-grace-period max-connection-bytes-per-sec
             min-request-timeout peer-advertise-ip peer-advertise-port peer-ca-file shutdown-send-retry-after?
             shutdown-watch-termination-grace-period storage-initialization-timeout watch-cache-sizes watch-cache?
-        A only 0: kubernetes-service-node-port
-        A only 10250: kubelet-port
-        A only application/vnd.kubernetes.protobuf: storage-media-type
+        A as 10250: kubelet-port
+        A as application/vnd.kubernetes.protobuf: storage-media-type
         A only etcd3: storage-backend
-        A only false: emulation-forward-compatible? enable-logs-handler? runtime-config-emulation-forward-compatible?
-        A only true: aggregator-reject-forwarding-redirect? service-account-lookup?
+        A as false: emulation-forward-compatible? enable-logs-handler? runtime-config-emulation-forward-compatible?
+        A only true: aggregator-reject-forwarding-redirect? enable-garbage-collector? service-account-lookup?
         A rejected Martlet has no debug socket: debug-socket-path
         A rejected Martlet writes no traces: tracing-config-file
         A rejected browsers would be blocked without it: cors-allowed-origins
@@ -91,7 +92,9 @@ extension KubernetesFlag {
             cluster-signing-legacy-unknown-key-file configure-cloud-routes? controllers, disable-force-detach-on-timeout?
             horizontal-pod-autoscaler-cpu-initialization-period horizontal-pod-autoscaler-downscale-stabilization
             horizontal-pod-autoscaler-initial-readiness-delay horizontal-pod-autoscaler-tolerance
-            large-cluster-size-threshold
+            enable-dynamic-provisioning? enable-garbage-collector? enable-hostpath-provisioner?
+            large-cluster-size-threshold legacy-service-account-token-clean-up-period max-endpoints-per-slice
+            mirroring-max-endpoints-per-subset
             node-cidr-mask-size node-cidr-mask-size-ipv4 node-cidr-mask-size-ipv6 node-eviction-rate
             node-monitor-grace-period node-startup-grace-period root-ca-file secondary-node-eviction-rate
             service-account-private-key-file terminated-pod-gc-threshold unhealthy-zone-threshold
@@ -111,12 +114,8 @@ extension KubernetesFlag {
             pv-recycler-increment-timeout-nfs pv-recycler-minimum-timeout-hostpath pv-recycler-minimum-timeout-nfs
             pv-recycler-timeout-increment-hostpath pvclaimbinder-sync-period resource-quota-sync-period
             route-reconciliation-period
-        C only 100: max-endpoints-per-slice
-        C only 1000: mirroring-max-endpoints-per-subset
-        C only 8760h: legacy-service-account-token-clean-up-period
         C only RangeAllocator: cidr-allocator-type
-        C only false: enable-hostpath-provisioner? enable-leader-migration?
-        C only true: enable-dynamic-provisioning?
+        C as false: enable-leader-migration?
         C rejected Martlet has no in-tree cloud volume plugins: external-cloud-volume-plugin
         C rejected Martlet migrates no controllers between leases: leader-migration-config
         C rejected use --cloud-provider=external: cloud-config

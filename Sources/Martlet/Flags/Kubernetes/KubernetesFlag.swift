@@ -1,4 +1,4 @@
-import Wire
+import ByteText
 
 /// A flag of one of Kubernetes' components, and what Martlet does with it.
 struct KubernetesFlag: Sendable {
@@ -25,6 +25,8 @@ struct KubernetesFlag: Sendable {
         case implemented
         case noEffect
         case only([String])
+        /// Martlet behaves as with this value, whichever is given.
+        case fixed(String)
         case rejected(reason: String)
     }
 
@@ -56,6 +58,7 @@ struct KubernetesFlag: Sendable {
                 case "implemented": .implemented
                 case "no-effect": .noEffect
                 case "only": .only(head[2].split(separator: "|").map(String.init))
+                case "as": .fixed(String(head[2]))
                 default: .rejected(reason: String(head[2]))
                 }
             for word in halves[1].split(separator: " ") {
@@ -73,19 +76,15 @@ struct KubernetesFlag: Sendable {
     /// Returns why the flag cannot have a value; nil if it can.
     func problem(with value: String) -> String? {
         switch treatment {
-        case .implemented, .noEffect: nil
+        case .implemented, .noEffect, .fixed: nil
         case .rejected(let reason): "is not supported: \(reason)"
-        case .only(let values) where values.contains { Self.areEqual($0, value) }: nil
+        case .only(let values) where values.contains(value): nil
         case .only(let values): "has one value here: write --\(name)=\(values[0]), or leave it out"
         }
     }
 
-    /// `5m` is `5m0s`, and `0.1` is `0.10`.
-    private static func areEqual(_ own: String, _ given: String) -> Bool {
-        if own == given { return true }
-        if let number = Double(own) { return Double(given) == number }
-        do { return try GoDuration(parsing: own).nanoseconds == GoDuration(parsing: given).nanoseconds } catch {
-            return false
-        }
+    /// Whether a value is accepted, although Martlet does not do what it asks for.
+    func ignores(_ value: String) -> Bool {
+        if case .fixed(let own) = treatment { value != own } else { treatment == .noEffect }
     }
 }

@@ -26,6 +26,10 @@ public struct BuiltInObjects: Sendable {
         public var servingAuthority = ""
         /// The range of pods' addresses; nil if nodes get no networks out of it.
         public var podRange: String?
+        /// The Service CIDR of a new cluster, unless a flag names one.
+        public var newServiceRange: ServiceRange = .standard
+        /// The node port of a new Service `kubernetes`; 0 for none.
+        public var serviceNodePort: Int = 0
         /// The parts of the API that are switched on.
         public var optionalAPIs = OptionalAPIs()
         /// Whether the objects are in the etcd of a cluster that another tool has set up.
@@ -97,7 +101,8 @@ public struct BuiltInObjects: Sendable {
             // As in Kubernetes, a cluster can get a second family later.
             range = if let asked, asked.extends(stored) { asked } else { stored }
         } else {
-            let found = ServiceRange.ofCluster(asked: asked, services: try await client.list(CoreV1.Service.self))
+            let found = ServiceRange.ofCluster(
+                asked: asked, services: try await client.list(CoreV1.Service.self), new: settings.newServiceRange)
             try await ensure([.serviceCIDR(found, now: { [time] in time.now })])
             range = try await storedServiceRange() ?? found
         }
@@ -215,6 +220,8 @@ public struct BuiltInObjects: Sendable {
         /// Returns the hosts of all API servers of a cluster that Kubernetes' own may serve too; nil for other clusters.
         /// The port is the same for all. Such a cluster has its own data for new nodes.
         public var hostsOfAll: (@Sendable () -> [String])?
+        /// Returns the present ``address`` of a server that may get another one while it runs.
+        public var currentAddress: (@Sendable () -> APIAddress?)?
 
         public init(
             range: ServiceRange, port: Int, address: APIAddress?, nodeURL: String, endpointURL: String?, hasOthers: Bool
@@ -226,30 +233,38 @@ public struct BuiltInObjects: Sendable {
 
     /// Creates the service that pods use to reach the API.
     public func createService(_ publication: Publication) async throws(APIError) {
-        try await ensure([KubernetesService.service(publication.range, port: publication.port)])
+        try await ensure([service(publication)])
+    }
+
+    private func service(_ publication: Publication) -> BuiltInObject {
+        KubernetesService.service(publication.range, port: publication.port, nodePort: settings.serviceNodePort)
     }
 
     /// Maintains the objects until the task is cancelled. Only the leader calls this.
-    public func maintain(_ publication: Publication) async {
+    ///
+    /// - Parameter report: Gets the stale settings after each check.
+    public func maintain(_ initial: Publication, report: @Sendable ([StaleSetting]) -> Void = { _ in }) async {
+        defer { report([]) }
         await withDiscardingTaskGroup { group in
             group.addTask {
                 await ServiceIPAddresses(client: client, time: time, logger: logger, failures: failures).run()
             }
+            var publication = initial
             var members = LiveMembers()
             var isComplete = false
             while !Task.isCancelled {
+                publication.address = publication.currentAddress?() ?? publication.address
                 do throws(APIError) {
                     try await ensure(BuiltInObject.namespaces)
                     if !isComplete { isComplete = try await ensureInitial() }
                     let network: [BuiltInObject] = [
                         .serviceCIDR(publication.range, now: { [time] in time.now }),
-                        KubernetesService.service(publication.range, port: publication.port),
+                        service(publication),
                     ]
                     try await ensure(network + always)
-                    if publication.hostsOfAll == nil {
-                        try await ensure(try await kubeadmConfiguration(publication).objects)
-                    }
-                    try await publish(publication, &members)
+                    let live = try await addresses(publication, &members)
+                    if publication.hostsOfAll == nil { report(try await configureNodes(live, publication)) }
+                    try await publish(live, publication)
                 } catch {
                     if !Task.isCancelled {
                         failures.warn("built-in objects could not be looked after", error, logger)
@@ -261,26 +276,43 @@ public struct BuiltInObjects: Sendable {
         }
     }
 
-    private func kubeadmConfiguration(
-        _ publication: Publication
-    ) async throws(APIError) -> KubeadmConfiguration {
+    /// Writes where new nodes find the cluster, and their settings. Returns those that are stale.
+    private func configureNodes(
+        _ addresses: Set<APIAddress>, _ publication: Publication
+    ) async throws(APIError) -> [StaleSetting] {
         guard case .map(let answer) = try await client.read("/version"),
             case .string(let version)? = answer["gitVersion"]
         else { throw .internalError("/version has no gitVersion") }
-        return KubeadmConfiguration(
-            server: publication.endpointURL ?? publication.address?.url ?? publication.nodeURL, version: version,
-            services: publication.range,
+        let others = addresses.subtracting([publication.address].compactMap { $0 }).sorted().map(\.url)
+        let configuration = KubeadmConfiguration(
+            server: publication.endpointURL ?? publication.address?.url ?? publication.nodeURL,
+            otherServers: publication.endpointURL == nil ? others : [], version: version, services: publication.range,
             pods: settings.podRange)
+        var objects = configuration.objects
+        // Without a CA of its own, the server does not know what its clients trust.
+        if !settings.servingAuthority.isEmpty {
+            let servers = publication.endpointURL.map { [$0] } ?? [publication.nodeURL] + others
+            objects.append(ClusterInfo.object(servers: servers, authority: settings.servingAuthority))
+        }
+        try await ensure(objects)
+        var stale: [StaleSetting] = []
+        for name in KubeadmConfiguration.checkedNames {
+            do throws(APIError) {
+                let map = try await client.get(
+                    CoreV1.ConfigMap.self, namespace: KubeadmConfiguration.namespace, name: name)
+                stale += configuration.staleSettings(in: map)
+            } catch  where error.isNotFound || error.isUnreadableObject { continue }
+        }
+        return stale
     }
 
-    /// Writes the endpoints of the service `kubernetes`, and where new nodes find it.
-    private func publish(
+    /// Returns the addresses of the API servers that are up.
+    private func addresses(
         _ publication: Publication, _ members: inout LiveMembers
-    ) async throws(APIError) {
+    ) async throws(APIError) -> Set<APIAddress> {
         var addresses = Set(publication.isServing() ? [publication.address].compactMap { $0 } : [])
         if let hosts = publication.hostsOfAll?() {
-            addresses.formUnion(hosts.map { APIAddress(host: $0, port: publication.port) })
-            return try await publish(addresses, publication)
+            return addresses.union(hosts.map { APIAddress(host: $0, port: publication.port) })
         }
         if publication.hasOthers {
             let leases = try await client.list(
@@ -296,15 +328,7 @@ public struct BuiltInObjects: Sendable {
                 } catch  where error.isNotFound || error.isConflict { continue }
             }
         }
-        // Without a CA of its own, the server does not know what its clients trust.
-        guard !settings.servingAuthority.isEmpty else { return try await publish(addresses, publication) }
-        let others = addresses.subtracting([publication.address].compactMap { $0 }).sorted().map(\.url)
-        try await ensure([
-            ClusterInfo.object(
-                servers: publication.endpointURL.map { [$0] } ?? [publication.nodeURL] + others,
-                authority: settings.servingAuthority)
-        ])
-        try await publish(addresses, publication)
+        return addresses
     }
 
     /// Writes the endpoints of the service `kubernetes`.

@@ -1,18 +1,24 @@
 import Kubernetes
+import PKI
 import Wire
 
 /// What `kubeadm join` reads about a cluster: the ConfigMaps that `kubeadm init` makes, with values of this server.
 ///
-/// They are made where they are missing, and never changed: an operator's own stay, and so do those that were made
-/// with other flags of the server. Whoever wants the present values deletes a ConfigMap, and it is made again.
+/// They are made where they are missing, and follow the server's flags until another client changes their data.
 ///
 /// - Source: cmd/kubeadm/app/phases/uploadconfig, phases/kubelet and phases/addons/proxy. What these would write but is
 ///   kubeadm's default is left out.
-struct KubeadmConfiguration {
+struct KubeadmConfiguration: Sendable {
     static let namespace = "kube-system"
+    /// SHA-256 of the data that Martlet wrote.
+    private static let annotation: String = "martlet.dev/written-data"
+    /// The field manager of the server's own writes.
+    private static let manager: String = "kube-apiserver"
 
     /// The server's URL for nodes.
-    let server: String
+    var server: String
+    /// The URLs of the other members that are up. A stored one stays, so that an election changes nothing.
+    var otherServers: [String] = []
     /// As `/version` has it: `v1.36.0+martlet`.
     let version: String
     let services: ServiceRange
@@ -21,27 +27,59 @@ struct KubeadmConfiguration {
 
     var objects: [BuiltInObject] {
         [
-            map("kubeadm-config", ["ClusterConfiguration": clusterConfiguration]),
-            map("kubelet-config", ["kubelet": kubeletConfiguration]),
-            map(
-                "kube-proxy", ["config.conf": proxyConfiguration, "kubeconfig.conf": proxyKubeconfig],
-                labels: ["app": "kube-proxy"]),
+            map("kubeadm-config") { ["ClusterConfiguration": $0.clusterConfiguration] },
+            map("kubelet-config") { ["kubelet": $0.kubeletConfiguration] },
+            map("kube-proxy", labels: ["app": "kube-proxy"]) {
+                ["config.conf": $0.proxyConfiguration, "kubeconfig.conf": $0.proxyKubeconfig]
+            },
         ]
     }
 
-    private func map(_ name: String, _ data: [String: String], labels: [String: String] = [:]) -> BuiltInObject {
-        BuiltInObject(
-            CoreV1.ConfigMap {
-                ($0.metadata.namespace, $0.metadata.name) = (Self.namespace, name)
-                ($0.metadata.labels, $0.data) = (labels, data)
+    private func map(
+        _ name: String, labels: [String: String] = [:], data: (KubeadmConfiguration) -> [String: String]
+    ) -> BuiltInObject {
+        let wanted = data(self)
+        let alternatives = otherServers.map { url in
+            var other = self
+            other.server = url
+            return data(other)
+        }
+        let new = CoreV1.ConfigMap {
+            $0.metadata.namespace = Self.namespace
+            $0.metadata.name = name
+            $0.metadata.labels = labels
+            $0.metadata.annotations = [Self.annotation: Self.digest(wanted)]
+            $0.data = wanted
+        }
+        return BuiltInObject(
+            new,
+            revise: { stored in
+                guard stored.data != wanted, !alternatives.contains(stored.data), Self.isUnedited(stored) else {
+                    return
+                }
+                stored.data = wanted
+                stored.metadata.annotations[Self.annotation] = Self.digest(wanted)
             })
     }
+
+    /// Earlier versions wrote no digest. Their ConfigMaps have no other field manager than the server.
+    private static func isUnedited(_ map: CoreV1.ConfigMap) -> Bool {
+        if let written = map.metadata.annotations[annotation] { return written == digest(map.data) }
+        return map.metadata.managedFields.map(\.manager) == [manager]
+    }
+
+    private static func digest(_ data: [String: String]) -> String {
+        SHA256.hexDigest(data.sorted { $0.key < $1.key }.flatMap { Array("\($0.key)\0\($0.value)\0".utf8) })
+    }
+
+    /// Returns `HOST:PORT` of `https://HOST:PORT`.
+    static func authority(of url: String) -> String { String(url.drop { $0 != "/" }.dropFirst(2)) }
 
     private var clusterConfiguration: String {
         """
         apiVersion: kubeadm.k8s.io/v1beta4
         clusterName: kubernetes
-        controlPlaneEndpoint: "\(server.drop { $0 != "/" }.dropFirst(2))"
+        controlPlaneEndpoint: "\(Self.authority(of: server))"
         kind: ClusterConfiguration
         kubernetesVersion: \(version.prefix { $0 != "+" })
         networking:

@@ -22,20 +22,22 @@ enum KubernetesService {
     static let name = "kubernetes"
     private static let portName = "https"
 
-    static func service(_ range: ServiceRange, port: Int) -> BuiltInObject {
+    /// - Parameter nodePort: 0 for none.
+    static func service(_ range: ServiceRange, port: Int, nodePort: Int) -> BuiltInObject {
         BuiltInObject(
             CoreV1.Service {
                 $0.metadata.name = name
                 $0.metadata.namespace = namespace
                 $0.metadata.labels = ["component": "apiserver", "provider": "kubernetes"]
                 $0.spec.clusterIP = range.kubernetesService
-                $0.spec.type = "ClusterIP"
+                $0.spec.type = nodePort == 0 ? "ClusterIP" : "NodePort"
                 $0.spec.ports = [
                     CoreV1.ServicePort {
                         $0.name = portName
                         $0.port = 443
                         $0.protocol = "TCP"
                         $0.targetPort = .int(port)
+                        $0.nodePort = nodePort
                     }
                 ]
             })

@@ -47,12 +47,15 @@ extension ServiceRange {
     /// - Parameters:
     ///   - asked: The value of the flag, if it is set.
     ///   - services: All existing services.
-    static func ofCluster(asked: ServiceRange?, services: [CoreV1.Service]) -> ServiceRange {
+    ///   - new: The range of a new cluster without the flag.
+    static func ofCluster(
+        asked: ServiceRange?, services: [CoreV1.Service], new: ServiceRange = .standard
+    ) -> ServiceRange {
         let kubernetes = services.first {
             $0.metadata.namespace == KubernetesService.namespace
                 && $0.metadata.name == KubernetesService.name
         }
-        guard let first = kubernetes?.spec.clusterIP else { return asked ?? .standard }
+        guard let first = kubernetes?.spec.clusterIP else { return asked ?? new }
         if let asked, asked.kubernetesService == first { return asked }
         let addresses = services.flatMap(\.spec.clusterIPs).filter { $0 != "None" }
         // Tries the default size first, then wider ranges, then narrower ones: the address of `kubernetes` may not be

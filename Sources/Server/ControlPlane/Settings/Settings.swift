@@ -99,6 +99,8 @@ package struct Settings: Sendable {
     /// Nil if the flag is absent. A cluster that has a range keeps it in any case.
     package var services: ServiceRange?
     package var nodePorts = NodePortRange.standard
+    /// The node port of the Service `kubernetes`; 0 for none.
+    package var serviceNodePort: Int = 0
     package var tlsPolicy = TLSPolicy()
     package var authorization: AuthorizationSettings
     package var allowsAnonymous = false
@@ -170,6 +172,9 @@ package struct Settings: Sendable {
         LoggingSystem.bootstrap { [log] label in LineLogHandler(label: label, settings: log) }
         for (label, text) in warnings { Logger(label: label).warning("\(text)") }
     }
+
+    /// Whether the server simulates no nodes, so that the cluster's addresses are likely to be routed.
+    var expectsRealNodes: Bool { simulatedNodes == 0 && !simulatesWithoutNodes && nodeTemplate.copied.isEmpty }
 
     /// Whether the scheduler places the pods of a group together.
     package var placesGangs: Bool { optionalAPIs.features.has(.gangScheduling) && optionalAPIs.hasPodGroups }

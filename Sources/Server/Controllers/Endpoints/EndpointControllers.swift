@@ -12,6 +12,7 @@ public final class EndpointSliceController: Controller {
     private let writer: Writer
     private let watch: ServiceWatch
     private let slices: Informer
+    private let endpointsMax: Int
     private let state = Mutex(State())
     private static let byService = ObjectIndex("service") { [service(of: $0)?.description].compactMap { $0 } }
     /// Services whose endpoints are distributed over the zones by their CPUs.
@@ -30,6 +31,7 @@ public final class EndpointSliceController: Controller {
     public init(_ context: ControllerContext) {
         loop = ControllerLoop(context)
         writer = Writer(context)
+        endpointsMax = context.settings.sliceEndpointsMax
         watch = ServiceWatch(context.informers)
         slices = context.informers.informer(
             DiscoveryV1.EndpointSlice.messageType, Self.byService)
@@ -57,7 +59,7 @@ public final class EndpointSliceController: Controller {
                 DiscoveryV1.EndpointSlice.self, Self.byService, key.description)
             observed.zoneShares = observed.service.hasZoneShares ? zoneShares() : nil
             observed.zoneHints = state.withLock { $0.zoneHints[key] } ?? [:]
-            let decision = observed.reconcileSlices()
+            let decision = observed.reconcileSlices(endpointsMax: endpointsMax)
             do throws(APIError) {
                 try await writer.perform(decision.writes)
             } catch {

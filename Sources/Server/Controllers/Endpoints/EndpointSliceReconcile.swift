@@ -29,11 +29,12 @@ struct SliceDecision: Sendable {
 
 extension ObservedService {
     /// Returns the writes that make the slices match the pods, with as few changes as possible.
-    func reconcileSlices() -> SliceDecision {
+    func reconcileSlices(endpointsMax: Int = ControllerSettings().sliceEndpointsMax) -> SliceDecision {
         var decision = SliceDecision()
         guard service.selectsPods else { return decision }
         let set = SliceSet(
-            owner: service.tree, labels: service.endpointLabels, manager: Self.manager, there: slices)
+            owner: service.tree, labels: service.endpointLabels, manager: Self.manager, there: slices,
+            endpointsMax: endpointsMax)
         let families = service.addressFamilies
         let changeTimes = self.changeTimes
         for family in families {

@@ -7,8 +7,6 @@ import Wire
 public struct EndpointsMirror: Controller {
     public static let name = "endpointslicemirroring-controller"
     static let manager = "endpointslicemirroring-controller.k8s.io"
-    /// Maximum number of addresses of a subset that are mirrored.
-    static let addressesMax = 1000
     private static let skipLabel = "endpointslice.kubernetes.io/skip-mirror"
     private static let leaderAnnotation = "control-plane.alpha.kubernetes.io/leader"
     /// Annotations that are not copied.
@@ -19,11 +17,13 @@ public struct EndpointsMirror: Controller {
     private let services: Informer
     private let endpoints: Informer
     private let slices: Informer
+    private let addressesMax: Int
     private static let byEndpoints = ObjectIndex("mirrored") { [endpoints(of: $0)?.description].compactMap { $0 } }
 
     public init(_ context: ControllerContext) {
         loop = ControllerLoop(context)
         writer = Writer(context)
+        addressesMax = context.settings.mirroredAddressesMax
         services = context.informers.informer(CoreV1.Service.messageType)
         endpoints = context.informers.informer(CoreV1.Endpoints.messageType)
         slices = context.informers.informer(
@@ -51,14 +51,14 @@ public struct EndpointsMirror: Controller {
             try await writer.perform(
                 Self.reconcile(
                     endpoints.view(CoreV1.Endpoints.self, key),
-                    services.view(CoreV1.Service.self, key), there))
+                    services.view(CoreV1.Service.self, key), there, addressesMax: addressesMax))
             return nil
         }
     }
 
     static func reconcile(
         _ endpoints: CoreV1.Endpoints?, _ service: CoreV1.Service?,
-        _ there: [DiscoveryV1.EndpointSlice]
+        _ there: [DiscoveryV1.EndpointSlice], addressesMax: Int = ControllerSettings().mirroredAddressesMax
     ) -> [Write] {
         guard let endpoints, let service, service.spec.selector.isEmpty,
             endpoints.metadata.labels[skipLabel] != "true",
@@ -69,7 +69,7 @@ public struct EndpointsMirror: Controller {
         let set = SliceSet(
             owner: endpoints.tree, labels: endpoints.metadata.labels, annotations: annotations, manager: manager,
             there: there, endpointsMax: addressesMax, hasPlaceholder: false)
-        let (groups, omittedCount) = groups(endpoints)
+        let (groups, omittedCount) = groups(endpoints, addressesMax: addressesMax)
         let writes = ["IPv4", "IPv6"].flatMap { set.plan(groups, $0).writes() }
         guard omittedCount > 0, !writes.isEmpty else { return writes }
         let note = EventNote(
@@ -80,7 +80,9 @@ public struct EndpointsMirror: Controller {
     }
 
     /// The endpoints of each subset, up to the maximum, and how many addresses are above it.
-    private static func groups(_ endpoints: CoreV1.Endpoints) -> (groups: [EndpointGroup], omittedCount: Int) {
+    private static func groups(_ endpoints: CoreV1.Endpoints, addressesMax: Int) -> (
+        groups: [EndpointGroup], omittedCount: Int
+    ) {
         var groups: [EndpointGroup] = []
         var omittedCount = 0
         for subset in endpoints.subsets.repacked() {

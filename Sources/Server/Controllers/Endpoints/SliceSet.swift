@@ -21,7 +21,7 @@ struct SliceSet: Sendable {
     /// The existing slices.
     let there: [DiscoveryV1.EndpointSlice]
     /// Maximum number of endpoints in a slice.
-    var endpointsMax = 100
+    let endpointsMax: Int
     /// Whether an owner without endpoints has one empty slice.
     var hasPlaceholder = true
 

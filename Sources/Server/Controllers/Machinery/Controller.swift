@@ -76,6 +76,15 @@ public struct ControllerSettings: Sendable {
     public var keepsLoadBalancers = false
     /// Whether ``HostPathProvisioner`` stands in for the provisioners of all storage classes.
     public var provisionsAllClasses = false
+    /// Whether ``HostPathProvisioner`` stands in for Kubernetes' provisioner `kubernetes.io/host-path`.
+    public var provisionsHostPaths: Bool = false
+    /// False if claims only bind to existing volumes.
+    public var provisionsVolumes: Bool = true
+    public var sliceEndpointsMax: Int = 100
+    /// Maximum number of addresses of an Endpoints subset that are mirrored.
+    public var mirroredAddressesMax: Int = 1000
+    /// Time without a use after which a generated token becomes invalid, and then is deleted.
+    public var legacyTokenUnusedMax: Duration = .seconds(365 * 24 * 3600)
     /// Whether the API server may be kube-apiserver, which leaves it to the controller to subtract from quotas.
     public var releasesQuotas: Bool = false
     /// The UIDs of owners that a copy of another cluster lacks. Their dependents are not garbage collected.

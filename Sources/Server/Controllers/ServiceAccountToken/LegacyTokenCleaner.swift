@@ -4,7 +4,7 @@ import Kubernetes
 import Wire
 
 /// Deletes the tokens that earlier versions of Kubernetes made for each service account, if nobody has used them for a
-/// year. A year before the deletion, they become invalid.
+/// period, by default a year. One period before the deletion, they become invalid.
 public struct LegacyTokenCleaner: Controller {
     public static let name = "legacy-service-account-token-cleaner"
     /// Secrets are read and written with this identity, because no controller role permits it.
@@ -34,7 +34,9 @@ public struct LegacyTokenCleaner: Controller {
         await withDiscardingTaskGroup { group in
             group.addTask { await loop.tick(every: Self.period) { [Self.tracking] } }
             await loop.run { key throws(APIError) in
-                let review = LegacyTokenReview(trackedSince: try await trackedSince(key), now: context.time.now)
+                let review = LegacyTokenReview(
+                    trackedSince: try await trackedSince(key), now: context.time.now,
+                    unusedMax: context.settings.legacyTokenUnusedMax)
                 guard review.isPossible else { return nil }
                 let secrets = try await context.client.list(
                     CoreV1.Secret.self, Selection(fields: "type=\(ServiceAccountTokenController.secretType)"))
@@ -72,17 +74,16 @@ public struct LegacyTokenCleaner: Controller {
 struct LegacyTokenReview {
     static let lastUsedLabel = "kubernetes.io/legacy-token-last-used"
     static let invalidLabel = "kubernetes.io/legacy-token-invalid-since"
-    private static let unusedMax = Duration.seconds(365 * 24 * 3600)
 
     private let trackedSince: String
     private let today: String
     /// The first day on which a use or a creation keeps a token.
     private let limit: String
 
-    init(trackedSince: String, now: Timestamp) {
+    init(trackedSince: String, now: Timestamp, unusedMax: Duration = ControllerSettings().legacyTokenUnusedMax) {
         self.trackedSince = trackedSince
         today = Self.day(now)
-        limit = Self.day(now - Self.unusedMax)
+        limit = Self.day(now - unusedMax)
     }
 
     private static func day(_ time: Timestamp) -> String { String(time.rfc3339.prefix(10)) }

@@ -19,6 +19,8 @@ struct ObservedClaim: Sendable {
     var volumes: [CoreV1.PersistentVolume] = []
     /// Pods without a node that use the claim.
     var waitingPods: [String] = []
+    /// False if claims only bind to existing volumes.
+    var mayProvision: Bool = true
 
     func plan() throws(APIError) -> [Write] {
         let annotations = CSIMigration.update(claim.metadata.annotations)
@@ -111,6 +113,7 @@ struct ObservedClaim: Sendable {
 
     /// Requests a volume from the provisioner of the class, by an annotation.
     private func provision(_ storageClass: StorageV1.StorageClass) -> [Write] {
+        guard mayProvision else { return [] }
         let wanted = storageClass.provisioner
         let provisioner = CSIMigration.driver(inPlaceOf: wanted) ?? wanted
         if provisioner.hasPrefix("kubernetes.io/") {

@@ -60,6 +60,7 @@ public struct VolumeBinder: Controller {
         guard let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key) else { return [] }
         let className = claim.storageClass ?? ""
         var observed = ObservedClaim(claim: claim)
+        observed.mayProvision = context.settings.provisionsVolumes
         if claim.spec.volumeName.isEmpty {
             observed.storageClass = storageClass(className)
             observed.volumes =
@@ -85,6 +86,8 @@ public struct VolumeBinder: Controller {
         if context.settings.provisionsAllClasses, found?.provisioner != "kubernetes.io/no-provisioner" {
             found?.provisioner = HostPathProvisioner.name
             found?.mountOptions = []
+        } else if context.settings.provisionsHostPaths, found?.provisioner == "kubernetes.io/host-path" {
+            found?.provisioner = HostPathProvisioner.name
         }
         return found
     }
