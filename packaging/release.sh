@@ -90,6 +90,7 @@ install_release() { # release prefix
     ln -sfn martlet "$prefix/bin/kubectl-martlet"
     "$here/tools/install-plugins" "$release" "$prefix/lib/martlet/plugins"
     install -D -m 0644 -t "$prefix/share/martlet" "$here"/packaging/kubernetes/*.yaml
+    install -D -m 0644 -t "$prefix/share/martlet/setup" "$here"/packaging/{setup/*,martlet.service,config.yaml}
     install_documents "$prefix"
     if [ -e "$release/martlet.inputs" ]; then
         "$prefix/bin/martlet" version --licenses >"$prefix/share/martlet/THIRD-PARTY-NOTICES.txt"

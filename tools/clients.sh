@@ -5,6 +5,7 @@ clients=${here:?is the checkout}/.build/clients
 # The version of Kubernetes' components and of the newer kubectl. Debian releases fix the versions of etcd, promtool,
 # Go and kubectl 1.20, and the requirements file those of the Python packages.
 kubernetes_version=1.34.3
+coredns_version=1.8.4
 helm_version=4.2.0
 kustomize_version=5.8.1
 spark_version=4.1.2
@@ -84,11 +85,22 @@ fetch_fabric8() {
     [ -d "$kept" ] && rm -rf "$clients/fabric8" && mkdir -p "$clients" && cp -r "$kept" "$clients/fabric8"
 }
 
+# For the image that the test of martlet setup makes.
+fetch_coredns() {
+    local prefix=$clients/coredns
+    ! grep -qsxF "$coredns_version" "$prefix/version" || return 0
+    command -v micromamba >/dev/null && rm -rf "$prefix" \
+        && micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge \
+            "coredns==$coredns_version" >/dev/null \
+        && echo "$coredns_version" >"$prefix/version"
+}
+
 fetch_clients() {
     local suite program
     fetch_kubectl bookworm kubernetes-client "$clients/kubectl-1.20" || missing_client "kubectl 1.20"
     need_python_packages "$clients/venv" "$python_requirements"
     fetch_kubernetes || missing_client "Kubernetes (put micromamba on the PATH, or set MARTLET_KUBERNETES)"
+    fetch_coredns || missing_client "CoreDNS (put micromamba on the PATH)"
     fetch_new_kubectl || missing_client "a newer kubectl"
     fetch_renderers || missing_client "Helm or kustomize (put micromamba on the PATH)"
     fetch_fabric8 || missing_client "fabric8's client (put micromamba on the PATH)"

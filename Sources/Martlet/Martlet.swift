@@ -38,7 +38,8 @@ struct Martlet: AsyncParsableCommand {
             """,
         version: Build.current.description,
         subcommands: [
-            Serve.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self, SchedulerCommand.self,
+            Serve.self, SetupCommand.self, Dev.self, ConsoleCommand.self, TokenCommand.self, StoreCommand.self,
+            SchedulerCommand.self,
             DrainCommand.self, RebalanceCommand.self,
             MartletWire.validate, DoctorCommand.self, MigrateCommand.self, VersionCommand.self, ReferenceCommand.self,
             EtcdProgram.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,

@@ -1,0 +1,65 @@
+# shellcheck shell=bash disable=SC2034
+# Names and helpers of `martlet setup` and `prepare-node`. `share` is their directory.
+
+martlet=$(realpath -m "${share:?}/../../../bin/martlet")
+data=/var/lib/martlet
+config=/etc/martlet/config.yaml
+kubeconfig=$data/admin.kubeconfig
+# Resolves to loopback here, so that the kubelet and kube-proxy do not depend on the machine's address.
+endpoint=martlet.internal
+hosts_line="127.0.0.1 $endpoint # martlet setup"
+check_image=registry.k8s.io/e2e-test-images/busybox:1.37.0-1
+
+binaries=/usr/local/lib/martlet-node
+settings=/etc/martlet-node
+runtime=/run/martlet-node
+socket=$runtime/containerd.sock
+state=/var/lib/martlet-node
+# One file for each fact. `kept` belongs to the cluster's data, and `changes` exists from the first change to the removal.
+kept=$state/kept
+changes=$state/changes
+units=/etc/systemd/system
+service_flags=$units/martlet.service.d/setup.conf
+# containerd takes the first file by name: a network plugin's comes before this one, and Podman's after it.
+cni_file=/etc/cni/net.d/50-martlet.conflist
+
+export PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin LC_ALL=C
+export NO_PROXY=$endpoint,${NO_PROXY:-${no_proxy:-}}
+
+say() { printf '==> %s\n' "$*" >&2; }
+fail() { printf '%s\n' "$*" >&2; exit 1; }
+
+# Shows a command's output only if it fails.
+quietly() { # command...
+    local output
+    output=$("$@" 2>&1 </dev/null) || { printf '%s\n' "$output" >&2; return 1; }
+}
+
+# Replaces a file with standard input. A power loss leaves the old or the new one.
+put() { # path [mode]
+    local new
+    new=$(dirname "$1")/.martlet-new
+    mkdir -p "$(dirname "$1")"
+    cat >"$new"
+    chmod "${2:-644}" "$new"
+    sync "$new"
+    mv -fT "$new" "$1"
+}
+
+# A repeated run keeps what the first one has found.
+remember() { [ -e "$1" ] || put "$1" <<<"$2"; } # file value
+recall() { [ ! -e "$1" ] || cat "$1"; }         # file
+
+kubectl() { "$binaries/kubectl" --kubeconfig "$kubeconfig" --cache-dir "${work:?}/cache" "$@"; }
+# kubeadm looks for the kubelet on the PATH.
+kubeadm() { PATH=$binaries:$PATH "$binaries/kubeadm" "$@"; }
+
+has_unit() { systemctl cat "$1" >/dev/null 2>&1; }
+is_in_container() { systemd-detect-virt --container --quiet; }
+
+# Writes in place, because /etc/hosts may be a mount point.
+set_hosts_line() { # [line]
+    local others
+    others=$(awk -v own="$hosts_line" '$0 != own' /etc/hosts)
+    printf '%s\n' "$others" "$@" >/etc/hosts
+}

@@ -1,0 +1,163 @@
+# shellcheck shell=bash disable=SC2154
+# The steps that undo `martlet setup`, wherever it has stopped.
+
+describe_removal() {
+    echo "martlet setup --remove will:"
+    [ ! -d "$changes" ] || cat <<END
+  delete this node's containers, images and emptyDir volumes, and the pods' logs
+  remove kubelet.service and martlet-containerd.service, with their binaries, settings and iptables rules
+  return martlet.service to its state before the setup
+END
+    if [ -n "$delete_data" ]; then echo "  DELETE the cluster's objects, keys and volumes in $data, and stop its service"
+    else echo "  keep the cluster's data in $data"
+    fi
+}
+
+own_mounts() { # the deepest first
+    awk -v own="^(/var/lib/kubelet|$runtime|$state/containerd)/" '$2 ~ own { print $2 }' /proc/self/mounts | sort -r
+}
+
+# The network namespaces of pods. Podman has its own in the same directory.
+own_namespaces() {
+    cat "$runtime"/containerd/io.containerd.runtime.v2.task/k8s.io/*/config.json </dev/null \
+        | grep -oE '/run/netns/cni-[0-9a-f-]+' || true
+}
+
+remove_containers() {
+    local cgroup mount namespace
+    say "deleting the containers"
+    ! has_unit kubelet.service || quietly systemctl disable --now kubelet
+    if has_unit martlet-containerd.service; then
+        # This also removes the pods' links and rules. What follows suffices if containerd does not work.
+        systemctl start martlet-containerd || true
+        quietly kubeadm reset phase cleanup-node --cri-socket "unix://$socket" || say "ending the containers by force"
+        quietly systemctl disable --now martlet-containerd
+        # Each of these fails if no process is left.
+        systemctl kill --signal KILL martlet-containerd 2>/dev/null || true
+    fi
+    systemctl kill --signal KILL kubepods.slice 2>/dev/null || true
+    ! systemctl is-active --quiet kubepods.slice || systemctl stop kubepods.slice
+    for namespace in $(own_namespaces); do
+        ! mountpoint -q "$namespace" || umount "$namespace"
+        rm -f "$namespace"
+    done
+    # With cgroup v1, systemd leaves those of controllers that it does not use.
+    for cgroup in /sys/fs/cgroup/*/kubepods.slice; do
+        [ ! -d "$cgroup" ] || find "$cgroup" -depth -type d -delete || say "$cgroup stays until a reboot"
+    done
+    own_mounts | while read -r mount; do umount "$(printf %b "${mount//\\/\\0}")"; done
+    [ -z "$(own_mounts)" ] || fail "$(own_mounts) is still mounted: unmount it"
+}
+
+# Removes the chains of the kubelet, kube-proxy and the pod network, and the rules that lead to them.
+remove_rules() { # iptables or ip6tables
+    local table tables
+    command -v "$1" >/dev/null || return 0
+    tables=$("$1-save" 2>/dev/null | sed -n 's/^\*//p') || return 0
+    for table in $tables; do
+        "$1-save" -t "$table" | awk -v table="$table" '
+            function target(   n) { for (n = NF - 1; n > 2; n--) if ($n == "-j" || $n == "-g") return $(n + 1) }
+            /^:(KUBE|MARTLET)-/ { own[substr($1, 2)] }
+            /name: \\"martlet\\"/ && target() ~ /^CNI-(DN-)?[0-9a-f]+$/ { own[target()] }
+            $1 == "-A" { rules[++count] = $0 }
+            END {
+                print "*" table
+                for (at = 1; at <= count; at++) {
+                    $0 = rules[at]
+                    if (!($2 in own) && target() in own) print "-D" substr($0, 3)
+                }
+                for (chain in own) print "-F " chain
+                for (chain in own) print "-X " chain
+                print "COMMIT"
+            }' | "$1-restore" --noflush --wait
+    done
+}
+
+restore_network() {
+    local bridges=(/sys/class/net/*/bridge)
+    say "restoring the network"
+    # kube-proxy has turned this on, and guarded it with a rule.
+    [ ! -e "$changes/route_localnet" ] || cat "$changes/route_localnet" >/proc/sys/net/ipv4/conf/all/route_localnet
+    remove_rules iptables
+    remove_rules ip6tables
+    # Docker or virtual machines may have come to depend on it.
+    [ ${#bridges[@]} != 0 ] || [ ! -e "$changes/ip_forward" ] || cat "$changes/ip_forward" >/proc/sys/net/ipv4/ip_forward
+    ! grep -qxF "$hosts_line" /etc/hosts || set_hosts_line
+}
+
+remove_if_empty() { # directory...
+    local directory
+    for directory in "$@"; do
+        [ ! -d "$directory" ] || mountpoint -q "$directory" || rmdir --ignore-fail-on-non-empty "$directory"
+    done
+}
+
+empty_directory() { [ ! -d "$1" ] || find "$1/" -xdev -mindepth 1 -delete; }
+
+remove_files() {
+    local record link directory
+    for record in "$changes"/links/*; do
+        link=${record##*/}
+        link=${link//://}
+        [ "$(readlink "$link")" != "$(cat "$record")" ] || rm "$link"
+    done
+    rm -f "$cni_file" "$units"/{kubelet,martlet-containerd}.service /var/lib/cni/results/martlet-*
+    rm -rf "$binaries" "$settings" "$runtime" "$state/downloads"
+    for directory in "$state/containerd" /etc/kubernetes /var/lib/kubelet /var/log/{pods,containers}; do
+        empty_directory "$directory"
+        remove_if_empty "$directory"
+    done
+    remove_if_empty /opt/cni{/bin,} /etc/cni{/net.d,} /var/lib/cni{/results,} \
+        /usr/libexec/kubernetes{/kubelet-plugins{/volume{/exec,},},}
+}
+
+restore_service() {
+    rm -f "$service_flags"
+    remove_if_empty "$(dirname "$service_flags")"
+    systemctl daemon-reload
+    has_unit martlet.service || return 0
+    [ ! -e "$changes/was-enabled" ] || [ "$(cat "$changes/was-enabled")" = enabled ] || quietly systemctl disable martlet
+    if [ "$(recall "$changes/was-active")" = active ]; then systemctl try-restart martlet
+    elif [ -e "$changes/was-active" ]; then systemctl stop martlet
+    fi
+    [ ! -e "$changes/own-unit" ] || { rm -f "$units/martlet.service" && systemctl daemon-reload; }
+}
+
+# Other software may have come to need the packages, which apt knows.
+release_packages() {
+    local record names=()
+    for record in "$changes"/packages/*; do
+        ! dpkg-query --status "${record##*/}" >/dev/null 2>&1 || names+=("${record##*/}")
+    done
+    [ ${#names[@]} != 0 ] || return 0
+    quietly apt-mark auto "${names[@]}"
+    echo "apt-get autoremove now removes these packages, unless others need them: ${names[*]}"
+}
+
+delete_cluster_data() {
+    say "deleting $data"
+    ! has_unit martlet.service || quietly systemctl disable --now martlet
+    empty_directory "$data"
+    [ ! -e "$kept/own-config" ] || { rm -f "$config" && remove_if_empty "$(dirname "$config")"; }
+    rm -r "$kept"
+    remove_if_empty "$state"
+}
+
+remove_cluster() {
+    if [ -d "$changes" ]; then
+        remove_containers
+        restore_network
+        remove_files
+        restore_service
+        release_packages
+        # At once, so that no later run acts on a part of the records.
+        rm -rf "$state/removed"
+        mv -T "$changes" "$state/removed"
+    fi
+    rm -rf "$state/removed"
+    if [ -n "$delete_data" ]; then
+        delete_cluster_data
+        echo "The cluster is deleted. Its snapshots are in /var/backups/martlet."
+    else echo "The node is removed. martlet setup brings the cluster back from $data."
+    fi
+}
