@@ -60,6 +60,9 @@ def test_a_server_has_each_metric_and_label_that_alerts_and_doctor_read(tmp_path
     }
     served["up"] = set()  # Prometheus adds it.
     served["martlet_unreadable_object_info"] = {"object"}  # test_etcd_unreadable.py has a server with this one.
+    # test_doctor.py has servers with these two.
+    served["martlet_network_overlap_info"] = {"kind", "cidr", "network"}
+    served["martlet_stale_node_setting_info"] = {"configmap", "field", "value", "expected"}
     served["martlet_encryption_key_objects"] = {"key", "resource", "state"}  # Only with encryption at rest.
     for alert, rule in RULES.items():
         names = set(re.findall(r"\b(up|[a-z]+_\w+)\b(?!\()", rule["expr"])) - {"group_left"}

@@ -10,6 +10,7 @@ import yaml
 from members import COLLECTION, Members, ask, connect
 from plane import BIN, ROOT, ControlPlane, make_key_and_certificate
 from ports import free_ports
+from skips import skip_on_this_machine
 from waiting import eventually
 
 API_ONLY = "--disable=controllers,scheduler"
@@ -101,6 +102,22 @@ def test_settings_for_nodes_follow_the_flags_and_are_reported_once_edited(tmp_pa
     assert plane.get(f"{maps}/kube-proxy")["data"] == proxy["data"]
     assert ask(connect(plane), "DELETE", f"{maps}/kube-proxy")[0] == 200
     eventually(lambda: not said(doctor(plane.kubeconfig), "network"))
+
+
+def test_a_new_cluster_avoids_the_machines_network_and_a_later_overlap_is_reported(tmp_path):
+    if subprocess.run(["unshare", "--net", "--pid", "--fork", "true"], check=False).returncode:
+        skip_on_this_machine("gives the tests no network namespace")
+    script = """
+        ip link set lo up && ip link add eth0 type veth peer name cable && ip link set cable up && ip link set eth0 up
+        ip address add 10.0.0.4/24 dev eth0 && ip route add default dev eth0
+        "$0" serve --data-dir data --disable=controllers,scheduler >out &
+        until grep -qs ^ready out; do sleep 0.1; kill -0 $!; done
+        ip address add 10.96.0.4/24 dev eth0
+        "$0" doctor --json --kubeconfig data/admin.kubeconfig
+    """
+    command = ["unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-ec", script, (BIN / "martlet").resolve()]
+    done = subprocess.run(command, cwd=tmp_path, stdout=subprocess.PIPE, check=False)
+    assert "CIDR 10.96.0.0/16 overlaps the machine's network 10.96.0.0/24" in said(json.loads(done.stdout), "network")
 
 
 def test_a_dead_conversion_webhook_is_named_by_its_definition(tmp_path):

@@ -403,6 +403,25 @@ def test_etcd_may_listen_on_a_unix_socket(tmp_path, etcd, monkeypatch):
 # MARK: Controller manager and scheduler
 
 
+def test_the_garbage_collector_and_provisioning_can_be_turned_off(cluster):
+    cluster.use(SERVER, "martlet")
+    cluster.until(lambda: cluster.get("/api/v1/namespaces/default"))
+    core = "/api/v1/namespaces/default"
+    owner = {"apiVersion": "v1", "kind": "ConfigMap", "name": "gone", "uid": "gone"}
+    cluster.must("POST", f"{core}/configmaps", {"metadata": {"name": "a", "ownerReferences": [owner]}})
+    host_paths = {"metadata": {"name": "a"}, "provisioner": "martlet.dev/host-path"}
+    cluster.must("POST", "/apis/storage.k8s.io/v1/storageclasses", host_paths)
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1"}}}
+    claims = f"{core}/persistentvolumeclaims"
+    cluster.must("POST", claims, {"metadata": {"name": "a"}, "spec": claim | {"storageClassName": "a"}})
+    cluster.must("POST", claims, {"metadata": {"name": "classless"}, "spec": claim})
+    cluster.use(CONTROLLERS, "martlet", "--enable-garbage-collector=false", "--enable-dynamic-provisioning=false")
+    cluster.until(lambda: any(event["reason"] == "FailedBinding" for event in cluster.get(f"{core}/events")["items"]))
+    assert cluster.get(f"{core}/configmaps/a") and cluster.get("/api/v1/persistentvolumes")["items"] == []
+    cluster.use(CONTROLLERS, "martlet")
+    cluster.until(lambda: cluster.is_gone(f"{core}/configmaps/a") and cluster.get("/api/v1/persistentvolumes")["items"])
+
+
 def test_metrics_need_authorization_and_a_rejected_token_is_renewed(cluster):
     for component in COMPONENTS:
         cluster.use(component, "martlet")
