@@ -1,4 +1,5 @@
 import ArgumentParser
+import ByteText
 import ControlPlane
 import Glibc
 import Posix
