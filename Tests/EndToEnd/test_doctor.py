@@ -10,6 +10,7 @@ import yaml
 from members import COLLECTION, Members, ask, connect
 from plane import BIN, ROOT, ControlPlane, make_key_and_certificate
 from ports import free_ports
+from skips import skip_on_this_machine
 from waiting import eventually
 
 API_ONLY = "--disable=controllers,scheduler"
@@ -83,6 +84,40 @@ def test_problems_go_away_with_their_remedies(plane):
     # This machine's disk may be nearly full.
     assert {found["status"] for found in report["findings"] if found["check"] != "space"} == {"ok"}, report
     assert report["complete"]
+
+
+def test_settings_for_nodes_follow_the_flags_and_are_reported_once_edited(tmp_path):
+    maps = "/api/v1/namespaces/kube-system/configmaps"
+    plane = ControlPlane(tmp_path, API_ONLY).start()
+    proxy = eventually(lambda: plane.get(f"{maps}/kube-proxy"))
+    proxy["data"]["config.conf"] += "mode: nftables\n"
+    assert ask(connect(plane), "PUT", f"{maps}/kube-proxy", proxy)[0] == 200
+    eventually(lambda: plane.get(f"{maps}/kubeadm-config")["data"])
+    assert plane.stop() == 0
+    plane.flags = (API_ONLY, "--allocate-node-cidrs", "--cluster-cidr=198.19.0.0/16")
+    plane.start()
+    eventually(lambda: "198.19.0.0/16" in plane.get(f"{maps}/kubeadm-config")["data"]["ClusterConfiguration"])
+    stale = "clusterCIDR in the ConfigMap kube-system/kube-proxy is missing, but the server has 198.19.0.0/16"
+    eventually(lambda: stale in said(doctor(plane.kubeconfig), "network"))
+    assert plane.get(f"{maps}/kube-proxy")["data"] == proxy["data"]
+    assert ask(connect(plane), "DELETE", f"{maps}/kube-proxy")[0] == 200
+    eventually(lambda: not said(doctor(plane.kubeconfig), "network"))
+
+
+def test_a_new_cluster_avoids_the_machines_network_and_a_later_overlap_is_reported(tmp_path):
+    if subprocess.run(["unshare", "--net", "--pid", "--fork", "true"], check=False).returncode:
+        skip_on_this_machine("gives the tests no network namespace")
+    script = """
+        ip link set lo up && ip link add eth0 type veth peer name cable && ip link set cable up && ip link set eth0 up
+        ip address add 10.0.0.4/24 dev eth0 && ip route add default dev eth0
+        "$0" serve --data-dir data --disable=controllers,scheduler >out &
+        until grep -qs ^ready out; do sleep 0.1; kill -0 $!; done
+        ip address add 10.96.0.4/24 dev eth0
+        "$0" doctor --json --kubeconfig data/admin.kubeconfig
+    """
+    command = ["unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-ec", script, (BIN / "martlet").resolve()]
+    done = subprocess.run(command, cwd=tmp_path, stdout=subprocess.PIPE, check=False)
+    assert "CIDR 10.96.0.0/16 overlaps the machine's network 10.96.0.0/24" in said(json.loads(done.stdout), "network")
 
 
 def test_a_dead_conversion_webhook_is_named_by_its_definition(tmp_path):
