@@ -1,7 +1,6 @@
 // swift-tools-version: 6.2
 // The modules by layer, the lowest first: a module uses only modules above it in this file, which tools/check-modules
 // checks. A module's directory is its group's directory and its name. ARCHITECTURE.md has the map.
-import FoundationEssentials
 import PackageDescription
 
 // MARK: Settings
@@ -51,13 +50,6 @@ let standalone: [LinkerSetting] = [
             "-Xlinker", "--wrap=_swift_stdlib_getNormData",
         ], .when(configuration: .release))
 ]
-
-/// The reflog of the checkout's HEAD, which ends with its commit. In a worktree, the file `.git` names git's directory.
-func reflogPath() -> String {
-    let link = try? String(contentsOfFile: Context.packageDirectory + "/.git", encoding: .utf8)
-    let directory = link?.dropFirst("gitdir: ".count).prefix { !$0.isNewline } ?? ".git"
-    return (directory.hasPrefix("/") ? "" : Context.packageDirectory + "/") + directory + "/logs/HEAD"
-}
 
 // MARK: Kinds of targets
 
@@ -182,7 +174,7 @@ targets += group(
         systemLibrary("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev"),
         cModule("CFastGzip"),
         cModule("CSignalStacks"),
-        cModule("CCommit", headers: ".", [.define("MARTLET_REFLOG", to: "\"\(reflogPath())\"")]),
+        cModule("CCommit", headers: "."),
         cModule("CNoCommit", headers: "."),
         cModule("CNotices"),
         cModule("CPortability", uses: "COpenSSL", headers: "."),

@@ -1,4 +1,4 @@
-"""The commit gets into a build: in a checkout, in the build cache, and from a source archive."""
+"""The commit gets into a build: in the build cache, and from a source archive."""
 
 import pathlib
 import shutil
@@ -25,10 +25,8 @@ def commit(checkout):
 def built(package):
     """Returns the commit that a binary of these sources reports."""
     binary = package.parent / "binary"
-    sources = [ROOT / MODULE.with_name("CNoCommit") / "no_commit.c", package / MODULE / "commit.cpp"]
-    reflog = f'-DMARTLET_REFLOG="{package}/.git/logs/HEAD"'
-    subprocess.run(["clang", "-g", reflog, *sources, "-xc", "-", "-o", binary], input=MAIN, text=True, check=True)
-    assert b"private@example.com" not in binary.read_bytes()
+    sources = [ROOT / MODULE.with_name("CNoCommit") / "no_commit.c", package / MODULE / "commit.c"]
+    subprocess.run(["clang", *sources, "-xc", "-", "-o", binary], input=MAIN, text=True, check=True)
     return subprocess.check_output([binary], text=True).strip()
 
 
@@ -43,13 +41,9 @@ def checkout(tmp_path):
     return checkout
 
 
-def test_a_build_in_the_checkout_follows_head(checkout):
+def test_a_plain_build_in_the_checkout_names_no_commit(checkout):
+    commit(checkout)
     assert built(checkout) == ""
-    first = commit(checkout)
-    assert built(checkout) == first
-    assert commit(checkout) == built(checkout)
-    git(checkout, "checkout", "-q", first)
-    assert built(checkout) == first
 
 
 def test_a_commit_changes_one_file_in_the_cache(checkout, tmp_path):

@@ -24,27 +24,7 @@ package final class SharedJSON: Sendable {
             first = made
             return made
         }
-        if known.revision == object.revision { return known.line }
-        // A removal shows the same bytes at a later revision. In a built-in kind, only strings precede the
-        // resourceVersion, and their quotes are escaped.
-        guard !object.type.isCustom, object.revision != .none, known.revision != .none,
-            let place = Self.range(of: Self.member(known.revision), in: known.line)
-        else { return try encode() }
-        let member: [UInt8] = Self.member(object.revision)
-        var line: [UInt8] = []
-        line.reserveCapacity(known.line.count + member.count)
-        line += known.line[..<place.lowerBound]
-        line += member
-        line += known.line[place.upperBound...]
-        assert(line == (try? encode()), "the shared JSON differs from the object's")
-        return line
-    }
-
-    private static func member(_ revision: Revision) -> [UInt8] {
-        Array(#","resourceVersion":"\#(revision.number)""#.utf8)
-    }
-
-    private static func range(of part: [UInt8], in bytes: [UInt8]) -> Range<Int>? {
-        bytes.indices.first { bytes[$0] == part[0] && bytes[$0...].starts(with: part) }.map { $0..<$0 + part.count }
+        // A removal shows the same bytes at a later revision.
+        return known.revision == object.revision ? known.line : try encode()
     }
 }

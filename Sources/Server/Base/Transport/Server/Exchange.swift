@@ -72,7 +72,6 @@ final class Exchange: @unchecked Sendable {
             timeoutResponse = { handler.timeoutResponse(to: request) }
         }
         task = Task(executorPreference: executor) {
-            await TaskStack.reserve()
             let response = await handler.respond(to: request)
             await self.send(response, to: request)
             self.task = nil
