@@ -113,7 +113,7 @@ class Site(Cluster):
         if not self.must("GET", PODS)["items"]:
             return
         self.kubectl("delete", "deployments,statefulsets,replicasets,pdb,services,pods", "-l", "app", "--wait=false")
-        for path in (f"{APPS}/deployments", f"{APPS}/statefulsets", BUDGETS):
+        for path in (f"{APPS}/deployments", f"{APPS}/statefulsets", f"{APPS}/replicasets", BUDGETS):
             self.must("DELETE", path)
         self.kubectl("uncordon", "-l", "kubernetes.io/hostname")
         eventually(lambda: not self.must("GET", PODS)["items"])

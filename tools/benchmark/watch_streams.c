@@ -25,7 +25,7 @@ typedef struct {
     nghttp2_session *session;
 } Connection;
 
-static long added, modified;
+static long added, modified, watches;
 
 static void fail(const char *what) {
     fprintf(stderr, "%s: %s\n", what, strerror(errno));
@@ -35,9 +35,9 @@ static void fail(const char *what) {
 static int told(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *bytes,
                 size_t length, void *connection) {
     (void)session, (void)flags, (void)stream, (void)connection;
-    // Events are small, and the server sends each in a frame of its own.
-    if (memmem(bytes, length, "\"ADDED\"", 7)) added++;
-    if (memmem(bytes, length, "\"MODIFIED\"", 10)) modified++;
+    // Each event is a line. A chunk may have several events, or a part of one.
+    for (size_t i = 0; i < length; i++)
+        if (bytes[i] == '\n') ++*(added < watches ? &added : &modified);
     return 0;
 }
 
@@ -116,6 +116,7 @@ int main(int argc, char **argv) {
     }
     int port = atoi(argv[1]), count = atoi(argv[4]), streams = atoi(argv[5]), poll = epoll_create1(0);
     long wanted = atol(argv[6]);
+    watches = (long)count * streams;
     char authorization[1024];
     snprintf(authorization, sizeof authorization, "Bearer %s", argv[2]);
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
@@ -138,7 +139,7 @@ int main(int argc, char **argv) {
         // Receives events between connections, so that the server's output does not accumulate.
         while (added < (one - all + 1 - 8) * (long)streams) receive(poll);
     }
-    while (added < (long)count * streams) receive(poll);
+    while (added < watches) receive(poll);
     puts("open");
     fflush(stdout);
     while (modified < wanted) receive(poll);

@@ -1,3 +1,4 @@
+import ByteText
 public import Kubernetes
 
 /// An object in a pod's namespace that the pod's node may read.
