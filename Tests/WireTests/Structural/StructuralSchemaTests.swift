@@ -63,6 +63,7 @@ import Wire
         "refuses what no definition may have",
         arguments: [
             ("type: object\nproperties: {a: {$ref: x}}", "OpenAPIV3Schema '$ref' is not supported"),
+            ("type: object\n$schema: x", "OpenAPIV3Schema 'schema' is not supported"),
             ("type: array\nitems: [{type: string}]", "OpenAPIV3Schema 'items' must be a schema, but is an array"),
         ])
     func refuses(_ schema: String, _ words: String) {

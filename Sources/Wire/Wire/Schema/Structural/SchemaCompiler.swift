@@ -80,7 +80,8 @@ struct SchemaCompiler {
         switch field {
         case .id, .schema, .ref, .patternProperties, .dependencies, .additionalItems, .definitions:
             if !value.isZero {
-                throw SchemaError(description: "OpenAPIV3Schema '\(field.jsonName)' is not supported")
+                let name: String = if case .schema = field { "schema" } else { field.jsonName }
+                throw SchemaError(description: "OpenAPIV3Schema '\(name)' is not supported")
             }
         case .properties: try addProperties(value, &record)
         case .items:
