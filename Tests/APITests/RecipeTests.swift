@@ -216,6 +216,23 @@ struct RecipeTests {
         #expect(followed(world) == 3)
     }
 
+    @Test("are looked for in a sample of scattered writes, and wherever they are used")
+    func scattered() {
+        let book = RecipeBook()
+        /// Returns how many of the last 100 writes are scanned.
+        func scanned(namespaces: Int, hits: Bool) -> Int {
+            (0..<5000).count { index in
+                let namespace = "n\(index % namespaces)"
+                guard book.isWorthScanning(.binding, in: namespace) else { return false }
+                if hits { book.countFollowed(.binding, in: namespace) }
+                return index >= 4900
+            }
+        }
+        #expect(scanned(namespaces: 20, hits: true) == 100)
+        #expect(scanned(namespaces: 20, hits: false) < 10)
+        #expect(scanned(namespaces: 8, hits: false) == 100)
+    }
+
     @Test("count in the metrics of admission like others")
     func metrics() async throws {
         var counts: [[Substring]] = []

@@ -27,6 +27,42 @@ final class RecipeBook: Sendable {
         /// Each write earns one, and each attempt to learn costs ``learningCost``.
         var credit: Int = RecipeBook.creditMax
         var followed: Int = 0
+        var traffic: [ObjectIdentifier: Traffic] = [:]
+    }
+
+    /// Where the latest writes of one ``RecipeKind`` went.
+    private struct Traffic {
+        private static let namespacesMax: Int = 8
+        private static let hitsMax: Int = 1024
+        /// The misses in a row after which a namespace's recipes count as unused.
+        private static let missesMax: Int = 8
+
+        private var namespaces: [String] = []
+        /// One bit for each of the last 32 writes: whether its namespace was new.
+        private var changes: UInt32 = 0
+        private var count: UInt64 = 0
+        /// The namespaces whose writes use recipes, with the number of writes since the last one that did.
+        private var hits: [String: Int] = [:]
+
+        /// Returns whether to scan a write.
+        mutating func add(_ namespace: String) -> Bool {
+            changes <<= 1
+            count &+= 1
+            if !namespaces.contains(namespace) {
+                changes |= 1
+                namespaces = [namespace] + namespaces.prefix(Self.namespacesMax - 1)
+            }
+            if changes.nonzeroBitCount <= Self.namespacesMax { return true }
+            // One in 32, without a period that a stream could share.
+            guard let misses = hits[namespace] else { return (count &* 0x9e37_79b9_7f4a_7c15) >> 59 == 0 }
+            hits[namespace] = misses < Self.missesMax ? misses + 1 : nil
+            return true
+        }
+
+        mutating func hit(in namespace: String) {
+            if hits.count > Self.hitsMax { hits = [:] }
+            hits[namespace] = 0
+        }
     }
 
     private static let bytesMax: Int = 4 * 1024 * 1024
@@ -35,6 +71,12 @@ final class RecipeBook: Sendable {
     private static let creditMax: Int = 64 * learningCost
 
     private let state: Mutex<State> = Mutex(State())
+
+    /// Each namespace has its own recipes, so writes that are scattered over many seldom repay scanning and learning.
+    /// Only a sample of those is scanned, and all writes in namespaces whose recipes are being used.
+    func isWorthScanning(_ kind: RecipeKind, in namespace: String) -> Bool {
+        state.withLock { $0.traffic[ObjectIdentifier(kind), default: Traffic()].add(namespace) }
+    }
 
     func advice(for write: ScannedWrite, _ use: RecipeUse) -> Advice {
         let fingerprint: UInt64 = write.key.fingerprint
@@ -73,7 +115,12 @@ final class RecipeBook: Sendable {
         }
     }
 
-    func countFollowed() { state.withLock { $0.followed += 1 } }
+    func countFollowed(_ kind: RecipeKind, in namespace: String) {
+        state.withLock { state in
+            state.followed += 1
+            state.traffic[ObjectIdentifier(kind), default: Traffic()].hit(in: namespace)
+        }
+    }
 
     /// The number of writes that have followed the recipe of an earlier one.
     var followedCount: Int { state.withLock { $0.followed } }

@@ -16,7 +16,7 @@ extension Registry {
         case .takeGeneralPath: return nil
         case .follow(let recipe):
             let outcome: Outcome? = try await follow(recipe, write, operation)
-            if case .some = outcome { recipes.countFollowed() }
+            if case .some = outcome { recipes.countFollowed(write.kind, in: operation.namespace ?? "") }
             return outcome
         case .learn:
             guard let recipe = await Recipe(for: write, operation, self) else { return nil }

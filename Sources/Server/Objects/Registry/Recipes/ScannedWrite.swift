@@ -28,9 +28,9 @@ struct ScannedWrite: Sendable {
     init?(_ operation: Operation, _ registry: Registry) {
         let subresource = operation.subresource?.name
         let isCreate = operation.verb == .create
-        guard let kind = RecipeKind.of(operation), !operation.write.isDryRun, !operation.write.isUndelete else {
-            return nil
-        }
+        guard let kind = RecipeKind.of(operation), !operation.write.isDryRun, !operation.write.isUndelete,
+            registry.recipes.isWorthScanning(kind, in: operation.namespace ?? "")
+        else { return nil }
         self.kind = kind
         generation = registry.hub.generation
         var skeleton: Skeleton = Skeleton()
