@@ -1,11 +1,9 @@
-"""What the tests with real clients share: a control plane, and how to call kubectl.
+"""What the tests with real clients share: the fixtures that every file can use.
 
 MARTLET_CLIENTS is the folder with the clients; tools/test sets it.
 """
-import json
 import os
 import re
-import subprocess
 import zlib
 
 import pytest
@@ -14,12 +12,11 @@ import evidence
 import scratch
 import skips
 from etcd import Etcd
+from kubectl import KUBECTLS, Kubectl
 from members import ask, connect
-from plane import CLIENTS, ELECTION_TIMEOUT, ControlPlane
+from plane import ELECTION_TIMEOUT, ControlPlane
 from production import is_populated, shared_plane
-from waiting import PATIENCE_SECONDS, eventually
-
-KUBECTLS = {"1.20": CLIENTS / "kubectl-1.20/kubectl", "new": CLIENTS / "kubectl-new/kubectl"}
+from waiting import eventually
 
 
 def pytest_configure(config):
@@ -42,28 +39,6 @@ def pytest_runtest_makereport():
     if report.failed:
         report.sections += evidence.sections()
     return report
-
-
-class Kubectl:
-    def __init__(self, program, plane):
-        self.program, self.plane = program, plane
-
-    def run(self, *words, stdin=None):
-        # kubectl 1.20 does not read the variable.
-        done = subprocess.run(
-            [self.program, "--kubeconfig", self.plane.kubeconfig, "--cache-dir", os.environ["KUBECACHEDIR"], *words],
-            input=stdin, capture_output=True, text=True, timeout=2 * PATIENCE_SECONDS)
-        evidence.note_response(f"kubectl {' '.join(map(str, words))}", done.stdout + done.stderr)
-        return done
-
-    def __call__(self, *words, stdin=None):
-        """Standard output of a call that succeeds."""
-        done = self.run(*words, stdin=stdin)
-        assert done.returncode == 0, f"kubectl {' '.join(words)}: {done.stdout}{done.stderr}"
-        return done.stdout
-
-    def json(self, *words):
-        return json.loads(self(*words, "-o", "json"))
 
 
 def end_servers_afterwards():
@@ -110,11 +85,8 @@ def plane(tmp_path_factory):
 
 
 @pytest.fixture(params=list(KUBECTLS))
-def kubectl(request, plane, tmp_path):
-    program = KUBECTLS[request.param]
-    if not program.exists():
-        pytest.skip(f"kubectl {request.param} could not be fetched")
-    return Kubectl(program, plane)
+def kubectl(request, plane):
+    return Kubectl(plane, version=request.param)
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import urllib.request
 
 from evidence import open_log
 from members import free_ports
-from plane import CLIENTS
+from plane import CLIENTS, ControlPlane
 from waiting import PATIENCE_SECONDS, eventually
 
 VERSIONS = ("3.4", "3.5")
@@ -117,3 +117,8 @@ class Etcd:
             if process.poll() is None:
                 process.kill()
                 process.wait()
+
+
+def serve(folder, etcd, *flags):
+    folder.mkdir(exist_ok=True)
+    return ControlPlane(folder, "--etcd-servers", etcd.urls, *flags).start()

@@ -7,8 +7,8 @@ import threading
 import urllib.parse
 import uuid
 
+from certificates import make_authority
 from ports import free_ports
-from test_envtest import make_authority
 
 GROUP = "widgets.example.org"
 VERSION = f"{GROUP}/v1"

@@ -2,12 +2,12 @@
 
 import subprocess
 
-from conftest import KUBECTLS
+from certificates import leaf_key, make_authority, openssl, sign
 from etcd import Etcd
 from evidence import open_log
+from kubectl import Kubectl
 from members import free_ports
 from plane import BIN
-from test_envtest import leaf_key, make_authority, openssl, sign
 from waiting import PATIENCE_SECONDS
 
 SERVER = "subjectAltName=DNS:localhost,IP:127.0.0.1\nextendedKeyUsage=serverAuth,clientAuth"
@@ -131,15 +131,9 @@ users: [{{name: it, user: {{client-certificate: {pki}/{name}.crt, client-key: {p
     def start_scheduler(self):
         self.start("kube-scheduler", *self.scheduler_flags(), f"--secure-port={self.scheduler}")
 
-    def kubectl(self, *words):
-        done = subprocess.run(
-            [KUBECTLS["new"], "--kubeconfig", self.folder / "admin.conf", *words],
-            capture_output=True,
-            text=True,
-            timeout=PATIENCE_SECONDS,
-        )
-        assert done.returncode == 0, done.stderr
-        return done.stdout
+    @property
+    def kubectl(self):
+        return Kubectl(self.folder / "admin.conf")
 
     def healthy(self, port, path="/livez"):
         return subprocess.run(["curl", "-skf", f"https://127.0.0.1:{port}{path}"], capture_output=True).stdout == b"ok"

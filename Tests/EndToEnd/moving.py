@@ -5,9 +5,9 @@ import functools
 import json
 from typing import Any
 
-from conftest import eventually
 from plane import ControlPlane
 from upstream import MixedCluster
+from waiting import eventually
 
 Object = dict[str, Any]
 

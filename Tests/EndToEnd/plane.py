@@ -27,6 +27,7 @@ nobody-token,nobody,2,"visitors"
 """
 #: With the default, a busy machine causes elections.
 ELECTION_TIMEOUT = "--election-timeout=2000"
+API_ONLY = ("--disable", "controllers,scheduler")
 UNVERIFIED = ssl._create_unverified_context()
 
 

@@ -7,8 +7,8 @@ import subprocess
 
 import pytest
 
-from conftest import eventually
 from plane import ControlPlane
+from waiting import eventually
 
 TOKEN_ID, TOKEN_SECRET = "abcdef", "0123456789abcdef"
 JOINING = "system:bootstrappers:kubeadm:default-node-token"

@@ -13,9 +13,9 @@ import threading
 import pytest
 import yaml
 
-from conftest import KUBECTLS, eventually
+from kubectl import KUBECTLS
 from plane import ROOT
-from waiting import KUBECTL_TIMEOUT
+from waiting import KUBECTL_TIMEOUT, eventually
 
 pytestmark = pytest.mark.release
 

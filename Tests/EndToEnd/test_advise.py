@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 import yaml
 
-from conftest import KUBECTLS
 from console import install_strategies
+from kubectl import Kubectl
 from plane import BIN, ordinary_user
 from upstream import SERVER, MixedCluster, needs_kubernetes
 from waiting import PATIENCE_SECONDS
@@ -91,9 +91,8 @@ def output(cluster: MixedCluster, *flags: str | pathlib.Path, stdin: str = "") -
     return done.stdout
 
 
-def kubectl(cluster: MixedCluster, *words: str) -> str:
-    command = [KUBECTLS["new"], "--kubeconfig", cluster.folder / "reader.conf", *words]
-    return subprocess.run(command, check=True, capture_output=True, text=True, timeout=PATIENCE_SECONDS).stdout
+def reader(cluster: MixedCluster) -> Kubectl:
+    return Kubectl(cluster.folder / "reader.conf")
 
 
 def test_a_read_only_user_sees_savings_reasons_and_pending_pods(cluster: MixedCluster) -> None:
@@ -117,7 +116,7 @@ def test_missing_permissions_are_named(cluster: MixedCluster) -> None:
 
 @pytest.mark.parametrize(("form", "encoding"), [("json", "utf-8"), ("yaml", "utf-8"), ("yaml", "utf-16")])
 def test_a_dump_gives_the_same_advice(cluster: MixedCluster, form: str, encoding: str) -> None:
-    text = kubectl(cluster, "get", KINDS, "-A", "-o", form, "--show-managed-fields")
+    text = reader(cluster)("get", KINDS, "-A", "-o", form, "--show-managed-fields")
     (cluster.folder / "dump").write_text(text, encoding=encoding, newline="\r\n" if encoding == "utf-16" else "\n")
     live = json.loads(output(cluster, "--kubeconfig=reader.conf", "--json"))
     dumped = json.loads(output(cluster, "--from=dump", "--json"))
@@ -128,19 +127,19 @@ def test_a_dump_gives_the_same_advice(cluster: MixedCluster, form: str, encoding
 def test_no_subdirectory_of_a_dump_is_skipped(cluster: MixedCluster) -> None:
     deep = cluster.folder / "nested/1/2/3/4/5"
     deep.mkdir(parents=True)
-    (deep / "all.json").write_text(kubectl(cluster, "get", KINDS, "-A", "-o", "json"))
+    (deep / "all.json").write_text(reader(cluster)("get", KINDS, "-A", "-o", "json"))
     assert "running pods" in output(cluster, "--from=nested")
     (deep / "cycle").symlink_to(".")
     assert "skipped 1 link to a parent directory" in output(cluster, "--from=nested")
 
 
 def test_an_incomplete_dump_says_what_is_missing(cluster: MixedCluster) -> None:
-    pods, nodes = (kubectl(cluster, "get", kind, "-o", "yaml") for kind in ("pods", "nodes"))
+    pods, nodes = (reader(cluster)("get", kind, "-o", "yaml") for kind in ("pods", "nodes"))
     assert "no PodDisruptionBudgets" in output(cluster, "--from=-", stdin=pods + nodes)
     for text, problem in (
         (pods, "has no nodes"),
         ((nodes + pods)[:-200], "incomplete"),
-        (kubectl(cluster, "get", "nodes"), "holds no object"),
+        (reader(cluster)("get", "nodes"), "holds no object"),
     ):
         done = advise(cluster, "--from=-", stdin=text)
         assert done.returncode == 1 and problem in done.stderr and "kubectl get" in done.stderr, done.stderr

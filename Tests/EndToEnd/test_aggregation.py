@@ -8,9 +8,8 @@ import threading
 
 import pytest
 
-from conftest import eventually
-from skips import skip_on_this_machine
-from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
+from addresses import own_address
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS, eventually
 
 GROUP = "ponds.example.com"
 FROG = {"apiVersion": f"{GROUP}/v1", "kind": "Frog", "metadata": {"name": "kermit", "namespace": "default", "resourceVersion": "1"}}
@@ -59,13 +58,6 @@ class Extension(http.server.BaseHTTPRequestHandler):
 
     def log_message(self, *words):
         pass
-
-
-def own_address():
-    """An address of this machine that is not loopback: endpoints may not be."""
-    addresses = subprocess.run(["hostname", "-I"], capture_output=True, text=True, check=True).stdout.split()
-    found = [address for address in addresses if "." in address]
-    return found[0] if found else skip_on_this_machine("has only loopback addresses")
 
 
 @pytest.fixture(scope="module")

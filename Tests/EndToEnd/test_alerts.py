@@ -6,8 +6,8 @@ import subprocess
 import pytest
 import yaml
 
+from dead_webhook import add_dead_webhook
 from plane import CLIENTS, ROOT, ControlPlane
-from test_doctor import add_dead_webhook
 
 FILE = ROOT / "examples/monitoring/alerts.yaml"
 RULES = {rule["alert"]: rule for group in yaml.safe_load(FILE.read_text())["groups"] for rule in group["rules"]}

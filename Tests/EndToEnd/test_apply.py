@@ -3,8 +3,10 @@ import json
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl
 from waiting import PATIENCE_SECONDS, eventually
+
+# The old kubectl applies on the server too, but shows managed fields always.
+pytestmark = pytest.mark.parametrize("kubectl", ["new"], indirect=True)
 
 CONFIG = """
 apiVersion: v1
@@ -12,14 +14,6 @@ kind: ConfigMap
 metadata: {name: settings}
 data: {%s}
 """
-
-
-@pytest.fixture(params=["new"])
-def kubectl(plane, request):
-    """The old kubectl applies on the server too, but shows managed fields always."""
-    if not KUBECTLS[request.param].exists():
-        pytest.skip("kubectl could not be fetched")
-    return Kubectl(KUBECTLS[request.param], plane)
 
 
 @pytest.fixture

@@ -6,10 +6,9 @@ import threading
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
-from plane import ControlPlane
-from test_settings import make_key_and_certificate
-from waiting import KUBECTL_TIMEOUT
+from kubectl import Kubectl
+from plane import ControlPlane, make_key_and_certificate
+from waiting import KUBECTL_TIMEOUT, eventually
 
 POLICY = """
 apiVersion: audit.k8s.io/v1
@@ -31,14 +30,11 @@ spec: {hostNetwork: true, containers: [{name: main, image: example.com/web:1}]}
 
 @pytest.fixture
 def audited(tmp_path):
-    program = KUBECTLS["new"]
-    if not program.exists():
-        pytest.skip("kubectl could not be fetched")
     (tmp_path / "policy.yaml").write_text(POLICY)
     plane = ControlPlane(
         tmp_path, "--simulated-nodes", "1", "--audit-policy-file", tmp_path / "policy.yaml",
         "--audit-log-path", tmp_path / "logs/audit.log").start()
-    yield Kubectl(program, plane), tmp_path / "logs/audit.log"
+    yield Kubectl(plane), tmp_path / "logs/audit.log"
     assert plane.stop() == 0
 
 

@@ -5,10 +5,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
+from certificates import make_authority, sign
+from kubectl import Kubectl
 from plane import ControlPlane
 from ports import free_ports
-from test_envtest import make_authority, sign
+from waiting import eventually
 
 CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
 
@@ -81,7 +82,7 @@ def test_a_webhook_decides_about_some_requests(tmp_path, desk):
     file = tmp_path / "authorization.json"
     write(file, desk, tmp_path)
     plane = ControlPlane(tmp_path, "--authorization-config", file).start()
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
 
     def ask(path, *flags):
         return plane.curl(path, *flags, token="nobody-token")

@@ -10,12 +10,13 @@ import subprocess
 
 import pytest
 
+from config_maps import configmaps, put, watch_status
+from disks import small_disk
 from members import COLLECTION, Members, ask, connect
 from plane import BIN, ControlPlane
 from production import write_encryption, write_settings
 from runbook import Runbook, Shell
-from test_hard_conditions import small_disk
-from test_store_commands import configmaps, fail, martlet, put, succeed, verified, watch_status
+from store_commands import fail, martlet, succeed, verified
 from waiting import PATIENCE_SECONDS, eventually
 
 PAGE = "docs/backup.md"

@@ -6,8 +6,9 @@
 import json
 
 import pytest
-from conftest import eventually
+
 from tenants import CORE, DEFINITIONS, RBAC, THINGS, definition, named, names, pod, start_tenant, thing
+from waiting import eventually
 
 pytestmark = pytest.mark.release
 

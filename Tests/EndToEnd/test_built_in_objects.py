@@ -3,9 +3,9 @@ import json
 import re
 import subprocess
 
-from conftest import eventually
 from members import Members
 from plane import ControlPlane
+from waiting import eventually
 
 DEFAULT = "/api/v1/namespaces/default"
 ENDPOINTS = f"{DEFAULT}/endpoints/kubernetes"

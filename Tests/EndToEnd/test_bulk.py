@@ -1,39 +1,24 @@
 """The bulk service, with Python's gRPC client and code that its own tools generate from the .proto file."""
-import base64
 import collections
 import importlib
 import json
 import os
 import subprocess
-import sys
 import threading
 
 import pytest
 import yaml
 
-from conftest import eventually
+from bulk_service import batch, connect, grpc, selection, target
+from bulk_service import bulk as bulk
 from members import Members, ask
 from members import connect as connect_https
-from plane import BIN, ROOT, ControlPlane
-from waiting import PATIENCE_SECONDS
+from plane import BIN, ControlPlane
+from waiting import PATIENCE_SECONDS, eventually
 
-grpc = pytest.importorskip("grpc")
 pytest.importorskip("grpc_tools")
 
 pytestmark = pytest.mark.self_checks
-
-
-@pytest.fixture(scope="module")
-def bulk(tmp_path_factory):
-    """The generated module with the messages; `bulk.Stub` makes a client of a channel."""
-    out = tmp_path_factory.mktemp("generated")
-    subprocess.run(
-        [sys.executable, "-m", "grpc_tools.protoc", "-I", ROOT / "proto", f"--python_out={out}",
-         f"--grpc_python_out={out}", "martlet/bulk/v1/bulk.proto"], check=True)
-    sys.path.insert(0, str(out))
-    module = importlib.import_module("martlet.bulk.v1.bulk_pb2")
-    module.Stub = importlib.import_module("martlet.bulk.v1.bulk_pb2_grpc").BulkStub
-    return module
 
 
 @pytest.fixture(scope="module")
@@ -42,24 +27,6 @@ def server(tmp_path_factory):
     plane = ControlPlane(tmp_path_factory.mktemp("bulk"), "--disable", "controllers,scheduler").start()
     yield plane
     assert plane.stop() == 0
-
-
-def credentials(plane):
-    """The authority, certificate and key of the administrator's kubeconfig."""
-    config = yaml.safe_load(open(plane.kubeconfig))
-    cluster, user = config["clusters"][0]["cluster"], config["users"][0]["user"]
-    return [base64.b64decode(text) for text in (
-        cluster["certificate-authority-data"], user["client-key-data"], user["client-certificate-data"])]
-
-
-def connect(plane, token=None, **options):
-    """A channel of the administrator's certificate, or of a token."""
-    authority, key, certificate = credentials(plane)
-    how = grpc.ssl_channel_credentials(authority, key, certificate)
-    if token:
-        how = grpc.composite_channel_credentials(
-            grpc.ssl_channel_credentials(authority), grpc.access_token_call_credentials(token))
-    return grpc.secure_channel(plane.url.removeprefix("https://"), how, **options)
 
 
 @pytest.fixture
@@ -80,15 +47,6 @@ def config_map(name, value="1", **metadata):
 
 def creation(bulk, name, number=0, **metadata):
     return bulk.Operation(id=number, create=bulk.Create(object=config_map(name, **metadata)))
-
-
-def batch(bulk, operations, **fields):
-    return bulk.Batch(operations=operations, encoding=bulk.ENCODING_YAML,
-                      defaults=bulk.Target(namespace="default"), **fields)
-
-
-def target(bulk, name, **fields):
-    return bulk.Target(api_version="v1", resource="configmaps", name=name, **fields)
 
 
 def test_every_action(bulk, stub):
@@ -473,10 +431,6 @@ def test_stop(bulk, tmp_path):
             next(call)
         more.set()
     assert error.value.code() == grpc.StatusCode.UNAVAILABLE
-
-
-def selection(bulk, resource, **fields):
-    return bulk.Selection(target=bulk.Target(api_version="v1", resource=resource, namespace="default"), **fields)
 
 
 def test_read(bulk, stub, server):

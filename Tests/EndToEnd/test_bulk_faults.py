@@ -6,13 +6,13 @@ import signal
 import subprocess
 import sys
 
-import test_bulk
+import bulk_service
+from bulk_service import bulk as bulk
 from bulk_trial import run_trial
 from members import Members, is_leader
 from plane import BIN, ROOT, ControlPlane
 from waiting import eventually
 
-bulk = test_bulk.bulk
 API_ONLY = ("--disable", "controllers,scheduler")
 
 
@@ -50,7 +50,7 @@ def check_effects(bulk, plane, interrupt):
         return json.dumps(body).encode()
 
     def operation(number, kind, name):
-        target = test_bulk.target(bulk, name)
+        target = bulk_service.target(bulk, name)
         append = b'[{"op": "add", "path": "/metadata/finalizers/-", "value": "example.com/new"}]'
         return bulk.Operation(id=number, **{
             "create": {"create": bulk.Create(object=config_map("new", generateName=f"{name}.x"))},
@@ -61,14 +61,14 @@ def check_effects(bulk, plane, interrupt):
             "delete": {"target": target, "delete": bulk.Delete()},
         }[kind])
 
-    with test_bulk.connect(plane) as channel:
+    with bulk_service.connect(plane) as channel:
         stub = bulk.Stub(channel)
-        versions = {outcome.name: outcome.resource_version for outcome in stub.Write(test_bulk.batch(bulk, [
+        versions = {outcome.name: outcome.resource_version for outcome in stub.Write(bulk_service.batch(bulk, [
             bulk.Operation(create=bulk.Create(
                 object=config_map("old", name=name, finalizers=["example.com/old"] * (kind == "json"))))
             for kind, name in work if kind != "create"])).outcomes}
         operations = [operation(number, *one) for number, one in enumerate(work)]
-        call = stub.Submit(test_bulk.batch(bulk, operations[start:start + 6], field_manager="test")
+        call = stub.Submit(bulk_service.batch(bulk, operations[start:start + 6], field_manager="test")
                            for start in range(0, len(work), 6))
         results = [next(call)]
         interrupt()

@@ -8,16 +8,18 @@ import time
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
+from api_requests import as_administrator
+from certificates import make_authority, sign
+from clocks import DAY_SECONDS, Clocks
+from clocks import library as library
+from config_maps import create
+from kubectl import Kubectl
 from machine import Machine
 from members import COLLECTION
 from plane import BIN, ControlPlane, make_key_and_certificate
 from runbook import Runbook, Shell
-from test_certificates import as_administrator
-from test_clocks import DAY_SECONDS, Clocks
-from test_clocks import library as library
-from test_envtest import make_authority, sign
-from test_hard_conditions import create, said
+from server_output import said
+from waiting import eventually
 
 API_ONLY = ("--disable", "controllers,scheduler")
 
@@ -102,5 +104,5 @@ def test_the_kubeconfig_works_with_a_certificate_without_loopback(tmp_path):
     authority = make_authority(tmp_path / "data/pki", "ca")
     certificate, key = sign(tmp_path, authority, "apiserver", "/CN=kube-apiserver", "subjectAltName=DNS:kubernetes")
     plane = ControlPlane(tmp_path, *API_ONLY, "--tls-cert-file", certificate, "--tls-private-key-file", key).start()
-    assert "kube-system" in Kubectl(KUBECTLS["new"], plane)("get", "namespaces")
+    assert "kube-system" in Kubectl(plane)("get", "namespaces")
     subprocess.run([BIN / "martlet", "store", "status", "--kubeconfig", plane.kubeconfig], check=True)

@@ -1,35 +1,19 @@
 """Keys and certificates of a data directory: lost, replaced and renewed."""
-import base64
-import http.client
 import json
-import re
 import shutil
 import signal
 import socket
 import ssl
 import subprocess
 
+from api_requests import as_administrator
+from clocks import DAY_SECONDS, Clocks
+from clocks import library as library
+from config_maps import create
 from members import COLLECTION
-from plane import BIN, ControlPlane
-from test_clocks import DAY_SECONDS, Clocks, library
-from test_hard_conditions import create, said
-from test_settings import make_key_and_certificate
+from plane import BIN, ControlPlane, make_key_and_certificate
+from server_output import said
 from waiting import PATIENCE_SECONDS, eventually
-
-
-def as_administrator(plane, path="/api/v1/namespaces/default"):
-    """What the server answers to whom admin.kubeconfig is for."""
-    text = (plane.data / "admin.kubeconfig").read_text()
-    parts = {name: base64.b64decode(data).decode()
-             for name, data in re.findall(r"(\S+)-data: (\S+)", text)}
-    pair = plane.folder / "admin.pem"
-    pair.write_text(parts["client-certificate"] + parts["client-key"])
-    context = ssl.create_default_context(cadata=parts["certificate-authority"])
-    context.load_cert_chain(pair)
-    host, port = re.search(r"server: https://(\S+):(\d+)", text).groups()
-    connection = http.client.HTTPSConnection(host, int(port), context=context, timeout=PATIENCE_SECONDS)
-    connection.request("GET", path)
-    return connection.getresponse().status
 
 
 def shown(plane):

@@ -7,9 +7,8 @@ import subprocess
 import pytest
 
 import crash
-from conftest import eventually
 from plane import BIN, ControlPlane
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 
 @pytest.mark.parametrize("version", ["--http1.1", "--http2"])

@@ -1,9 +1,9 @@
 """Load balancers of the local cloud, and room for clouds with a program of their own."""
 import json
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
 from plane import ControlPlane
-from waiting import KUBECTL_TIMEOUT
+from waiting import KUBECTL_TIMEOUT, eventually
 
 
 def service(name, **spec):
@@ -52,7 +52,7 @@ def test_only_simulated_nodes_get_routes_and_provider_ids(tmp_path):
     plane = ControlPlane(tmp_path, "--load-balancer-cidr", "192.0.2.0/24", "--allocate-node-cidrs=true",
                          "--cluster-cidr=10.244.0.0/16", "--configure-cloud-routes=true").start()
     try:
-        kubectl = Kubectl(KUBECTLS["1.20"], plane)
+        kubectl = Kubectl(plane, version="1.20")
 
         def node(name):
             return json.dumps(kubectl.json("get", "node", name))
@@ -71,7 +71,7 @@ def test_an_external_cloud_controller_has_services_and_nodes_to_itself(tmp_path)
     """What it writes stays, and pods wait until it has taken the taint away."""
     plane = ControlPlane(tmp_path, "--cloud-provider", "external").start()
     try:
-        kubectl = Kubectl(KUBECTLS["1.20"], plane)
+        kubectl = Kubectl(plane, version="1.20")
         taint = {"key": "node.cloudprovider.kubernetes.io/uninitialized", "value": "true", "effect": "NoSchedule"}
         kubectl("create", "-f", "-", stdin=json.dumps(
             {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n1"}, "spec": {"taints": [taint]}}))

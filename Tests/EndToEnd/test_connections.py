@@ -8,10 +8,10 @@ import subprocess
 
 import pytest
 
-from conftest import eventually
+from config_maps import configmap, create
 from members import COLLECTION, ask, connect
 from plane import ControlPlane
-from test_hard_conditions import config_map, create
+from waiting import eventually
 
 # Of so many open files, clients get all but 256.
 FILES, CLIENTS_MAX = 600, 344
@@ -61,7 +61,7 @@ def test_a_request_ends_with_its_timeout(plane):
 
 def test_a_client_that_sends_on_still_gets_its_answer(plane):
     """It reads the answer only after it has sent a body of 20 MB."""
-    status, answer = ask(connect(plane), "POST", COLLECTION, config_map("large", "x" * 20_000_000))
+    status, answer = ask(connect(plane), "POST", COLLECTION, configmap("large", "x" * 20_000_000))
     assert (status, answer["reason"]) == (413, "RequestEntityTooLarge")
 
 

@@ -8,14 +8,12 @@ import subprocess
 import pytest
 
 import browser
-from conftest import eventually
 from console import Console, Page, install_strategies
 from kubelet import Kubelet
-from plane import BIN, ControlPlane
+from plane import BIN, ControlPlane, make_key_and_certificate
 from ports import free_ports
 from production import is_populated
-from test_settings import make_key_and_certificate
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 pytestmark = pytest.mark.skipif(not browser.program(), reason="there is no chromium")
 MARKUP = "<img src=x onerror=alert(1)><b>bold</b>"

@@ -6,10 +6,10 @@ from collections import Counter
 import pytest
 
 import browser
-from conftest import eventually
 from console import Console, Page, install_strategies, start_demo
 from plane import ControlPlane
 from upstream import SERVER, MixedCluster, needs_kubernetes
+from waiting import eventually
 
 pytestmark = pytest.mark.skipif(not browser.program(), reason="there is no chromium")
 POLICY = "/apis/scheduling.martlet.dev/v1/schedulingpolicies/default"

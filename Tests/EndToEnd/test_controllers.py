@@ -2,10 +2,8 @@
 import base64
 import json
 
-import pytest
-
-from conftest import CLIENTS, KUBECTLS, Kubectl, eventually
-from waiting import KUBECTL_TIMEOUT
+from kubectl import only_new_kubectl as only_new_kubectl
+from waiting import KUBECTL_TIMEOUT, eventually
 
 WEB = """
 apiVersion: apps/v1
@@ -37,14 +35,6 @@ kind: PersistentVolume
 metadata: {name: deleted-volume}
 spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, hostPath: {path: /data}}
 """
-
-
-@pytest.fixture
-def kubectl(plane):
-    program = KUBECTLS["new"]
-    if not program.exists():
-        pytest.skip(f"there is no kubectl in {CLIENTS}")
-    return Kubectl(program, plane)
 
 
 def pods_on(kubectl, node):

@@ -6,10 +6,9 @@ import time
 
 import pytest
 
-from conftest import eventually
+from api_requests import as_user
 from plane import ControlPlane
-from test_one_target import as_user
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 PODS = "/api/v1/namespaces/default/pods"

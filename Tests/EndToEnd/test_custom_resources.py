@@ -3,9 +3,9 @@ import json
 
 import kubernetes
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
 from plane import ControlPlane
-from waiting import KUBECTL_TIMEOUT
+from waiting import KUBECTL_TIMEOUT, eventually
 
 SCHEMA = {
     "type": "object",
@@ -62,7 +62,7 @@ def test_kubectl_works_on_custom_objects(kubectl, namespace):
 
 def test_objects_survive_a_restart(tmp_path):
     plane = ControlPlane(tmp_path, "--disable", "scheduler").start()
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     define(kubectl, "example.com")
     kubectl("create", "-f", "-", stdin=json.dumps(widget("example.com", "w", color="red")))
     before = kubectl.json("get", "widgets", "w")
@@ -89,7 +89,7 @@ def test_the_python_client_watches_them(kubectl, plane, namespace):
 
 
 def test_a_read_has_the_defaults_of_the_stored_version_and_falls_back_to_json(plane):
-    kubectl, group = Kubectl(KUBECTLS["new"], plane), "defaults.example.com"
+    kubectl, group = Kubectl(plane), "defaults.example.com"
     crd = definition(group, storage=False)
     plain = {"type": "object", "properties": {"spec": {"type": "object", "properties": {"size": {"type": "integer"}}}}}
     crd["spec"]["versions"].append({"name": "v2", "served": True, "storage": True, "schema": {"openAPIV3Schema": plain}})

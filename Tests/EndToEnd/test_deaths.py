@@ -12,10 +12,9 @@ import subprocess
 
 import pytest
 
-from conftest import eventually
 from metered_server import is_runnable
 from plane import BIN, ControlPlane
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"

@@ -9,7 +9,7 @@ import sys
 import pytest
 import yaml
 
-from conftest import KUBECTLS
+from kubectl import kubectl_program
 from plane import BIN, ROOT
 from waiting import PATIENCE_SECONDS
 
@@ -43,9 +43,7 @@ def left(environment):
 
 @pytest.fixture
 def kubectl():
-    if not KUBECTLS["new"].exists():
-        pytest.skip("kubectl could not be fetched")
-    return str(KUBECTLS["new"])
+    return str(kubectl_program())
 
 
 def test_a_command_finds_nodes_and_its_status_is_returned(environment, kubectl):

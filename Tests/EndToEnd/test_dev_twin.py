@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 import yaml
 
-from conftest import KUBECTLS, eventually
+from kubectl import Kubectl
 from plane import BIN
 from upstream import SERVER, MixedCluster, needs_kubernetes
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 PASSWORD = "hunter2-hunter2"
 CLUSTER = """
@@ -118,15 +118,10 @@ class Twin:
     def __init__(self, kubeconfig: str, said: str) -> None:
         self.kubeconfig = pathlib.Path(kubeconfig)
         self.said = said
-
-    def kubectl(self, *words: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
-        command = [KUBECTLS["new"], "--kubeconfig", self.kubeconfig, "-n", "shop", *words]
-        done = subprocess.run(command, input=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
-        assert done.returncode == 0, done.stderr
-        return done
+        self.kubectl = Kubectl(self.kubeconfig, "-n", "shop")
 
     def get(self, *words: str) -> Any:
-        return json.loads(self.kubectl("get", *words, "-o", "json").stdout)
+        return self.kubectl.json("get", *words)
 
 
 @contextlib.contextmanager
@@ -154,7 +149,7 @@ def rehearse(twin: Twin) -> None:
     assert "Extension API servers are left out: v1.down.example.com." in twin.said
     assert "nothing replaces their evicted pods: ReplicaSet." in twin.said
     assert twin.get("boats.v2.example.com", "ferry")["apiVersion"] == "example.com/v2"
-    assert "is not called" in twin.kubectl("create", "-f-", stdin=CLAIM).stderr
+    assert "is not called" in twin.kubectl.succeed("create", "-f-", stdin=CLAIM).stderr
     eventually(lambda: twin.get("pvc", "new")["status"]["phase"] == "Bound")
     copied = twin.get("pod", "web-1")
     assert (copied["spec"]["nodeName"], copied["status"]["podIP"]) == ("node-1", "198.51.100.9")
@@ -217,7 +212,7 @@ def test_a_reader_copies_kubernetes(tmp_path: pathlib.Path, webhook: socket.sock
         eventually(lambda: cluster.request("POST", "/apis/example.com/v1/namespaces/shop/boats", BOAT)[0] == 201)
 
         config = yaml.safe_load(admin.kubeconfig.read_text())
-        config["users"][0]["user"] = {"token": admin.kubectl("create", "token", "web").stdout.strip()}
+        config["users"][0]["user"] = {"token": admin.kubectl("create", "token", "web").strip()}
         reader = tmp_path / "reader.conf"
         reader.write_text(yaml.safe_dump(config))
         done = dev("--from", str(reader))

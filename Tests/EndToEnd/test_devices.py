@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from conftest import eventually
+from waiting import eventually
 
 EXAMPLE = Path(__file__).parents[2] / "examples" / "devices" / "gpus.yaml"
 

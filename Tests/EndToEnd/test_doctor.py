@@ -7,6 +7,7 @@ from pathlib import Path
 
 import yaml
 
+from dead_webhook import WEBHOOKS, add_dead_webhook
 from members import COLLECTION, Members, ask, connect
 from plane import BIN, ROOT, ControlPlane, make_key_and_certificate
 from ports import free_ports
@@ -14,7 +15,6 @@ from skips import skip_on_this_machine
 from waiting import eventually
 
 API_ONLY = "--disable=controllers,scheduler"
-WEBHOOKS = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
 
 
@@ -52,22 +52,6 @@ def changed_kubeconfig(plane, *, user=None, cluster=None):
     path = plane.folder / "changed.kubeconfig"
     path.write_text(yaml.safe_dump(config))
     return path
-
-
-def add_dead_webhook(plane, policy):
-    """Adds a webhook at a closed port, and makes the server call it."""
-    name = policy.lower()
-    webhook = {
-        "name": f"{name}.example.com",
-        "clientConfig": {"url": f"https://127.0.0.1:{free_ports(1)[0]}/"},
-        "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["secrets"]}],
-        "failurePolicy": policy,
-        "sideEffects": "None",
-        "admissionReviewVersions": ["v1"],
-    }
-    assert ask(connect(plane), "POST", WEBHOOKS, {"metadata": {"name": name}, "webhooks": [webhook]})[0] == 201
-    status, _ = ask(connect(plane), "POST", "/api/v1/namespaces/default/secrets", {"metadata": {"name": name}})
-    assert status == (500 if policy == "Fail" else 201)
 
 
 def test_problems_go_away_with_their_remedies(plane):

@@ -13,11 +13,11 @@ from collections.abc import Iterator
 
 import pytest
 
-from conftest import KUBECTLS, eventually
+from kubectl import KUBECTLS, Kubectl
 from moving import APPS, BUDGETS, PODS, START_DELAY, Cluster, Object, app, is_ready
 from plane import BIN, ControlPlane
 from upstream import COMPONENTS, MixedCluster, needs_kubernetes
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 NODES = 12
 SERVICES = "/api/v1/namespaces/default/services"
@@ -32,11 +32,8 @@ class Site(Cluster):
     def __init__(self, plane: ControlPlane | MixedCluster, kubeconfig: pathlib.Path) -> None:
         super().__init__(plane)
         self.kubeconfig = kubeconfig
+        self.kubectl = Kubectl(kubeconfig)
         self.started: list[subprocess.Popen[str]] = []
-
-    def kubectl(self, *words: str) -> str:
-        command = [KUBECTLS["new"], "--kubeconfig", self.kubeconfig, *words]
-        return subprocess.check_output(command, text=True, timeout=PATIENCE_SECONDS)
 
     def martlet(self, *words: str, answer: str = "") -> subprocess.CompletedProcess[str]:
         command = [BIN / "martlet", *words, "--kubeconfig", self.kubeconfig]

@@ -8,15 +8,14 @@ import subprocess
 
 import pytest
 
-import test_connections_to_pods
-from conftest import KUBECTLS, Kubectl, eventually
+from certificates import make_authority, sign
 from egress import ConnectProxy, KonnectivityServer, write_egress
 from extension import VERSION, Extension
+from kubectl import only_new_kubectl as only_new_kubectl
+from kubelet_node import kubelet as kubelet
+from kubelet_node import pod as pod
 from plane import BIN, ControlPlane
-from test_envtest import make_authority, sign
-from waiting import PATIENCE_SECONDS
-
-kubelet, pod = test_connections_to_pods.kubelet, test_connections_to_pods.pod
+from waiting import PATIENCE_SECONDS, eventually
 
 
 @pytest.fixture(scope="module", params=["connect-tls", "connect-socket", "konnectivity"])
@@ -50,11 +49,6 @@ def plane(proxy):
     plane = ControlPlane(proxy.file.parent, "--egress-selector-config-file", proxy.file).start()
     yield plane
     assert plane.stop() == 0
-
-
-@pytest.fixture
-def kubectl(plane):
-    return Kubectl(KUBECTLS["new"], plane)
 
 
 def socket_count(plane):

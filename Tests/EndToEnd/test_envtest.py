@@ -1,5 +1,4 @@
 """The programs etcd and kube-apiserver, started as Kubernetes' envtest (controller-runtime) starts them."""
-import functools
 import json
 import re
 import ssl
@@ -10,41 +9,11 @@ import urllib.request
 
 import pytest
 
-from conftest import KUBECTLS
+from certificates import make_authority, openssl, sign
+from kubectl import Kubectl
 from members import free_ports
 from plane import BIN
 from waiting import eventually
-
-
-def openssl(*words):
-    subprocess.run(["openssl", *map(str, words)], check=True, capture_output=True)
-
-
-def make_authority(folder, name):
-    """A CA with an RSA key, as envtest makes them."""
-    (folder / f"{name}.key").touch(0o600)
-    (folder / f"{name}.key").write_bytes(leaf_key(f"{folder.name}/{name}"))
-    openssl("req", "-x509", "-addext", "keyUsage=critical,digitalSignature,keyEncipherment,keyCertSign",
-            "-days", 7, "-subj", f"/O=envtest/CN={name}",
-            "-key", folder / f"{name}.key", "-out", folder / f"{name}.crt")
-    return folder / f"{name}.crt", folder / f"{name}.key"
-
-
-@functools.cache
-def leaf_key(name):
-    """An RSA key takes a quarter of a second, so certificates with the same name share one."""
-    return subprocess.run(["openssl", "genrsa", "2048"], check=True, capture_output=True).stdout
-
-
-def sign(folder, authority, name, subject, extensions):
-    certificate, key = authority
-    (folder / f"{name}.ext").write_text(extensions)
-    (folder / f"{name}.key").touch(0o600)
-    (folder / f"{name}.key").write_bytes(leaf_key(name))
-    openssl("req", "-new", "-subj", subject, "-key", folder / f"{name}.key", "-out", folder / f"{name}.csr")
-    openssl("x509", "-req", "-in", folder / f"{name}.csr", "-CA", certificate, "-CAkey", key, "-days", 7,
-            "-CAcreateserial", "-extfile", folder / f"{name}.ext", "-out", folder / f"{name}.crt")
-    return folder / f"{name}.crt", folder / f"{name}.key"
 
 
 def has_flag(program, flag):
@@ -122,20 +91,15 @@ class Environment:
             assert process.wait(120) == 0, process.stderr.read()
             process.stderr.close()
 
-    def kubectl(self, *words, stdin=None):
+    @property
+    def kubectl(self):
         certificate, key = self.admin
-        done = subprocess.run(
-            [KUBECTLS["new"], "--kubeconfig=/dev/null", f"--server={self.url}",
-             f"--certificate-authority={self.authority[0]}", f"--client-certificate={certificate}",
-             f"--client-key={key}", *words], input=stdin, capture_output=True, text=True, timeout=60)
-        assert done.returncode == 0, done.stderr
-        return done.stdout
+        return Kubectl("/dev/null", f"--server={self.url}", f"--certificate-authority={self.authority[0]}",
+                       f"--client-certificate={certificate}", f"--client-key={key}")
 
 
 @pytest.fixture
 def unstarted(programs, tmp_path):
-    if not KUBECTLS["new"].exists():
-        pytest.skip("kubectl could not be fetched")
     environment = Environment(programs, tmp_path)
     yield environment
     environment.stop()
@@ -173,10 +137,9 @@ def test_tokens_are_signed_by_the_given_key_for_the_given_issuer(environment):
     assert {key["kty"] for key in keys} >= {"RSA"}
     issuer = json.loads(environment.kubectl("get", "--raw", "/.well-known/openid-configuration"))["issuer"]
     assert issuer == f"{environment.url}/"
-    who = subprocess.run(
-        [KUBECTLS["new"], "--kubeconfig=/dev/null", f"--server={environment.url}", f"--token={token}",
-         f"--certificate-authority={environment.authority[0]}", "auth", "whoami", "-o", "jsonpath={.status.userInfo.username}"],
-        capture_output=True, text=True, timeout=60)
+    robot = Kubectl("/dev/null", f"--server={environment.url}", f"--token={token}",
+                    f"--certificate-authority={environment.authority[0]}")
+    who = robot.run("auth", "whoami", "-o", "jsonpath={.status.userInfo.username}")
     assert who.stdout == "system:serviceaccount:default:robot", who.stderr
 
 

@@ -12,35 +12,21 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
-from etcd import VERSIONS, Etcd
+from api_requests import post
+from config_maps import CONFIGMAPS, configmap
+from encryption import write
+from etcd import VERSIONS, Etcd, serve
+from kubectl import Kubectl
 from members import connect
 from plane import BIN, ControlPlane
-from test_encryption import write
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
-CONFIGMAPS = "/api/v1/namespaces/default/configmaps"
 TREES = {
     "apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
     "metadata": {"name": "trees.example.com"},
     "spec": {"group": "example.com", "scope": "Namespaced", "names": {"plural": "trees", "kind": "Tree"},
              "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {
                  "type": "object", "x-kubernetes-preserve-unknown-fields": True}}}]}}
-
-
-def post(plane, path, body, expected=201):
-    status, answer = plane.curl(path, "-H", "Content-Type: application/json", "-d", json.dumps(body))
-    assert status == expected, answer
-    return json.loads(answer)
-
-
-def configmap(name, text="x"):
-    return {"metadata": {"name": name}, "data": {"text": text}}
-
-
-def serve(folder, etcd, *flags):
-    folder.mkdir(exist_ok=True)
-    return ControlPlane(folder, "--etcd-servers", etcd.urls, *flags).start()
 
 
 @pytest.mark.parametrize("version", VERSIONS)
@@ -373,7 +359,7 @@ def test_secrets_are_encrypted_as_kubernetes_does_it(tmp_path, etcd):
     keys.chmod(0o644)
     flags = ["--encryption-provider-config", keys]
     plane = serve(tmp_path / "a", etcd, *flags)
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     kubectl("create", "secret", "generic", "s", "--from-literal=word=w")
 
     def stored():
@@ -384,7 +370,7 @@ def test_secrets_are_encrypted_as_kubernetes_does_it(tmp_path, etcd):
     # A server that has never seen the object knows as well that its key is an old one.
     write(keys, "two", "one", identity=True)
     plane = serve(tmp_path / "b", etcd, *flags)
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     kubectl("replace", "-f", "-", stdin=kubectl("get", "secret", "s", "-o", "json"))
     assert stored().startswith(b"k8s:enc:aesgcm:v1:two:")
     assert kubectl.json("get", "secret", "s")["data"] == {"word": "dw=="}

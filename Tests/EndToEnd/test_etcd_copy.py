@@ -12,22 +12,15 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import eventually
-from members import ask, connect
-from plane import BIN, ControlPlane
-from test_etcd import CONFIGMAPS, configmap, post, serve
-from test_hard_conditions import fill, small_disk
+from api_requests import post, request
+from config_maps import CONFIGMAPS, configmap
+from disks import fill, small_disk
+from etcd import serve
+from members import connect
+from plane import API_ONLY, BIN, ControlPlane
+from waiting import eventually
 
-API_ONLY = ("--disable", "controllers,scheduler")
 BUMP = ("--bump-revision", "1000000000", "--mark-compacted")
-
-
-def request(plane, method, path, body=None):
-    """As `ask`, with the status 0 while the server restarts."""
-    try:
-        return ask(connect(plane), method, path, body)
-    except (OSError, http.client.HTTPException):
-        return 0, {}
 
 
 def texts(plane):

@@ -2,11 +2,12 @@
 
 import pytest
 
-from conftest import eventually
-from etcd import VERSIONS
+from api_requests import post
+from config_maps import CONFIGMAPS, configmap
+from etcd import VERSIONS, serve
 from members import connect
-from test_etcd import CONFIGMAPS, configmap, post, serve
-from test_etcd_copy import API_ONLY
+from plane import API_ONLY
+from waiting import eventually
 
 
 def watch(plane):

@@ -5,10 +5,13 @@ import subprocess
 
 import pytest
 
-from conftest import eventually
+from api_requests import post
+from config_maps import CONFIGMAPS, configmap
+from encryption import plugin as plugin
+from encryption import write, write_service
+from etcd import serve
 from plane import BIN, ControlPlane
-from test_encryption import plugin, write, write_service  # noqa: F401
-from test_etcd import CONFIGMAPS, configmap, post, serve
+from waiting import eventually
 
 SECRETS = "/api/v1/namespaces/default/secrets"
 KEY = "/registry/secrets/default/owner"

@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from conftest import eventually
 from extension import GROUP, VERSION, Extension
 from members import ask, connect
 from plane import ControlPlane
+from waiting import eventually
 
 NAMESPACE = "/api/v1/namespaces/shop"
 WIDGETS = f"/apis/{VERSION}/namespaces/shop/widgets"

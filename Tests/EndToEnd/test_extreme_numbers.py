@@ -9,11 +9,11 @@ import subprocess
 
 import pytest
 
-from conftest import eventually
 from extremes import BASES, NAMED, NEVER_STORED, find, numbers, schemas_of, variants, version_path
 from members import ask, connect
 from plane import ControlPlane
 from readable import check_readable
+from waiting import eventually
 
 DEFAULT = "/api/v1/namespaces/default"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"

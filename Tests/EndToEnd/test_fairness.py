@@ -6,8 +6,8 @@ import threading
 
 import pytest
 
-from conftest import eventually
 from plane import ControlPlane
+from waiting import eventually
 
 FLOWS = "/apis/flowcontrol.apiserver.k8s.io/v1"
 

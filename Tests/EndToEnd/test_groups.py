@@ -4,10 +4,10 @@ import subprocess
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
 from plane import BIN, ControlPlane
 from production import has_settled, is_populated
-from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS, eventually
 
 VERSION = "scheduling.k8s.io/v1alpha2"
 
@@ -15,13 +15,11 @@ VERSION = "scheduling.k8s.io/v1alpha2"
 @pytest.fixture
 def kubectl_with_groups(tmp_path):
     """kubectl for a control plane of its own, with one node and the features for groups."""
-    if not KUBECTLS["new"].exists():
-        pytest.skip("no kubectl could be fetched")
     plane = ControlPlane(
         tmp_path, "--simulated-nodes", "1", "--runtime-config", f"{VERSION}=true",
         "--feature-gates", "GenericWorkload=true,GangScheduling=true").start()
     eventually(lambda: is_populated(plane, "default"))
-    yield Kubectl(KUBECTLS["new"], plane)
+    yield Kubectl(plane)
     assert plane.stop() == 0
 
 
@@ -78,14 +76,12 @@ def test_pods_of_a_group_get_nodes_together_or_none(kubectl_with_groups):
 
 
 def test_jobs_form_groups_in_one_domain(tmp_path):
-    if not KUBECTLS["new"].exists():
-        pytest.skip("no kubectl could be fetched")
     gates = ["GenericWorkload", "GangScheduling", "WorkloadWithJob", "TopologyAwareWorkloadScheduling",
              "WorkloadAwarePreemption"]
     plane = ControlPlane(
         tmp_path, "--simulated-nodes", "4", "--runtime-config", f"{VERSION}=true",
         "--feature-gates", ",".join(f"{gate}=true" for gate in gates)).start()
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     template = {"spec": {"restartPolicy": "Never", "containers": [{"name": "main", "image": "registry.example/main:1"}]}}
     job = {"apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "train"},
            "spec": {"parallelism": 3, "completions": 3, "completionMode": "Indexed", "template": template}}
@@ -120,12 +116,10 @@ def test_there_are_no_groups_unless_asked_for(kubectl):
 
 
 def test_pods_share_the_devices_of_their_group(tmp_path):
-    if not KUBECTLS["new"].exists():
-        pytest.skip("no kubectl could be fetched")
     plane = ControlPlane(
         tmp_path, "--simulated-nodes", "3", "--runtime-config", f"{VERSION}=true",
         "--feature-gates", "GenericWorkload=true,GangScheduling=true,DRAWorkloadResourceClaims=true").start()
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     eventually(lambda: has_settled(plane))
     kubectl("label", "nodes", "--all", "simulated.martlet.dev/gpus=4")
     refused = kubectl.run("create", "-f", "-", stdin=json.dumps({

@@ -5,62 +5,19 @@ import socket
 
 import pytest
 
+from config_maps import create, wait_for_write
+from disks import flip
+from joining import STORE, address, failure, joiner, server, votes, wait_for_voters
 from members import COLLECTION, Members, ask, connect
-from plane import ControlPlane
-from ports import free_ports
+from plane import API_ONLY
 from production import write_encryption
+from released_data import RELEASED
 from runbook import Shell
-from test_members import flip, wait_for_write, write
-from test_released_data import RELEASED
 from waiting import PATIENCE_SECONDS, eventually
-
-API_ONLY = ("--disable", "controllers,scheduler")
-STORE = "/martlet/store"
-
-
-def address():
-    return f"127.0.0.1:{free_ports(1)[0]}"
-
-
-def server(folder, *flags):
-    folder.mkdir(exist_ok=True)
-    return ControlPlane(folder, *API_ONLY, *flags)
-
-
-def joiner(through, name, *flags):
-    status, grant = ask(connect(through), "POST", f"{STORE}/members?name={name}")
-    assert status == 200, grant
-    return server(
-        through.folder.parent / name,
-        "--name",
-        name,
-        "--peer-listen",
-        address(),
-        "--join",
-        grant["join"],
-        "--join-token",
-        grant["token"],
-        *flags,
-    )
-
-
-def votes(plane):
-    return {member["name"]: member["voter"] for member in plane.get(f"{STORE}/status")["members"]}
-
-
-def wait_for_voters(planes):
-    eventually(lambda: votes(planes[-1]) == {plane.folder.name: True for plane in planes})
 
 
 def contents(plane):
     return {item["metadata"]["uid"]: item.get("data") for item in eventually(lambda: plane.get(COLLECTION))["items"]}
-
-
-def failure(plane):
-    """Starts a server that must exit, and returns its last message."""
-    plane.launch()
-    assert plane.process.wait(PATIENCE_SECONDS) > 0
-    return (plane.folder / "stderr.txt").read_text().splitlines()[-1]
 
 
 def grow_and_shrink(folder, *flags):
@@ -82,7 +39,7 @@ def grow_and_shrink(folder, *flags):
         wait_for_write(planes[-1], f"without-{leaving.folder.name}")
     assert planes[0].stop() == 0
     last = server(planes[0].folder, *flags).start()
-    assert write(last, "alone", "x")[0] == 201
+    assert create(last, "alone", "x")[0] == 201
     found = contents(last)
     assert original.items() <= found.items() and len(found) == len(original) + 9
 
@@ -141,7 +98,7 @@ def test_a_joiner_that_fails_gets_no_vote_and_can_try_again(tmp_path):
         shutil.copy(first.data / "pki" / name, second.data / "pki")
     (second.data / "admin.kubeconfig").mkdir()
     assert "admin.kubeconfig" in failure(second)
-    assert write(first, "alone", "x")[0] == 201
+    assert create(first, "alone", "x")[0] == 201
     assert votes(first) == {"n1": True, "n2": False}
     (second.data / "admin.kubeconfig").rmdir()
     wait_for_voters([first, second.start()])

@@ -1,5 +1,5 @@
 """What keeps unwanted objects out of a cluster, as kubectl shows it."""
-from conftest import eventually
+from waiting import eventually
 
 POD = """
 apiVersion: v1

@@ -2,10 +2,8 @@
 fail, members of other clusters, requests that are too large.
 """
 import contextlib
-import errno
 import http.client
 import json
-import os
 import re
 import resource
 import shutil
@@ -15,72 +13,24 @@ import threading
 
 import pytest
 
+from config_maps import configmap, create
+from disks import fill, small_disk
 from members import COLLECTION, Members, ask, connect, free_ports, is_leader
 from plane import BIN, ROOT, ControlPlane
-from skips import skip_on_this_machine
+from server_output import metric, said
 from waiting import PATIENCE_SECONDS, eventually
 
 # For tests of what the store does, which need nobody else who writes.
 STORE_ONLY = ("--disable", "controllers,scheduler")
 
 
-def config_map(name, text="x"):
-    return {"metadata": {"name": name}, "data": {"text": text}}
-
-
-def create(plane, name, text="x"):
-    return ask(connect(plane), "POST", COLLECTION, config_map(name, text))
-
-
-def said(plane):
-    return (plane.folder / "stderr.txt").read_text()
-
-
-def metric(plane, name):
-    connection = connect(plane)
-    connection.request("GET", "/metrics", headers={"Authorization": "Bearer admin-token"})
-    text = connection.getresponse().read().decode()
-    return int(re.search(rf"^{name} (\d+)$", text, re.M)[1])
-
-
 # MARK: Full disks
-
-@contextlib.contextmanager
-def small_disk(folder, megabytes):
-    """A file system of so many megabytes at `folder`, which only root can make."""
-    folder.mkdir(exist_ok=True)
-    made = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={megabytes}m", "tmpfs", folder],
-                          capture_output=True, text=True)
-    if made.returncode != 0:
-        skip_on_this_machine(f"cannot mount a small file system: {made.stderr.strip()}")
-    try:
-        yield folder
-    finally:
-        subprocess.run(["umount", "-l", folder], check=True)
-
-
-def fill(folder, leaving=0):
-    """Takes all the space but so many bytes, as somebody else's files do.
-
-    The server writes meanwhile, so that there may be less space than there was a moment ago."""
-    with open(folder / "ballast", "wb") as ballast:
-        while True:
-            free = os.statvfs(folder)
-            count = free.f_bavail * free.f_frsize - leaving
-            try:
-                if count > 0:
-                    os.posix_fallocate(ballast.fileno(), 0, count)
-                return folder / "ballast"
-            except OSError as error:
-                if error.errno != errno.ENOSPC:
-                    raise
-                ballast.truncate(0)
 
 
 def create_until_refused(plane, prefix, text="x" * 50_000):
     connection = connect(plane)
     for number in range(2000):
-        status, answer = ask(connection, "POST", COLLECTION, config_map(f"{prefix}-{number}", text))
+        status, answer = ask(connection, "POST", COLLECTION, configmap(f"{prefix}-{number}", text))
         if status != 201:
             return number, status, answer
     raise AssertionError("the disk is not full yet")
@@ -100,7 +50,7 @@ def test_a_full_disk_refuses_writes_while_reads_and_deletes_go_on(tmp_path):
         assert metric(plane, "martlet_store_full") == 1
         eventually(lambda: "the disk is full" in said(plane))
         assert ask(connect(plane), "GET", f"{COLLECTION}/early")[0] == 200
-        assert ask(connect(plane), "PUT", f"{COLLECTION}/early", config_map("early", "y"))[0] == 500
+        assert ask(connect(plane), "PUT", f"{COLLECTION}/early", configmap("early", "y"))[0] == 500
         assert ask(connect(plane), "DELETE", f"{COLLECTION}/filled-0")[0] == 200
         assert ask(connect(plane), "GET", f"{COLLECTION}/filled-0")[0] == 404
         # There is no space for the pod's deletion timestamp.
@@ -417,7 +367,7 @@ def test_a_hundred_thousand_watches_all_hear_of_a_change_and_others_are_served(t
         assert client.stdout.readline() == "open\n"
         # While all are told of the first change, others write and read as ever.
         for text in ("first", "second"):
-            status, answer = ask(connect(plane), "PUT", f"{COLLECTION}/watched", config_map("watched", text))
+            status, answer = ask(connect(plane), "PUT", f"{COLLECTION}/watched", configmap("watched", text))
             assert status == 200, answer
             assert create(plane, f"beside-{text}")[0] == 201
         assert client.stdout.readline() == "done\n", "each watch has heard of both"

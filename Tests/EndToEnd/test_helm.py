@@ -3,15 +3,15 @@ import pathlib
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
-from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
+from kubectl import Kubectl
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS, eventually
 
 helm = pytest.importorskip("helm_python", reason="Helm's library could not be fetched")
 CHART = pathlib.Path(__file__).parent / "charts/shop"
 
 
 def test_a_release_is_installed_upgraded_rolled_back_tested_and_removed(plane):
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
 
     def names(kinds):
         return sorted(name for name in kubectl("get", kinds, "-n", "shop", "-o", "name").split() if "shop" in name)

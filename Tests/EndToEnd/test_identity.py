@@ -11,11 +11,12 @@ import subprocess
 
 import pytest
 
-from conftest import eventually
+from api_requests import post
+from encryption import write
+from etcd import serve
 from members import Members, is_leader
 from plane import BIN, ROOT, ControlPlane, make_key_and_certificate
-from test_encryption import write
-from test_etcd import post, serve
+from waiting import eventually
 
 API_ONLY = ("--disable", "controllers,scheduler")
 DEFAULT = "/api/v1/namespaces/default"

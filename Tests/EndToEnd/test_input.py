@@ -11,7 +11,7 @@ import tarfile
 import pytest
 import yaml
 
-from conftest import KUBECTLS
+from kubectl import KUBECTLS
 from plane import BIN
 
 NODE = {

@@ -13,15 +13,16 @@ import threading
 import pytest
 import yaml
 
-from conftest import eventually
+from api_requests import post
+from certificates import make_authority, sign
+from config_maps import CONFIGMAPS, configmap
 from egress import write_egress
+from encryption import write
+from etcd import serve
 from members import ask, connect, free_ports
 from plane import BIN, ControlPlane
-from test_encryption import write
-from test_envtest import make_authority, sign
-from test_etcd import CONFIGMAPS, configmap, post, serve
 from upstream import COMPONENTS, CONTROLLERS, KUBERNETES, SCHEDULER, SERVER, MixedCluster, needs_kubernetes
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 INSTALLERS = yaml.safe_load(pathlib.Path(__file__).with_name("installers.yaml").read_text())
 API_ONLY = ("--disable", "controllers,scheduler")

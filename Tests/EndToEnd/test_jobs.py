@@ -3,21 +3,13 @@ import json
 
 import pytest
 
-from conftest import CLIENTS, KUBECTLS, Kubectl, eventually
-from waiting import KUBECTL_TIMEOUT
+from kubectl import only_new_kubectl as only_new_kubectl
+from waiting import KUBECTL_TIMEOUT, eventually
 
 JOB = {
     "apiVersion": "batch/v1", "kind": "Job", "metadata": {"name": "job"},
     "spec": {"template": {"spec": {
         "restartPolicy": "Never", "containers": [{"name": "main", "image": "example.com/job"}]}}}}
-
-
-@pytest.fixture
-def kubectl(plane):
-    program = KUBECTLS["new"]
-    if not program.exists():
-        pytest.skip(f"there is no kubectl in {CLIENTS}")
-    return Kubectl(program, plane)
 
 
 @pytest.fixture

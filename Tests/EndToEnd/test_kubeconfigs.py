@@ -15,7 +15,7 @@ import threading
 import pytest
 import yaml
 
-from conftest import KUBECTLS
+from kubectl import KUBECTLS
 from plane import BIN
 from waiting import PATIENCE_SECONDS
 

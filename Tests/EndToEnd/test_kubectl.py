@@ -3,9 +3,8 @@ import json
 import os
 import subprocess
 
-from conftest import eventually
 from plane import ROOT
-from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS, eventually
 
 DEPLOYMENT = """
 apiVersion: apps/v1

@@ -4,9 +4,10 @@ import collections
 import re
 import subprocess
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
 from plane import BIN, ControlPlane, ordinary_user
 from ports import free_ports
+from waiting import eventually
 
 
 def watches(plane):
@@ -20,7 +21,7 @@ def watches(plane):
 
 def test_nodes_watch_what_their_pods_need(tmp_path):
     plane = ControlPlane(tmp_path, "--listen", f"127.0.0.1:{free_ports(1)[0]}").start()
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     command = [BIN / "martlet-nodes", "--kubeconfig", plane.kubeconfig, "--count", "3", "--like-kubelets"]
     nodes = subprocess.Popen(command, **ordinary_user())
     try:

@@ -4,10 +4,10 @@ import subprocess
 
 import pytest
 
-from conftest import KUBECTLS, eventually
+from kubectl import KUBECTLS
 from machine import Machine
 from plane import ControlPlane
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 
 @pytest.fixture

@@ -12,11 +12,13 @@ import time
 import pytest
 
 import members as cluster
-from conftest import KUBECTLS, Kubectl, eventually
+from config_maps import create, wait_for_write
+from disks import flip
+from kubectl import KUBECTLS, Kubectl
 from members import COLLECTION, Members, ask, connect, free_ports
 from plane import BIN, ControlPlane
 from production import is_populated
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 
 @pytest.fixture(scope="module")
@@ -27,13 +29,9 @@ def three(tmp_path_factory):
     assert all(status == 0 for status in members.stop())
 
 
-def write(plane, name, text):
-    return ask(connect(plane), "POST", COLLECTION, {"metadata": {"name": name}, "data": {"text": text}})
-
-
 def test_every_member_takes_writes_and_shows_those_of_the_others(three):
     for number, plane in enumerate(three.planes):
-        status, _ = write(plane, f"from-{number}", "x")
+        status, _ = create(plane, f"from-{number}", "x")
         assert status == 201
         for other in three.planes:
             status, answer = ask(connect(other), "GET", f"{COLLECTION}/from-{number}")
@@ -89,7 +87,7 @@ def test_a_quota_is_exact_when_all_members_write_at_once(three):
 def test_a_watch_goes_on_at_another_member_when_the_leader_is_killed(three):
     leader = three.leader()
     first = three.planes[leader]
-    status, answer = write(first, "watched-1", "x")
+    status, answer = create(first, "watched-1", "x")
     assert status == 201
     version = answer["metadata"]["resourceVersion"]
     first.kill()
@@ -105,16 +103,6 @@ def test_a_watch_goes_on_at_another_member_when_the_leader_is_killed(three):
     first.start()
     status, answer = ask(connect(first), "GET", f"{COLLECTION}/watched-2")
     assert status == 200, answer
-
-
-def wait_for_write(plane, name):
-    """Writes until it succeeds: there may be an election first."""
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while True:
-        status, answer = write(plane, name, "x")
-        if status in (201, 409):  # An attempt whose outcome was unknown may have succeeded.
-            return
-        assert status >= 500 and time.monotonic() < deadline, answer
 
 
 def test_controllers_go_on_where_the_new_leader_is(three):
@@ -150,7 +138,7 @@ def test_without_a_majority_writes_are_refused_and_nothing_is_lost_afterwards(th
     leader = three.leader()
     alone = three.planes[leader]
     others = [plane for plane in three.planes if plane is not alone]
-    assert write(alone, "before", "x")[0] == 201
+    assert create(alone, "before", "x")[0] == 201
     for plane in others:
         plane.kill()
     for _ in range(2):  # the first may have been decided before the leader knew
@@ -164,9 +152,8 @@ def test_without_a_majority_writes_are_refused_and_nothing_is_lost_afterwards(th
         assert body["kind"] == "Status" and time.monotonic() - begun < 45, "it does not wait for the request's timeout"
     assert body["message"] == "etcdserver: no leader"
     # kubectl says it at once, and does not try again for a minute.
-    program = KUBECTLS["new"]
-    if program.exists():
-        refused = Kubectl(program, alone).run("get", "configmap", "before")
+    if KUBECTLS["new"].exists():
+        refused = Kubectl(alone).run("get", "configmap", "before")
         assert refused.stderr == "Error from server: etcdserver: no leader\n"
     # Whoever is content with any version is served.
     assert ask(connect(alone), "GET", f"{COLLECTION}/before?resourceVersion=0")[0] == 200
@@ -207,7 +194,7 @@ def test_a_member_joins_a_running_cluster_gets_the_log_and_votes(three, tmp_path
     fourth = ControlPlane(tmp_path / "n4", "--name", "n4", "--join", join, "--join-token", token,
                           "--peer-listen", f"127.0.0.1:{free_ports(1)[0]}").start()
     assert ask(connect(fourth), "GET", f"{COLLECTION}/from-0")[0] == 200
-    assert write(fourth, "from-n4", "x")[0] == 201
+    assert create(fourth, "from-n4", "x")[0] == 201
     wait_for(leader, lambda found: found.get("n4") == "voter")
     assert "n4" in store(leader, "status")[1]
     # A token works once.
@@ -245,7 +232,7 @@ def test_members_move_to_other_addresses(tmp_path):
         rows = [line.split() for line in store(members.planes[0], "status")[1].splitlines()]
         return addresses == {row[0]: word for row in rows for word in row[1:] if word in addresses.values()}
 
-    assert write(members.planes[0], "before", "x")[0] == 201
+    assert create(members.planes[0], "before", "x")[0] == 201
     last = members.planes[2]
     assert last.stop() == 0
     addresses = move([last])
@@ -311,20 +298,6 @@ def test_a_member_that_was_away_for_long_gets_the_log_of_another(three):
     assert status == 200 and answer["data"]["text"].startswith("299 ")
     said = (late.folder / "stderr.txt").read_text()
     assert "the log of another member takes this one's place" in said
-
-
-def flip(plane, text):
-    """Flips a bit of the newest copy of `text` in a member's log."""
-    for path in sorted((plane.data / "log").glob("*.log"), reverse=True):
-        place = path.read_bytes().rfind(text.encode())
-        if not path.name.startswith("damaged") and place >= 0:
-            with open(path, "r+b") as file:
-                file.seek(place)
-                byte = file.read(1)[0]
-                file.seek(place)
-                file.write(bytes([byte ^ 1]))
-            return
-    raise AssertionError(f"{text} is not in the log")
 
 
 def numbers(plane):

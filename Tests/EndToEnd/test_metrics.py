@@ -3,8 +3,7 @@ import json
 
 import pytest
 
-from conftest import eventually
-from waiting import KUBECTL_TIMEOUT
+from waiting import KUBECTL_TIMEOUT, eventually
 
 
 @pytest.fixture

@@ -1,8 +1,8 @@
 """One namespace's workload does not make the others wait until it is complete."""
 
-from conftest import eventually
 from members import ask, connect
 from plane import ControlPlane
+from waiting import eventually
 
 
 def test_a_pod_starts_during_a_deployment_of_a_million(tmp_path):

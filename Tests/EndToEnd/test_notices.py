@@ -12,8 +12,8 @@ import zipfile
 
 import pytest
 
+from image import unpack
 from plane import BIN, ROOT
-from test_image import unpack
 
 NOTICES = "share/martlet/THIRD-PARTY-NOTICES.txt"
 BILL = "share/martlet/sbom.cdx.json"

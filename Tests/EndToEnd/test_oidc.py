@@ -9,9 +9,9 @@ import time
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
-from plane import ControlPlane
-from test_settings import make_key_and_certificate
+from kubectl import Kubectl
+from plane import ControlPlane, make_key_and_certificate
+from waiting import eventually
 
 
 def encoded(content):
@@ -92,7 +92,7 @@ def own_plane(issuer, tmp_path):
 
 
 def test_users_of_an_issuer_get_in(issuer, own_plane):
-    kubectl = Kubectl(KUBECTLS["new"], own_plane)
+    kubectl = Kubectl(own_plane)
     kubectl("create", "clusterrolebinding", "devs", "--clusterrole=view", "--group=oidc:devs")
 
     def who(token):
@@ -157,7 +157,7 @@ def test_a_configuration_file_maps_claims_and_is_read_again(issuer, tmp_path):
     def who(**claims):
         review = {"apiVersion": "authentication.k8s.io/v1", "kind": "TokenReview",
                   "spec": {"token": issuer.token("first", **claims)}}
-        kubectl = Kubectl(KUBECTLS["new"], plane)
+        kubectl = Kubectl(plane)
         status = json.loads(kubectl("create", "-f", "-", "-o", "json", stdin=json.dumps(review)))["status"]
         return status.get("user") or status["error"]
 

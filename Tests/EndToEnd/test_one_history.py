@@ -3,11 +3,11 @@
 import shutil
 import subprocess
 
+from config_maps import wait_for_write
+from joining import STORE, address, failure, joiner, server, wait_for_voters
 from members import COLLECTION, Members
-from plane import BIN
-from test_growth import API_ONLY, STORE, address, failure, joiner, server, wait_for_voters
-from test_members import wait_for_write
-from test_store_commands import succeed
+from plane import API_ONLY, BIN
+from store_commands import succeed
 from waiting import PATIENCE_SECONDS, eventually
 
 

@@ -1,17 +1,17 @@
 """Whatever the spelling of a target, and whichever way it comes in, a user's rights decide about what is executed."""
 
-import http.client
 import json
 import random
-import ssl
 import urllib.parse
 
 import pytest
 
-from conftest import eventually
+from api_requests import as_user, send
+from bulk_service import bulk as bulk
+from bulk_service import connect, grpc
 from console import Console
 from plane import ControlPlane
-from test_bulk import bulk, connect, grpc  # noqa: F401
+from waiting import eventually
 
 USERS = ("owner", "viewer", "reader", "stranger")
 NAMESPACES = ("own", "other")
@@ -36,24 +36,6 @@ def is_allowed(user, verb, version, resource, namespace, name):
     if user == "reader":
         return verb in ("get", "list") and (resource, name) == ("configmaps", "own")
     return user == "owner" or user == "viewer" and verb in ("get", "list") and version == "v1"
-
-
-def send(origin, method, path, headers, body=None):
-    url = urllib.parse.urlsplit(origin)
-    if url.scheme == "https":
-        connection = http.client.HTTPSConnection(url.netloc, context=ssl._create_unverified_context())
-    else:
-        connection = http.client.HTTPConnection(url.netloc)
-    kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
-    connection.request(method, path, None if body is None else json.dumps(body), {"Content-Type": kind, **headers})
-    response = connection.getresponse()
-    text = response.read()
-    connection.close()
-    return response.status, json.loads(text) if text.startswith(b"{") else {}
-
-
-def as_user(server, user, method, path, body=None):
-    return send(server.url, method, path, {"Authorization": f"Bearer {user}-token"}, body)
 
 
 def through(console, method, path, body=None):

@@ -6,8 +6,8 @@ import sys
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
-from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
+from kubectl import Kubectl
+from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS, eventually
 
 PONDS = """
 apiVersion: apiextensions.k8s.io/v1
@@ -37,7 +37,7 @@ metadata: {name: garden}
 
 @pytest.fixture
 def kubectl(plane):
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     kubectl("apply", "-f", "-", stdin=PONDS)
     kubectl("wait", "--for=condition=established", "crd/ponds.example.com", KUBECTL_TIMEOUT)
     return kubectl

@@ -13,11 +13,11 @@ import subprocess
 
 import pytest
 
-from conftest import KUBECTLS, eventually
+from kubectl import KUBECTLS
 from namespaces import Unavailable, call
 from plane import BIN, ROOT
 from skips import skip_on_this_machine
-from waiting import KUBECTL_TIMEOUT
+from waiting import KUBECTL_TIMEOUT, eventually
 
 pytestmark = pytest.mark.release
 

@@ -4,11 +4,11 @@ import subprocess
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import KUBECTLS, Kubectl
 from members import Members
 from plane import BIN
 from production import is_populated
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 
 def pod(name, **spec):
@@ -90,13 +90,13 @@ def test_simulations_and_replays_write_nothing(kubectl, namespace, tmp_path):
 
 
 def test_every_member_answers(tmp_path):
-    programs = [program for program in KUBECTLS.values() if program.exists()]
-    if not programs:
+    versions = [version for version, program in KUBECTLS.items() if program.exists()]
+    if not versions:
         pytest.skip("no kubectl could be fetched")
     members = Members(tmp_path, 3, "--simulated-nodes", "1").start()
     try:
         eventually(lambda: is_populated(members.planes[0], "default"))
-        clients = [Kubectl(program, plane) for plane in members.planes for program in programs]
+        clients = [Kubectl(plane, version=version) for plane in members.planes for version in versions]
         clients[0]("create", "-f", "-", stdin=json.dumps(pod("large")))
         for client in clients:
             assert eventually(lambda: client.json("get", "podplacement", "large")["status"]["totalNodes"]) >= 1

@@ -5,10 +5,10 @@ import subprocess
 
 import pytest
 
-from conftest import KUBECTLS, eventually
 from console import install_strategies
+from kubectl import Kubectl
 from plane import BIN, ControlPlane
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 SCHEDULING = "/apis/scheduling.martlet.dev/v1"
 SIMULATIONS = f"{SCHEDULING}/schedulingsimulations"
@@ -98,8 +98,7 @@ def test_an_invalid_option_is_named(plane, plugins, flag, field, value):
 
 def test_advice_for_a_dump_begins_with_its_gaps_and_has_remedies(plane, plugins):
     kinds = "nodes,pods,deploy,rs,pods.metrics.k8s.io"
-    words = [KUBECTLS["new"], "--kubeconfig", plane.kubeconfig, "get", kinds, "-o", "json"]
-    text = advise(plugins, "--from=-", stdin=subprocess.check_output(words, text=True)).stdout
+    text = advise(plugins, "--from=-", stdin=Kubectl(plane)("get", kinds, "-o", "json")).stdout
     assert text.startswith("The input may be partial\n  All pods are in the namespace default.")
     assert "No node can be freed today.\nWith the remedies below, 2 of 4 nodes could be freed." in text
     assert "default/a\n    On 1 node, a pod has local data in emptyDir tmp. The remedy frees 1 node." in text

@@ -3,10 +3,10 @@
 import os
 import subprocess
 
-from conftest import eventually
-from plane import BIN, ControlPlane
-from test_etcd import CONFIGMAPS, configmap, post
-from test_etcd_copy import API_ONLY, request
+from api_requests import post, request
+from config_maps import CONFIGMAPS, configmap
+from plane import API_ONLY, BIN, ControlPlane
+from waiting import eventually
 
 SOURCE = '#include <stdlib.h>\n__attribute__((constructor)) static void set(void) { setenv("PRELOADED", "1", 1); }'
 

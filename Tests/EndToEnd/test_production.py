@@ -6,17 +6,17 @@ import os
 import re
 import shutil
 import subprocess
-import types
 
 import pytest
 import yaml
 
-from conftest import KUBECTLS, Kubectl, eventually
 from evidence import open_log
+from kubectl import KUBECTLS, Kubectl
 from members import ask, connect
 from plane import BIN, hand_over, ordinary_user
 from production import EXAMPLE, REJECTED_BY, write_encryption
 from upstream import CONTROLLERS, SERVER, MixedCluster, needs_kubernetes
+from waiting import eventually
 
 PASSWORD = "correct-horse-battery-staple"
 ALICE = ("--as=alice", "--as-group=team-a", "--namespace=team-a")
@@ -99,7 +99,7 @@ def test_the_readme_works_for_an_ordinary_user(tmp_path):
         done = run(deploy + rejected)
         assert "successfully rolled out" in done.stdout, done.stderr
         assert done.returncode == 1 and "image nginx:latest needs a digest" in done.stderr
-        kubectl = Kubectl(KUBECTLS["new"], types.SimpleNamespace(kubeconfig=folder / "martlet-data/admin.kubeconfig"))
+        kubectl = Kubectl(folder / "martlet-data/admin.kubeconfig")
         check_admission(kubectl, folder)
         check_secrets(kubectl, folder, folder / "martlet-data/log")
         eventually(lambda: list(folder.glob("snapshots/*.snap.gz")))
@@ -119,7 +119,7 @@ def test_the_files_mean_the_same_to_kubernetes(tmp_path):
     try:
         cluster.use(SERVER, "kubernetes", *(f"--{name}={value}" for name, value in settings.items()))
         cluster.use(CONTROLLERS, "kubernetes")
-        kubectl = Kubectl(KUBECTLS["new"], types.SimpleNamespace(kubeconfig=tmp_path / "admin.conf"))
+        kubectl = Kubectl(tmp_path / "admin.conf")
         kubectl("apply", "-f", str(EXAMPLE / "image-policy.yaml"), "-f", str(EXAMPLE / "team.yaml"))
         cluster.until(lambda: cluster.get("/api/v1/namespaces/team-a/resourcequotas/team")["status"]["used"])
         cluster.until(lambda: kubectl(*ALICE, "apply", "-f", str(EXAMPLE / "web.yaml")))
@@ -133,7 +133,7 @@ def test_the_files_mean_the_same_to_kubernetes(tmp_path):
 
 
 def test_the_shared_server_audits_and_encrypts(plane):
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     check_secrets(kubectl, plane.folder, plane.data / "log")
     kubectl("run", "untagged", "--image=web")
     annotations = audited(plane.folder, "pods", "untagged")["annotations"]

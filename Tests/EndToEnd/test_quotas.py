@@ -3,7 +3,7 @@ import json
 
 import pytest
 
-from conftest import eventually
+from waiting import eventually
 
 QUOTA = """
 apiVersion: v1

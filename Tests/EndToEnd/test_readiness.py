@@ -9,15 +9,15 @@ import grpc
 import pytest
 import websocket
 
-import test_bulk
-import test_web_sockets
-from conftest import KUBECTLS, Kubectl
+import bulk_service
+import web_sockets
+from bulk_service import bulk as bulk
+from disks import small_disk
+from kubectl import Kubectl
 from members import COLLECTION, Members, ask, connect
 from plane import ControlPlane
-from test_hard_conditions import metric, said, small_disk
+from server_output import metric, said
 from waiting import PATIENCE_SECONDS, eventually
-
-bulk = test_bulk.bulk
 
 API_ONLY = "--disable=controllers,scheduler"
 WATCH = f"{COLLECTION}?watch=1"
@@ -38,9 +38,9 @@ def check_watches_end_and_resume(plane, bulk, cut, mend):
     since = f"&resourceVersion={version}"
     response = watch(plane, since)
     assert response.status == 200
-    socket = test_web_sockets.connect(plane, WATCH + since, "base64.binary.k8s.io")
-    with test_bulk.connect(plane) as channel:
-        request = bulk.FollowRequest(selections=[test_bulk.selection(bulk, "configmaps")])
+    socket = web_sockets.connect(plane, WATCH + since, "base64.binary.k8s.io")
+    with bulk_service.connect(plane) as channel:
+        request = bulk.FollowRequest(selections=[bulk_service.selection(bulk, "configmaps")])
         following = bulk.Stub(channel).Follow(request, timeout=5 * PATIENCE_SECONDS)
         next(following)
         cut()
@@ -103,7 +103,7 @@ def test_history_is_compacted_although_no_leader_lasts(tmp_path):
 
 def test_an_administrator_stops_the_workloads_of_a_full_store(tmp_path):
     plane = ControlPlane(tmp_path, "--simulated-nodes=1", "--quota-backend-bytes=900000").start()
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     kubectl("create", "deployment", "culprit", "--image=a")
     template = {"metadata": {"labels": {"a": "b"}}, "spec": {"containers": [{"name": "c", "image": "a"}]}}
     agent = {"metadata": {"name": "agent"}, "spec": {"selector": {"matchLabels": {"a": "b"}}, "template": template}}

@@ -5,12 +5,13 @@ from collections.abc import Iterator
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
 from console import install_strategies
+from kubectl import Kubectl
 from members import Members
 from moving import APPS, BUDGETS, PODS, POLICY, SCHEDULING, START_DELAY, TERMINATION_DELAY, Cluster, Object, is_ready
 from plane import ROOT, ControlPlane
 from upstream import CONTROLLERS, SCHEDULER, SERVER, MixedCluster, needs_kubernetes
+from waiting import eventually
 
 
 @pytest.fixture
@@ -71,7 +72,7 @@ def test_single_replicas_are_packed_without_downtime(tmp_path: pathlib.Path) -> 
 def test_a_drain_waits_for_the_replacement_of_a_single_replica(cluster: Cluster) -> None:
     cluster.run("web", "500m", kind="deployments", annotations={START_DELAY: "2s"})
     [pod], since = cluster.pods(), cluster.revision()
-    kubectl = Kubectl(KUBECTLS["new"], cluster.plane)
+    kubectl = Kubectl(cluster.plane)
     kubectl("create", "poddisruptionbudget", "web", "--selector=app=web", "--min-available=1")
     cluster.rebalance(surgeOnCordon=True, probation="1h")
     kubectl("drain", pod["spec"]["nodeName"], "--ignore-daemonsets")
@@ -83,7 +84,7 @@ def test_a_drain_waits_for_the_replacement_of_a_single_replica(cluster: Cluster)
 
 def test_a_node_that_karpenter_removes_is_drained_within_the_quota_and_with_reasons(cluster: Cluster) -> None:
     nodes = [node["metadata"]["name"] for node in cluster.must("GET", "/api/v1/nodes")["items"]]
-    kubectl = Kubectl(KUBECTLS["new"], cluster.plane)
+    kubectl = Kubectl(cluster.plane)
     kubectl("cordon", *nodes[1:])
     for name in "ab":
         cluster.run(name, "500m", kind="deployments")
@@ -126,7 +127,7 @@ def test_a_replacement_that_cannot_start_pauses_rebalancing_across_a_crash(clust
     cluster.plane.start()
 
     assert "CreateContainerConfigError" in cluster.await_phase("Paused")["message"]
-    Kubectl(KUBECTLS["new"], cluster.plane)("wait", "--for=condition=RebalancePaused", "schedulingpolicy/default")
+    Kubectl(cluster.plane)("wait", "--for=condition=RebalancePaused", "schedulingpolicy/default")
     eventually(lambda: {pod["metadata"]["uid"] for pod in cluster.pods()} == uids and not cluster.tainted())
 
     cluster.must("POST", maps, {"metadata": {"name": "settings"}})
@@ -189,7 +190,7 @@ def test_off_stops_at_once(cluster: Cluster) -> None:
 def test_off_needs_no_quotes_in_yaml(plane: ControlPlane, verb: str) -> None:
     Cluster(plane).rebalance(mode="Plan", probation=None)
     head = "apiVersion: scheduling.martlet.dev/v1\nkind: SchedulingPolicy\nmetadata: {name: default}\n"
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     kubectl(*verb.split(), "-f-", stdin=head + "spec: {strategy: spread, rebalance: {mode: Off}}")
     assert plane.get(POLICY)["spec"]["rebalance"] == {"mode": "Off"}
 
@@ -217,7 +218,7 @@ def test_it_makes_room_for_a_large_pod(cluster: Cluster) -> None:
 
 
 def test_a_replacement_that_waits_for_its_predecessor_is_nominated(cluster: Cluster) -> None:
-    Kubectl(KUBECTLS["new"], cluster.plane)("label", "nodes", "--all", "rack=a")
+    Kubectl(cluster.plane)("label", "nodes", "--all", "rack=a")
     cluster.create("web", "500m", 0, annotations={TERMINATION_DELAY: "1h"})
     term = {"topologyKey": "rack", "labelSelector": {"matchLabels": {"app": "web"}}}
     affinity = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
@@ -237,7 +238,7 @@ def test_a_replacement_that_waits_for_its_predecessor_is_nominated(cluster: Clus
 def test_an_upgrade_grants_the_rights_that_moves_need(cluster: Cluster) -> None:
     for name in "ab":
         cluster.run(name, "500m", kind="deployments")
-    kubectl = Kubectl(KUBECTLS["new"], cluster.plane)
+    kubectl = Kubectl(cluster.plane)
     path = "/apis/rbac.authorization.k8s.io/v1/clusterroles/system:scheduling.martlet.dev:scheduler"
     rules = cluster.must("GET", path)["rules"]
     earlier = [rule for rule in rules if not {"pods", "nodes", "deployments"} & {*rule["resources"]}]

@@ -1,14 +1,12 @@
 """Data directories of released programs open whole. Each format has one in released/, and so has each kind of record that
 older programs do not know, made by the program that first wrote it: a ConfigMap that was changed, one that was deleted,
 and a service with an address of its own."""
-import pathlib
 import tarfile
 
 import pytest
 
 from plane import ControlPlane
-
-RELEASED = sorted((pathlib.Path(__file__).parent / "released").glob("*.tar.xz"))
+from released_data import RELEASED
 
 
 @pytest.mark.parametrize("archive", RELEASED, ids=lambda path: path.name.removesuffix(".tar.xz"))

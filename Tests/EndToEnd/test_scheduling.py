@@ -5,9 +5,10 @@ import subprocess
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
 from plane import ROOT, STRATEGIES, ControlPlane
 from production import has_settled
+from waiting import eventually
 
 SELF = {"matchLabels": {"app": "web"}}
 
@@ -113,9 +114,6 @@ def refusal(kubectl):
 @pytest.fixture
 def plane_with_strategies(tmp_path):
     """A control plane of its own, whose strategies include one that misbehaves."""
-    program = KUBECTLS["new"] if KUBECTLS["new"].exists() else KUBECTLS["1.20"]
-    if not program.exists():
-        pytest.skip("no kubectl could be fetched")
     plugins = tmp_path / "plugins"
     plugins.mkdir(mode=0o755)
     for strategy in ["spread", "bin-packing"]:
@@ -129,7 +127,7 @@ def plane_with_strategies(tmp_path):
          "-o", plugins / "libmartlet-misbehaving.so"], check=True, umask=0o022)
     plane = ControlPlane(tmp_path, "--simulated-nodes", "3", "--plugin-dir", plugins).start()
     eventually(lambda: has_settled(plane))
-    yield plane, Kubectl(program, plane)
+    yield plane, Kubectl(plane)
     if plane.process.poll() is None:
         plane.stop()
 

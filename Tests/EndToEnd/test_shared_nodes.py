@@ -4,10 +4,10 @@ from collections.abc import Iterator
 
 import pytest
 
-from conftest import eventually
 from etcd import Etcd
 from members import Members, ask, connect
 from plane import ControlPlane
+from waiting import eventually
 
 PODS = "/api/v1/namespaces/default/pods"
 LEASE = "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/martlet-simulated-nodes"

@@ -5,9 +5,10 @@ import subprocess
 import kubernetes
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
 from plane import ControlPlane
 from production import is_populated
+from waiting import eventually
 
 PREFIX = "simulated.martlet.dev/"
 NEEDS_SECRET = {"env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "db", "key": "password"}}}]}
@@ -99,7 +100,7 @@ def test_misspelled_annotations_are_reported(kubectl, namespace):
 
 
 def test_the_simulated_nodes_user_cannot_read_what_the_checks_read(plane):
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     for resource in ("namespaces", "secrets", "configmaps"):
         done = kubectl.run("auth", "can-i", "get", resource, "--as=system:simulated-nodes", "--as-group=system:nodes")
         assert done.stdout.startswith("no"), resource
@@ -108,7 +109,7 @@ def test_the_simulated_nodes_user_cannot_read_what_the_checks_read(plane):
 def test_the_flag_makes_all_pods_strict(tmp_path):
     plane = ControlPlane(tmp_path, "--simulated-nodes", "1", "--simulated-strict").start()
     eventually(lambda: is_populated(plane, "default"))
-    kubectl = Kubectl(KUBECTLS["new"], plane)
+    kubectl = Kubectl(plane)
     create(kubectl, "default", "web", {"volumeMounts": [{"name": "v", "mountPath": "/v"}]},
            volumes=[{"name": "v", "configMap": {"name": "settings"}}])
     message = 'MountVolume.SetUp failed for volume "v" : configmap "settings" not found'
@@ -120,7 +121,7 @@ def test_the_flag_makes_all_pods_strict(tmp_path):
 
 def test_a_flag_or_a_namespace_ends_pods_that_do_not_restart(tmp_path):
     flags = ("--simulated-run-duration=0s", "--disable-admission-plugins=ServiceAccount")
-    kubectl = Kubectl(KUBECTLS["new"], ControlPlane(tmp_path, "--simulated-nodes", "1", *flags).start())
+    kubectl = Kubectl(ControlPlane(tmp_path, "--simulated-nodes", "1", *flags).start())
     kubectl("annotate", "namespace", "kube-public", PREFIX + "run-duration=1h")
     create(kubectl, "default", "server")
     create(kubectl, "kube-public", "long", restartPolicy="Never")

@@ -7,9 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import eventually
 from plane import ControlPlane
 from raw_client import BULK, DATA, GRPC, HEADERS, RESET, Client
+from waiting import eventually
 
 MAPS = "/api/v1/namespaces/default/configmaps"
 FLOWS = "/apis/flowcontrol.apiserver.k8s.io/v1"

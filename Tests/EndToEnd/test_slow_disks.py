@@ -2,9 +2,9 @@
 
 import subprocess
 
+from config_maps import wait_for_write
 from members import Members
 from plane import ROOT, ControlPlane
-from test_members import wait_for_write
 
 
 def test_writes_go_on_and_a_killed_leader_is_replaced(tmp_path, monkeypatch):

@@ -3,8 +3,8 @@ import json
 
 import pytest
 
-from conftest import CLIENTS, KUBECTLS, Kubectl, eventually
-from waiting import KUBECTL_TIMEOUT
+from kubectl import only_new_kubectl as only_new_kubectl
+from waiting import KUBECTL_TIMEOUT, eventually
 
 DATABASE = """
 apiVersion: v1
@@ -53,14 +53,6 @@ kind: PersistentVolumeClaim
 metadata: {name: late}
 spec: {storageClassName: late, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 """
-
-
-@pytest.fixture
-def kubectl(plane):
-    program = KUBECTLS["new"]
-    if not program.exists():
-        pytest.skip(f"there is no kubectl in {CLIENTS}")
-    return Kubectl(program, plane)
 
 
 @pytest.fixture

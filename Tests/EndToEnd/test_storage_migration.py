@@ -3,20 +3,18 @@ import json
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
 from plane import ControlPlane
-from waiting import KUBECTL_TIMEOUT
+from waiting import KUBECTL_TIMEOUT, eventually
 
 VERSION = "storagemigration.k8s.io/v1beta1"
 
 
 @pytest.fixture
 def kubectl_with_migrations(tmp_path):
-    if not KUBECTLS["new"].exists():
-        pytest.skip("no kubectl could be fetched")
     plane = ControlPlane(
         tmp_path, "--runtime-config", f"{VERSION}=true", "--feature-gates", "StorageVersionMigrator=true").start()
-    yield Kubectl(KUBECTLS["new"], plane)
+    yield Kubectl(plane)
     assert plane.stop() == 0
 
 

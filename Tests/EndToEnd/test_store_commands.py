@@ -4,66 +4,16 @@ import json
 import pathlib
 import re
 import shutil
-import subprocess
 import threading
 import time
 
 import pytest
 
+from config_maps import configmaps, put, watch_status
 from members import COLLECTION, Client, Members, ask, connect, free_ports
-from plane import BIN, ControlPlane
+from plane import ControlPlane
+from store_commands import fail, martlet, succeed, verified
 from waiting import PATIENCE_SECONDS
-
-
-def martlet(*words, stdin=""):
-    return subprocess.run([BIN / "martlet", "store", *map(str, words)], input=stdin,
-                          capture_output=True, text=True, timeout=PATIENCE_SECONDS)
-
-
-def succeed(*words, stdin=""):
-    """What it prints."""
-    done = martlet(*words, stdin=stdin)
-    assert done.returncode == 0, f"{words}: {done.stdout}{done.stderr}"
-    return done.stdout
-
-
-def fail(*words, stdin=""):
-    """What it says when it refuses."""
-    done = martlet(*words, stdin=stdin)
-    assert done.returncode == 1, f"{words}: {done.returncode} {done.stdout}{done.stderr}"
-    return done.stderr
-
-
-def verified(path):
-    return json.loads(succeed("verify", path, "--json"))
-
-
-def put(plane, name, text):
-    status, answer = ask(connect(plane), "POST", COLLECTION,
-                         {"metadata": {"name": name}, "data": {"text": text}})
-    assert status == 201, answer
-    return answer["metadata"]["resourceVersion"]
-
-
-def configmaps(plane):
-    """Names, versions and contents of all."""
-    status, answer = ask(connect(plane), "GET", COLLECTION)
-    assert status == 200, answer
-    return {item["metadata"]["name"]: (item["metadata"]["resourceVersion"], item.get("data"))
-            for item in answer["items"] if item["metadata"]["name"] != "kube-root-ca.crt"}
-
-
-def watch_status(plane, version):
-    """What a watch from a version of old is told: its status, or that of its first event."""
-    connection = connect(plane)
-    connection.request("GET", f"{COLLECTION}?watch=true&resourceVersion={version}&timeoutSeconds=50",
-                       headers={"Authorization": "Bearer admin-token"})
-    answer = connection.getresponse()
-    if answer.status != 200:
-        return answer.status
-    line = answer.readline()
-    event = json.loads(line) if line else {"type": "none"}
-    return event["object"]["code"] if event["type"] == "ERROR" else event["type"]
 
 
 def member(folder, name, data, *flags):

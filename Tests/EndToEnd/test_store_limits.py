@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl
+from kubectl import Kubectl
 from plane import ControlPlane
 from waiting import eventually
 
@@ -12,11 +12,8 @@ from waiting import eventually
 @pytest.fixture(scope="module")
 def full(tmp_path_factory):
     """kubectl for a store that has reached its quota, with config maps of 200 KB."""
-    program = KUBECTLS["new"]
-    if not program.exists():
-        pytest.skip("kubectl could not be fetched")
     plane = ControlPlane(tmp_path_factory.mktemp("quota"), "--quota-backend-bytes", "2000000").start()
-    kubectl = Kubectl(program, plane)
+    kubectl = Kubectl(plane)
     number = 0
     while (done := create(kubectl, f"large-{number}")).returncode == 0:
         number += 1

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from conftest import eventually
 from members import Members, ask, connect
 from plane import ROOT, STRATEGIES, ControlPlane
+from waiting import eventually
 
 GROUP = "/apis/scheduling.martlet.dev/v1"
 POLICY = f"{GROUP}/schedulingpolicies/default"

@@ -3,9 +3,9 @@ import json
 import subprocess
 from pathlib import Path
 
-from conftest import eventually
 from moving import POLICY, request
 from plane import BIN, ROOT, ControlPlane
+from waiting import eventually
 
 
 def scheduler(directory: Path, *arguments: str) -> subprocess.CompletedProcess[str]:

@@ -14,7 +14,7 @@ import threading
 import pytest
 import yaml
 
-from conftest import KUBECTLS
+from kubectl import KUBECTLS
 from plane import BIN
 
 LOCAL = "martlet-data/admin.kubeconfig"

@@ -12,11 +12,10 @@ import threading
 
 import pytest
 
-from conftest import eventually
 from plane import BIN, ControlPlane
 from twins import JSON, MERGE, Request, Twins
 from upstream import KUBERNETES, SERVER, needs_kubernetes
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 NAMESPACES = "/api/v1/namespaces"
 RBAC = "/apis/rbac.authorization.k8s.io/v1"

@@ -8,9 +8,9 @@ import random
 
 import pytest
 
-from conftest import eventually
 from twins import MAKERS, MERGE, Request, Twins, differences, send
 from upstream import CONTROLLERS, SCHEDULER, needs_kubernetes
+from waiting import eventually
 
 pytestmark = [needs_kubernetes, pytest.mark.self_checks]
 

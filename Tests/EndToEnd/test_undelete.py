@@ -6,12 +6,12 @@ import pathlib
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl
+from kubectl import Kubectl
 from members import ask, connect
 from plane import ControlPlane
 from production import ADMISSION, EXAMPLE, write_encryption
 from runbook import Runbook, Shell
-from test_store_commands import martlet, succeed
+from store_commands import martlet, succeed
 from waiting import KUBECTL_TIMEOUT, eventually
 
 PAGE = "docs/backup.md"
@@ -29,7 +29,7 @@ VERSION = {
 class Cluster:
     def __init__(self, plane, folder):
         self.plane, self.file = plane, folder / "monday.snap.gz"
-        self.kubectl = Kubectl(KUBECTLS["new"], plane)
+        self.kubectl = Kubectl(plane)
 
     def must(self, method, path, body=None):
         status, response = ask(connect(self.plane), method, path, body)

@@ -6,7 +6,7 @@ import subprocess
 import pytest
 import yaml
 
-from conftest import KUBECTLS
+from kubectl import KUBECTLS
 from plane import ROOT
 from repositories import (
     RENDERERS,

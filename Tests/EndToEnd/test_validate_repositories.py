@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from conftest import KUBECTLS, Kubectl
+from kubectl import Kubectl
 from repositories import Repository, boat, boat_definition, boat_schema, manifest, service, serving, write
 
 ENCRYPTED = '"ENC[AES256_GCM,data:AAAA,iv:AAAA,tag:AAAA,type:str]"'
@@ -278,7 +278,7 @@ def test_the_settings_cannot_reach_outside_the_repository(tmp_path):
 
 
 def test_a_cluster_supplies_definitions(tmp_path, plane):
-    Kubectl(KUBECTLS["new"], plane)("create", "--validate=false", "-f", "-", stdin=boat_definition(2))
+    Kubectl(plane)("create", "--validate=false", "-f", "-", stdin=boat_definition(2))
     repository = Repository(tmp_path, {"a.yaml": boat(rest="spec: {sails: 3}")})
     assert repository.findings(".", "--kubeconfig", plane.kubeconfig) == ["a.yaml:5 invalid-value"]
 

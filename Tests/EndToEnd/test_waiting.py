@@ -11,12 +11,12 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from conftest import eventually
-from plane import ControlPlane
-from test_aggregation import own_address
-from test_bulk import bulk, connect  # noqa: F401
-from test_one_target import as_user
-from test_settings import make_key_and_certificate
+from addresses import own_address
+from api_requests import as_user
+from bulk_service import bulk as bulk
+from bulk_service import connect
+from plane import ControlPlane, make_key_and_certificate
+from waiting import eventually
 
 DEFAULT = "/api/v1/namespaces/default"
 FLOWS = "/apis/flowcontrol.apiserver.k8s.io/v1"

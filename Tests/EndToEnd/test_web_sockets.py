@@ -1,20 +1,11 @@
 """Watches and logs over WebSockets, as browsers and some client libraries ask for them."""
-import base64
 import json
-import ssl
 
 import pytest
 import websocket
 
-from waiting import KUBECTL_TIMEOUT, PATIENCE_SECONDS
-
-
-def connect(plane, path, *protocols, token="admin-token", **options):
-    """A WebSocket whose token is one of its protocols, since browsers can't set other fields."""
-    encoded = base64.urlsafe_b64encode(token.encode()).decode().rstrip("=")
-    return websocket.create_connection(
-        plane.url.replace("https", "wss") + path, timeout=PATIENCE_SECONDS, sslopt={"cert_reqs": ssl.CERT_NONE},
-        subprotocols=[f"base64url.bearer.authorization.k8s.io.{encoded}", *protocols], **options)
+from waiting import KUBECTL_TIMEOUT
+from web_sockets import connect
 
 
 def test_each_event_of_a_watch_is_a_message(kubectl, namespace, plane):

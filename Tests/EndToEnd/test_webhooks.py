@@ -7,8 +7,8 @@ import threading
 
 import pytest
 
-from conftest import eventually
-from test_settings import make_key_and_certificate
+from plane import make_key_and_certificate
+from waiting import eventually
 
 
 class Webhook(http.server.BaseHTTPRequestHandler):

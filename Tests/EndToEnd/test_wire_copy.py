@@ -8,9 +8,10 @@ from typing import Any
 import pytest
 import yaml
 
-from conftest import KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
 from plane import BIN, ControlPlane
 from upstream import SERVER, MixedCluster, needs_kubernetes
+from waiting import eventually
 
 SHOP = """
 apiVersion: example.com/v1
@@ -88,7 +89,7 @@ def by_name(text: str) -> dict[str, Any]:
 def start(directory: pathlib.Path) -> tuple[Wire, Kubectl]:
     directory.mkdir()
     plane = ControlPlane(directory, "--simulated-nodes", "1").start()
-    return Wire(plane.kubeconfig), Kubectl(KUBECTLS["new"], plane)
+    return Wire(plane.kubeconfig), Kubectl(plane)
 
 
 @pytest.fixture(params=["martlet", pytest.param("kubernetes", marks=needs_kubernetes)])

@@ -7,10 +7,11 @@ import time
 
 import pytest
 
-from conftest import CLIENTS, KUBECTLS, Kubectl, eventually
+from kubectl import Kubectl
+from kubectl import only_new_kubectl as only_new_kubectl
 from members import connect
 from plane import ControlPlane
-from waiting import KUBECTL_TIMEOUT
+from waiting import KUBECTL_TIMEOUT, eventually
 
 NODES = 3
 ROLLED = ["deployment/web", "deployment/careful", "statefulset/db", "daemonset/agent", "daemonset/doubled"]
@@ -54,18 +55,6 @@ def long_running(delay="0s"):
 
 def text(objects):
     return json.dumps({"apiVersion": "v1", "kind": "List", "items": objects})
-
-
-@pytest.fixture
-def program():
-    if not KUBECTLS["new"].exists():
-        pytest.skip(f"there is no kubectl in {CLIENTS}")
-    return KUBECTLS["new"]
-
-
-@pytest.fixture
-def kubectl(plane, program):
-    return Kubectl(program, plane)
 
 
 # Killed servers
@@ -148,14 +137,14 @@ def wait_for_changes(plane, count):
 
 
 @pytest.mark.parametrize("seed", [1])
-def test_a_killed_server_leaves_what_an_undisturbed_one_does(tmp_path, program, seed):
+def test_a_killed_server_leaves_what_an_undisturbed_one_does(tmp_path, seed):
     states = []
     for kills in (False, True):
         points = random.Random(seed)
         folder = tmp_path / str(kills)
         folder.mkdir()
         plane = ControlPlane(folder, "--simulated-nodes", str(NODES)).start()
-        kubectl = Kubectl(program, plane)
+        kubectl = Kubectl(plane)
         try:
             eventually(lambda: kubectl.run("get", "serviceaccount", "default").returncode == 0)
             for step in (create, change, scale):

@@ -1,7 +1,7 @@
 """What happens to objects that are written with kubectl, beyond what one server in a test can show."""
 import json
 
-from conftest import eventually
+from waiting import eventually
 
 LONGEST = 2**63 - 1
 

@@ -11,13 +11,12 @@ import subprocess
 
 import pytest
 
-from conftest import KUBECTLS, eventually
+from encryption import write
 from evidence import note_response, open_log
 from machine import Machine
 from members import free_ports
 from plane import BIN, CLIENTS, hand_over, ordinary_user
-from test_encryption import write
-from waiting import PATIENCE_SECONDS
+from waiting import PATIENCE_SECONDS, eventually
 
 KUBERNETES = pathlib.Path(os.environ.get("MARTLET_KUBERNETES") or CLIENTS / "kubernetes/bin")
 SERVER, CONTROLLERS, SCHEDULER = COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
@@ -161,14 +160,7 @@ class MixedCluster(Machine):
 
     def apply(self, *documents):
         text = "\n---\n".join(one if isinstance(one, str) else json.dumps(one) for one in documents)
-        done = subprocess.run(
-            [KUBECTLS["new"], "--kubeconfig", self.folder / "admin.conf", "apply", "--validate=false", "-f-"],
-            input=text,
-            capture_output=True,
-            text=True,
-            timeout=PATIENCE_SECONDS,
-        )
-        assert done.returncode == 0, done.stderr
+        self.kubectl("apply", "--validate=false", "-f-", stdin=text)
 
     def close(self):
         for process in self.running.values():

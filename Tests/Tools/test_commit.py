@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 import pytest
-from test_build_cache import ROOT, Machine
+from build_machine import ROOT, Machine
 
 MODULE = pathlib.Path("Sources/Server/Base/CCommit")
 MAIN = "int puts(const char *); const char *martlet_commit(void); int main(void) { puts(martlet_commit()); }"

@@ -62,7 +62,8 @@ def test_concurrent_processes_get_different_ports_below_the_ephemeral_range():
 def test_a_timeout_shows_the_last_value_the_last_response_and_the_log(tmp_path):
     (tmp_path / "test_late.py").write_text("""
 import pytest
-from conftest import ControlPlane, eventually
+from plane import ControlPlane
+from waiting import eventually
 def test_late(tmp_path):
     plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler").start()
     eventually(lambda: plane.get("/api/v1/pods")["items"], seconds=0)
