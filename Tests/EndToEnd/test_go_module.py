@@ -21,7 +21,7 @@ def run(tmp_path_factory):
         pytest.skip("Go could not be fetched")
     workspace = tmp_path_factory.mktemp("go")
     module = shutil.copytree(ROOT / "packaging/go", workspace / "src/martlet.dev/bulk")
-    (example,) = re.findall(r"```go\n(.*?)```", (ROOT / "docs/go.md").read_text(), re.DOTALL)
+    (example,) = re.findall(r"```go\n(.*?)```", (ROOT / "docs/bulk.md").read_text(), re.DOTALL)
     (module / "example").mkdir()
     (module / "example/main.go").write_text(example)
     (module / "trial").mkdir()

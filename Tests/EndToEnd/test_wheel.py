@@ -91,7 +91,8 @@ def test_the_fixtures_and_the_bulk_client(user):
 
 
 def test_the_documented_examples_pass(user):
-    pages = (ROOT / "docs/python.md").read_text() + (ROOT / "packaging/python/README.md").read_text()
+    names = ("docs/python.md", "docs/bulk.md", "packaging/python/README.md")
+    pages = "".join((ROOT / name).read_text() for name in names)
     examples = re.findall(r"```python\n(.*?)```", pages, re.DOTALL)
     assert len(examples) >= 4
     for number, example in enumerate(examples):
