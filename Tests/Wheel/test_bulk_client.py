@@ -1,11 +1,15 @@
 """The bulk client against a server that can be restarted."""
 import base64
 import datetime
+import decimal
 import itertools
 import json
 import queue
 import re
+import select
 import signal
+import socket
+import socketserver
 import subprocess
 import sys
 import threading
@@ -20,6 +24,7 @@ from martlet.bulk import (
     BulkError, Client, Create, Delete, KubeconfigError, Patch, RejectedError, Selection, Snapshot, Target,
     UnknownOutcomeError, Update,
 )
+from martlet.bulk.connection import Backoff
 from martlet.bulk.sender import Sender
 from martlet.bulk.v1 import bulk_pb2
 
@@ -105,6 +110,21 @@ def test_operations_on_one_object_keep_their_order(client):
 def test_batches_stay_below_the_limit_of_a_message(client):
     client.create(config_map(text="x" * 900_000) for _ in range(10))
     assert len(names(client)) == 10
+
+
+@pytest.mark.parametrize("operation, code", [
+    (Create(config_map(text="x" * (4 << 20))), 413), (Create(config_map(number=decimal.Decimal(1))), 400),
+    (Create(config_map(number=float("nan"))), 400), (Create("text"), 400),
+    (Delete(Target("v1", "configmaps", "\ud800")), 400), (Patch(Target("v1", "configmaps", "a"), {}, "other"), 400),
+], ids=["large", "decimal", "nan", "text", "surrogate", "patch-type"])
+def test_unsendable_operations_fail_alone(client, operation, code):
+    operations = [Create(config_map()), operation, Create(config_map())]
+    assert [outcome.code for outcome in client.submit(operations, atomic=True)] == [424, code, 424]
+    assert names(client) == []
+    assert [outcome.code for outcome in client.submit(operations)] == [201, code, 201]
+    assert len(names(client)) == 2
+    outcome, = client.submit([operation], first_index=7)
+    assert outcome.index == 7 and outcome.rejected
 
 
 def test_objects_can_follow_their_namespace_and_definition(client):
@@ -234,13 +254,30 @@ def test_outcomes_are_true_after_a_lost_result(client, monkeypatch, is_lost):
     intercept(monkeypatch, handle)
     a, b, d = (Target("v1", "configmaps", name) for name in "abd")
     assert effect(Create(config_map())) == "ok"
-    assert effect(Create(config_map("a"))) == effect(Create(config_map("Invalid"))) == "rejected"
+    assert effect(Create(config_map("a"))) == effect(Create(config_map("Invalid"))) == "unknown"
     assert effect(Delete(a)) == effect(Patch(b, {"metadata": {"finalizers": ["example.com/a"]}}), atomic=True) == "ok"
     append = [{"op": "add", "path": "/metadata/finalizers/-", "value": "example.com/b"}]
     assert effect(Patch(b, append, "json")) == "unknown"
     assert effect(Update(versioned)) == effect(Delete(d), atomic=True) == "unknown"
     stored = client.read(maps(client)).objects
     assert len(stored) == 3 and stored[0]["metadata"]["finalizers"] == ["example.com/a", "example.com/b"]
+
+
+@pytest.mark.parametrize("operation, code", [
+    (Create(config_map("a")), 400), (Create(config_map("a")), 422), (Delete(Target("v1", "configmaps", "a")), 404)])
+def test_a_denial_after_a_loss_is_unknown(client, monkeypatch, operation, code):
+    losses = [LostConnection()]
+
+    def handle(batch, send):
+        if losses:
+            raise losses.pop()
+        denial = {"code": code, "effect": "EFFECT_NOT_DONE", "message": 'admission webhook "a" denied the request'}
+        return bulk_pb2.BatchResult(outcomes=[denial])
+
+    intercept(monkeypatch, handle)
+    after_loss, = client.submit([operation])
+    assert after_loss.unknown and "denied the request" in after_loss.message
+    assert next(client.submit([operation])).rejected
 
 
 def test_writing_continues_after_a_restart(server, client):
@@ -286,7 +323,7 @@ def test_models_of_the_official_client_are_accepted(client):
     stored, lease = client.read(maps(client), Selection("coordination.k8s.io/v1", "leases", client.namespace)).objects
     assert (stored["binaryData"], stored["immutable"]) == ({"snake_case": "YQ=="}, False)
     assert lease["spec"] == {"renewTime": "2026-01-02T00:00:00.000000Z"}
-    with pytest.raises(TypeError, match="set its api_version and kind"):
+    with pytest.raises(RejectedError, match="set its api_version and kind"):
         client.create([metadata])
     with pytest.raises(TypeError, match="pass a list"):
         client.create(models.V1ConfigMap())
@@ -401,7 +438,46 @@ def test_unusable_kubeconfigs_are_rejected(server, tmp_path, user, context, mess
         Client(save(tmp_path, kubeconfig(server, **user)), context=context)
 
 
-def test_a_wrong_ca_is_not_retried(server, tmp_path):
+def kubeconfig_with_port(server, port):
+    document = kubeconfig(server, token="admin-token")
+    document["clusters"][0]["cluster"]["server"] = f"https://127.0.0.1:{port}"
+    return document
+
+
+def test_a_first_connection_that_is_closed_is_retried(server, tmp_path):
+    connections = itertools.count()
+
+    def forward(caller, *_):
+        if next(connections) == 0:
+            return
+        with socket.create_connection(server.address.split(":")) as member:
+            while data := (source := select.select([caller, member], [], [])[0][0]).recv(65536):
+                (member if source is caller else caller).sendall(data)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), forward) as balancer:
+        balancer.daemon_threads = True
+        threading.Thread(target=balancer.serve_forever, args=(0.05,), daemon=True).start()
+        with Client(save(tmp_path, kubeconfig_with_port(server, balancer.server_address[1]))) as client:
+            # The first attempt was not sent, so it leaves no doubt.
+            outcomes = client.submit([Create(config_map()), Create(config_map("B"))])
+            assert [outcome.code for outcome in outcomes] == [201, 422]
+        balancer.shutdown()
+
+
+@pytest.fixture
+def no_retries(monkeypatch):
+    monkeypatch.setattr(Backoff, "wait", lambda *_, **__: pytest.fail("the call is retried"))
+
+
+def test_a_wrong_address_is_not_retried(server, tmp_path, no_retries):
+    with socket.socket() as unused:
+        unused.bind(("127.0.0.1", 0))
+        with Client(save(tmp_path, kubeconfig_with_port(server, unused.getsockname()[1]))) as client:
+            with pytest.raises(BulkError, match="Connection refused"):
+                client.read(Selection("v1", "pods"))
+
+
+def test_a_wrong_ca_is_not_retried(server, tmp_path, no_retries):
     document = kubeconfig(server, token="admin-token")
     with martlet.Cluster(nodes=0) as other:
         cluster = cluster_of(other)

@@ -1,9 +1,12 @@
 package bulk_test
 
 import (
+	"context"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -36,6 +39,32 @@ func TestAWrongTokenOrServerNameIsNotRetried(t *testing.T) {
 	expect(t, bulk.CodeOf(writeWith(config, patient, create(""))), bulk.Unauthenticated)
 	config.ServerName = "other.example"
 	expectError(t, writeWith(config, patient, create("")), "x509")
+}
+
+// dialing returns a config whose first connection goes to another address, and the number of its connections.
+func dialing(first string) (*rest.Config, *atomic.Int32) {
+	var count atomic.Int32
+	config := server.config()
+	config.Dial = func(_ context.Context, network, address string) (net.Conn, error) {
+		if count.Add(1) == 1 {
+			address = first
+		}
+		return net.Dial(network, address)
+	}
+	return config, &count
+}
+
+func TestAFirstConnectionIsRetriedIfItIsClosedButNotIfItIsRefused(t *testing.T) {
+	failed := must(net.Listen("tcp", "127.0.0.1:0"))
+	go func() { must(failed.Accept()).Close() }()
+	config, count := dialing(failed.Addr().String())
+	// The first attempt was not sent, so it leaves no doubt.
+	expectError(t, writeWith(config, bulk.Options{}, create("B")), "1 rejected in total")
+	expect(t, count.Load(), 2)
+	check(failed.Close())
+	config, count = dialing(failed.Addr().String())
+	expectError(t, writeWith(config, bulk.Options{}, create("")), "connection refused")
+	expect(t, count.Load(), 1)
 }
 
 func TestImpersonationApplies(t *testing.T) {

@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strconv"
 	"strings"
@@ -30,7 +32,7 @@ const (
 type connection struct {
 	client *http.Client
 	server *url.URL
-	// Until the server has responded once, a failure means a wrong address or CA, and is not retried.
+	// Until the server has responded once, a failure may mean a wrong address or CA.
 	hasResponded atomic.Bool
 }
 
@@ -72,7 +74,7 @@ func (c *connection) open(ctx context.Context, method string, message proto.Mess
 	if method == "Follow" {
 		client.Timeout = 0
 	}
-	response, err := client.Do(request)
+	response, err := do(&client, request)
 	if err != nil {
 		return nil, &CallError{Unavailable, err}
 	}
@@ -82,6 +84,23 @@ func (c *connection) open(ctx context.Context, method string, message proto.Mess
 	}
 	c.hasResponded.Store(true)
 	return &stream{response}, nil
+}
+
+// handshakeError is the failure of a request that was not sent, because its connection's TLS handshake failed.
+type handshakeError struct{ error }
+
+func (e handshakeError) Unwrap() error { return e.error }
+
+func do(client *http.Client, request *http.Request) (*http.Response, error) {
+	var hasTriedTLS, hasConnection atomic.Bool
+	response, err := client.Do(request.WithContext(httptrace.WithClientTrace(request.Context(), &httptrace.ClientTrace{
+		TLSHandshakeDone: func(tls.ConnectionState, error) { hasTriedTLS.Store(true) },
+		GotConn:          func(httptrace.GotConnInfo) { hasConnection.Store(true) },
+	})))
+	if err != nil && hasTriedTLS.Load() && !hasConnection.Load() {
+		return nil, handshakeError{err}
+	}
+	return response, err
 }
 
 // notGRPC explains the response of a proxy or of another API server.

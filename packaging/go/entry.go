@@ -2,13 +2,18 @@ package bulk
 
 import (
 	"fmt"
+	"net/http"
 
 	"google.golang.org/protobuf/proto"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	bulkv1 "martlet.dev/bulk/v1"
 )
 
 const definitionKind = "CustomResourceDefinition"
+
+// Leaves room in a message for the other fields of a batch.
+const operationBytesMax = messageBytesMax - 4096
 
 type objectName struct{ namespace, name string }
 
@@ -38,6 +43,8 @@ type entry struct {
 	awaitedCount int
 	followers    []*entry
 	outcome      *Outcome
+	// The outcome of an operation that cannot be sent.
+	rejection *Outcome
 }
 
 func (e *entry) await(earlier *entry) {
@@ -55,9 +62,25 @@ func (c *Client) entry(operation Operation, index int, runID string) (*entry, er
 		return nil, fmt.Errorf("operation %d is nil", index)
 	}
 	next, err := operation.encode(c.codec, fmt.Sprintf("%s/%d", runID, index))
-	if err != nil {
-		return nil, fmt.Errorf("operation %d: %w", index, err)
+	var data []byte
+	if err == nil {
+		next.message.Id = uint64(index)
+		// A name that is not UTF-8 would otherwise fail the whole batch.
+		data, err = proto.Marshal(next.message)
 	}
-	next.message.Id = uint64(index)
-	return &entry{encoded: next, bytes: proto.Size(next.message)}, nil
+	if err != nil {
+		message := fmt.Sprint("the operation cannot be encoded: ", err)
+		return rejectedEntry(index, http.StatusBadRequest, metav1.StatusReasonBadRequest, message), nil
+	}
+	if len(data) > operationBytesMax {
+		message := fmt.Sprintf(
+			"Request entity too large: the operation has %d bytes, and the limit is %d", len(data), operationBytesMax)
+		return rejectedEntry(index, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, message), nil
+	}
+	return &entry{encoded: next, bytes: len(data)}, nil
+}
+
+func rejectedEntry(index, code int, reason metav1.StatusReason, message string) *entry {
+	rejection := failedOutcome(index, code, reason, message)
+	return &entry{encoded: encoded{message: &bulkv1.Operation{Id: uint64(index)}}, rejection: &rejection}
 }

@@ -52,7 +52,7 @@ func (e *UnknownOutcomeError) Error() string {
 
 func (e *UnknownOutcomeError) Unwrap() error { return e.Unknown[0].Err }
 
-// RejectedError reports that the server rejected operations, which have no effect. It wraps the first cause, so
+// RejectedError reports that operations were rejected, and have no effect. It wraps the first cause, so
 // functions such as apierrors.IsAlreadyExists accept it.
 type RejectedError struct {
 	// Rejected is never empty.

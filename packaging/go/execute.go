@@ -40,8 +40,33 @@ type attempted struct {
 	isRepeatable bool
 }
 
-// execute sends a batch, and then those of its operations that can still succeed and are safe to repeat.
-func (c *Client) execute(ctx context.Context, batch []*entry, options WriteOptions) ([]Outcome, error) {
+// execute returns the outcomes of a batch, including those of the operations that cannot be sent.
+func (c *Client) execute(ctx context.Context, batch []*entry, options WriteOptions) (outcomes []Outcome, err error) {
+	sendable := slices.DeleteFunc(slices.Clone(batch), func(e *entry) bool { return e.rejection != nil })
+	isRefused := options.Atomic && len(sendable) < len(batch)
+	var sent []Outcome
+	if len(sendable) > 0 && !isRefused {
+		if sent, err = c.attempt(ctx, sendable, options); err != nil {
+			return nil, err
+		}
+	}
+	for _, e := range batch {
+		switch {
+		case e.rejection != nil:
+			outcomes = append(outcomes, *e.rejection)
+		case isRefused:
+			outcomes = append(outcomes, failedOutcome(int(e.message.Id), http.StatusFailedDependency,
+				"", "nothing was done, as another operation of the atomic batch was refused"))
+		default:
+			outcomes = append(outcomes, sent[0])
+			sent = sent[1:]
+		}
+	}
+	return outcomes, nil
+}
+
+// attempt sends a batch, and then those of its operations that can still succeed and are safe to repeat.
+func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptions) ([]Outcome, error) {
 	all := attemptsOf(batch, options)
 	pending := slices.Clone(all)
 	attempts := retries{client: c}
@@ -99,7 +124,8 @@ func attemptsOf(batch []*entry, options WriteOptions) []*attempted {
 
 func mayHaveArrived(err error) bool {
 	var network *net.OpError
-	return CodeOf(err) == Unavailable && !(errors.As(err, &network) && network.Op == "dial")
+	isUnsent := errors.As(err, &network) && network.Op == "dial" || errors.As(err, new(handshakeError))
+	return CodeOf(err) == Unavailable && !isUnsent
 }
 
 // repeatableAfter records a lost connection, and returns the operations to send again.

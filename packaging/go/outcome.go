@@ -3,6 +3,7 @@ package bulk
 import (
 	"fmt"
 	"net/http"
+	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -60,24 +61,28 @@ func decodeOutcome(result *bulkv1.Outcome) (Outcome, error) {
 	return outcome, nil
 }
 
-func unknownOutcome(index int, cause error) Outcome {
-	status := metav1.Status{
-		Status: metav1.StatusFailure, Code: http.StatusGatewayTimeout, Reason: metav1.StatusReasonTimeout,
-		Message: fmt.Sprint("the operation may have taken effect: ", cause),
-	}
-	return Outcome{
-		Index: index, Code: int(status.Code), Err: &apierrors.StatusError{ErrStatus: status}, Effect: EffectUnknown,
-	}
+// failedOutcome returns a rejection by the client.
+func failedOutcome(index, code int, reason metav1.StatusReason, message string) Outcome {
+	status := metav1.Status{Status: metav1.StatusFailure, Code: int32(code), Reason: reason, Message: message}
+	return Outcome{Index: index, Code: code, Err: &apierrors.StatusError{ErrStatus: status}, Effect: EffectNotDone}
 }
 
-// afterUnknownAttempt corrects a rejection, which an earlier attempt may have caused or may outlast.
+func unknownOutcome(index int, cause error) Outcome {
+	message := fmt.Sprint("the operation may have taken effect: ", cause)
+	outcome := failedOutcome(index, http.StatusGatewayTimeout, metav1.StatusReasonTimeout, message)
+	outcome.Effect = EffectUnknown
+	return outcome
+}
+
+// afterUnknownAttempt corrects a rejection, which an earlier attempt may have caused or may outlast. The object of an
+// earlier create may also be deleted by now, and webhooks, policies and schemas may have changed.
 func (o Outcome) afterUnknownAttempt(operation *bulkv1.Operation, isAtomic bool) Outcome {
-	// A create would have found its own object.
-	isCertain := o.Code == http.StatusBadRequest || apierrors.IsInvalid(o.Err) || apierrors.IsAlreadyExists(o.Err)
-	switch {
-	case o.Effect != EffectNotDone, !isAtomic && operation.GetCreate() != nil && isCertain:
+	if o.Effect != EffectNotDone {
 		return o
-	case !isAtomic && operation.GetDelete() != nil && o.Code == http.StatusNotFound:
+	}
+	// A webhook can deny with any code.
+	isGone := o.Code == http.StatusNotFound && !strings.HasPrefix(o.Err.Error(), "admission webhook ")
+	if isGone && operation.GetDelete() != nil && !isAtomic {
 		return Outcome{Index: o.Index, Code: http.StatusOK, Effect: EffectDone}
 	}
 	return unknownOutcome(o.Index, o.Err)

@@ -14,7 +14,7 @@ type produced struct {
 	panicked any
 }
 
-// produce encodes operations until they end, one is invalid, or ctx ends.
+// produce encodes operations until they end, one is nil, or ctx ends.
 func (c *Client) produce(ctx context.Context, operations iter.Seq[Operation], options WriteOptions, to chan<- produced) {
 	send := func(next produced) bool {
 		select {

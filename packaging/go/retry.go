@@ -3,19 +3,27 @@ package bulk
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
+	"errors"
 	"math/rand/v2"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
 	"time"
 )
 
 const (
 	firstPause = 50 * time.Millisecond
 	pauseMax   = 2 * time.Second
+	// How long a call is repeated if the server has never responded. Enough for a load balancer to notice a failed member.
+	firstContactMax = 15 * time.Second
 )
 
 // retries paces the attempts of one call, within a time limit that begins at the first failure.
 type retries struct {
 	client                *Client
-	deadline              time.Time
+	failedAt              time.Time
 	pause                 time.Duration
 	hasRenewedCredentials bool
 }
@@ -24,12 +32,16 @@ func (r *retries) reset() { *r = retries{client: r.client} }
 
 // wait pauses before another attempt. It returns false if the time limit would pass, or if ctx ends.
 func (r *retries) wait(ctx context.Context, atLeast time.Duration) bool {
-	if r.deadline.IsZero() {
-		r.deadline = time.Now().Add(r.client.options.RetryFor)
+	if r.failedAt.IsZero() {
+		r.failedAt = time.Now()
 		r.pause = firstPause
 	}
+	limit := r.client.options.RetryFor
+	if !r.client.connection.hasResponded.Load() {
+		limit = min(limit, firstContactMax)
+	}
 	pause := max(atLeast, r.pause-rand.N(r.pause/2))
-	if pause > time.Until(r.deadline) {
+	if pause > limit-time.Since(r.failedAt) {
 		return false
 	}
 	r.pause = min(2*r.pause, pauseMax)
@@ -50,8 +62,16 @@ func (r *retries) recoverFrom(ctx context.Context, err error) error {
 			return nil
 		}
 	}
-	if CodeOf(err) == Unavailable && connection.hasResponded.Load() && r.wait(ctx, 0) {
+	if CodeOf(err) == Unavailable && (connection.hasResponded.Load() || !isMisconfiguration(err)) && r.wait(ctx, 0) {
 		return nil
 	}
 	return cmp.Or(ctx.Err(), err)
+}
+
+// isMisconfiguration recognizes a wrong address, a rejected certificate and a failed credential plugin.
+func isMisconfiguration(err error) bool {
+	var network *net.OpError
+	return errors.As(err, &network) && slices.Contains([]string{"dial", "proxyconnect", "remote error"}, network.Op) ||
+		errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(tls.RecordHeaderError)) ||
+		errors.Is(err, http.ErrSchemeMismatch) || strings.Contains(err.Error(), "getting credentials: ")
 }

@@ -21,7 +21,7 @@ type WriteOptions struct {
 	Atomic bool
 	DryRun bool
 	// RunID makes the write resumable. If any process repeats it with the same user, ID and operations, the objects that
-	// it has already created count as successes.
+	// it has already created count as successes. Contents are not compared, so other operations need a new ID.
 	RunID string
 	// FirstIndex is the index of the first operation. To resume a run after an outcome, pass only the later operations,
 	// with the same RunID and that outcome's Index plus one. Objects that were deleted since are then not created again.

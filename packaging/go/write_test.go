@@ -179,25 +179,41 @@ func TestRejectionsAreStatusErrors(t *testing.T) {
 	}
 }
 
-func TestAnOperationThatCannotBeEncodedEndsTheWrite(t *testing.T) {
+func TestAnOperationThatCannotBeSentIsRejectedAlone(t *testing.T) {
+	for code, operations := range map[int][]bulk.Operation{
+		400: {
+			bulk.Create{}, bulk.Create{Object: (*corev1.Pod)(nil)}, bulk.Create{Object: &Widget{}},
+			bulk.Update{Object: &corev1.PodList{}}, bulk.Apply{Configuration: "text"}, bulk.Patch{Type: "other"},
+			bulk.Delete{Target: target("\xff")},
+		},
+		413: {bulk.Create{Object: configMap("", strings.Repeat("x", 4<<20))}},
+	} {
+		for _, operation := range operations {
+			f := setUp()
+			outcomes, err := f.write(create(""), operation, create(""))
+			expectError(t, err, "operation 1")
+			expect(t, codes(outcomes), []int{201, code, 201})
+			expect(t, outcomes[1].Effect, bulk.EffectNotDone)
+			f.options.Atomic = true
+			outcomes, _ = f.write(create(""), operation)
+			expect(t, codes(outcomes), []int{424, code})
+			expect(t, f.count(), 2)
+		}
+	}
+}
+
+func TestANilOperationEndsTheWrite(t *testing.T) {
 	f := setUp()
-	invalid := []bulk.Operation{
-		nil, bulk.Create{}, bulk.Create{Object: (*corev1.Pod)(nil)}, bulk.Create{Object: &Widget{}},
-		bulk.Update{Object: &corev1.PodList{}}, bulk.Apply{Configuration: "text"}, bulk.Patch{Type: "other"},
-	}
-	for _, operation := range invalid {
-		outcomes, err := f.write(append(creates(11), operation)...)
-		expectError(t, err, "operation 11")
-		expect(t, len(outcomes), 11)
-	}
-	expect(t, f.count(), 11*len(invalid))
+	outcomes, err := f.write(append(creates(11), nil)...)
+	expectError(t, err, "operation 11")
+	expect(t, len(outcomes), 11)
 	f.options.Atomic = true
-	_, err := f.write(create(""), nil)
+	_, err = f.write(create(""), nil)
 	expectError(t, err, "operation 1")
 	f.options.FirstIndex = -1
 	_, err = f.write(create(""))
 	expectError(t, err, "FirstIndex")
-	expect(t, f.count(), 11*len(invalid))
+	expect(t, f.count(), 11)
 }
 
 func TestAnAbandonedRunIsResumedWithoutDuplicates(t *testing.T) {
@@ -259,8 +275,8 @@ func TestOutcomesAreTrueAfterALostResult(t *testing.T) {
 		effect    bulk.Effect
 	}{
 		{create(""), false, bulk.EffectDone},
-		{create("a"), false, bulk.EffectNotDone},
-		{create("Invalid"), false, bulk.EffectNotDone},
+		{create("a"), false, bulk.EffectUnknown},
+		{create("Invalid"), false, bulk.EffectUnknown},
 		{bulk.Delete{Target: target("a")}, false, bulk.EffectDone},
 		{bulk.Patch{Target: target("b"), Data: []byte(`{"metadata": {"finalizers": ["example.com/a"]}}`)}, true,
 			bulk.EffectDone},
@@ -278,6 +294,27 @@ func TestOutcomesAreTrueAfterALostResult(t *testing.T) {
 	stored := must(f.Read(ctx, f.maps)).Objects
 	expect(t, len(stored), 3)
 	expect(t, stored[0].(*corev1.ConfigMap).Finalizers, []string{"example.com/a", "example.com/b"})
+}
+
+func TestADenialProvesNothingAboutALostAttempt(t *testing.T) {
+	f := setUp()
+	status := metav1.Status{Message: `admission webhook "a" denied the request`}
+	for code, operation := range map[int32]bulk.Operation{
+		400: create("a"), 422: create("a"), 404: bulk.Delete{Target: target("a")},
+	} {
+		var calls atomic.Int32
+		f.intercept = func(*bulkv1.Batch, sender) (*http.Response, error) {
+			if calls.Add(1) == 1 {
+				return nil, syscall.ECONNRESET
+			}
+			return respond(&bulkv1.Outcome{Code: code, Status: must(status.Marshal())})
+		}
+		for _, want := range []bulk.Effect{bulk.EffectUnknown, bulk.EffectNotDone} {
+			outcomes, err := f.write(operation)
+			expectError(t, err, "denied the request")
+			expect(t, outcomes[0].Effect, want)
+		}
+	}
 }
 
 func TestTheClientRepeatsWhatTheServerHasNot(t *testing.T) {

@@ -10,6 +10,8 @@ from martlet.bulk.operations import Delete, Operation, Outcome, Patch, encode
 
 #: A quarter of the server's limit for a message.
 BYTES_MAX = 1 << 20
+#: Leaves room in a message for the other fields of a batch.
+_OPERATION_BYTES_MAX = 4 * BYTES_MAX - 4096
 #: Kinds that other objects depend on.
 _FOUNDATIONS = ("Namespace", "CustomResourceDefinition")
 
@@ -24,6 +26,8 @@ class Entry:
     #: Empty if the operation names none.
     namespace: str
     name: str
+    #: The outcome of an operation that cannot be sent.
+    rejection: Outcome | None = None
     awaited_count: int = 0
     followers: list["Entry"] = field(default_factory=list)
     outcome: Outcome | None = None
@@ -38,21 +42,34 @@ def entries(operations: Iterable[Operation], run_id: str, first_index: int) -> I
         if not isinstance(operation, Operation):
             raise TypeError(f"operation {index} is a {type(operation).__name__}, not Create, Apply, Update, Patch or "
                             "Delete")
-        if not isinstance(operation, Patch | Delete) and is_model(operation.object):
-            operation = replace(operation, object=manifest_of(operation.object))
-        message = encode(operation, index, run_id)
-        if isinstance(operation, Patch | Delete):
-            yield Entry(message, "", operation.target.namespace, operation.target.name)
-            continue
-        if not isinstance(operation.object, Mapping):
-            raise TypeError(f"the object of operation {index} is a {type(operation.object).__name__}, not a dict or a "
-                            "model")
-        # The server rejects malformed metadata with a better message.
-        metadata = operation.object.get("metadata")
-        metadata = fields_of(metadata) if is_model(metadata) else metadata
-        metadata = metadata if isinstance(metadata, Mapping) else {}
-        yield Entry(message, str(operation.object.get("kind")), str(metadata.get("namespace") or ""),
-                    str(metadata.get("name") or ""))
+        try:
+            entry = _entry(operation, index, run_id)
+        except (TypeError, ValueError, RecursionError) as error:
+            entry = _rejected(Outcome(index, 400, "BadRequest", f"the operation cannot be encoded: {error}"))
+        if entry.byte_count > _OPERATION_BYTES_MAX:
+            sizes = f"the operation has {entry.byte_count} bytes, and the limit is {_OPERATION_BYTES_MAX}"
+            entry = _rejected(Outcome(index, 413, "RequestEntityTooLarge", f"Request entity too large: {sizes}"))
+        yield entry
+
+
+def _entry(operation: Operation, index: int, run_id: str) -> Entry:
+    if not isinstance(operation, Patch | Delete) and is_model(operation.object):
+        operation = replace(operation, object=manifest_of(operation.object))
+    message = encode(operation, index, run_id)
+    if isinstance(operation, Patch | Delete):
+        return Entry(message, "", operation.target.namespace, operation.target.name)
+    if not isinstance(operation.object, Mapping):
+        raise TypeError(f"its object is a {type(operation.object).__name__}, not a dict or a model")
+    # The server rejects malformed metadata with a better message.
+    metadata = operation.object.get("metadata")
+    metadata = fields_of(metadata) if is_model(metadata) else metadata
+    metadata = metadata if isinstance(metadata, Mapping) else {}
+    return Entry(message, str(operation.object.get("kind")), str(metadata.get("namespace") or ""),
+                 str(metadata.get("name") or ""))
+
+
+def _rejected(outcome: Outcome) -> Entry:
+    return Entry(pb.Operation(id=outcome.index), "", "", "", rejection=outcome)
 
 
 class Window:

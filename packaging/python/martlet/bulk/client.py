@@ -128,7 +128,8 @@ class Client:
             namespace: For objects that name none. By default, the context's.
             atomic: All operations are one batch, which takes effect completely or not at all.
             run_id: Makes the call resumable. If it is repeated with the same ID and the same operations, also by
-                another process, objects that it has already created count as successes.
+                another process, objects that it has already created count as successes. Contents are not compared,
+                so other operations need a new ID.
             first_index: The index of the first operation. To resume a run after an outcome, pass only the later
                 operations, with the same `run_id` and that outcome's index plus one. Objects that were deleted since
                 are then not created again.

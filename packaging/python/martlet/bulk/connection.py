@@ -1,7 +1,9 @@
 """A gRPC channel to the server of a kubeconfig, and the rules for repeating a failed call."""
 
 import ipaddress
+import math
 import random
+import re
 import sys
 import threading
 import time
@@ -17,10 +19,17 @@ from martlet.bulk.v1.bulk_pb2_grpc import BulkStub
 _OPTIONS: list[tuple[str, int | str]] = [
     # A new channel must not inherit the reconnection delay of the last one.
     ("grpc.use_local_subchannel_pool", 1),
-    # Detects a server that has vanished without closing the connection.
-    ("grpc.keepalive_time_ms", 60_000),
+    # Detects a server that has vanished without closing the connection. Versions of gRPC differ in the timeout's name.
+    ("grpc.keepalive_time_ms", 30_000),
+    ("grpc.keepalive_timeout_ms", 15_000),
+    ("grpc.http2.ping_timeout_ms", 15_000),
     ("grpc.http2.max_pings_without_data", 0),
 ]
+#: How long a call is repeated if the server has never responded. Enough for a load balancer to notice a failed member.
+_FIRST_CONTACT_SECONDS = 15
+#: gRPC's words for a wrong address or an untrusted certificate. It has no codes for them.
+_MISCONFIGURATION = re.compile("connect to remote host|connection refused|resolution failed|errors resolving|"
+                               "(ssl|tls) handshake failed|certificate|verification", re.IGNORECASE)
 
 
 class Backoff:
@@ -31,16 +40,16 @@ class Backoff:
         self.reset()
 
     def reset(self) -> None:
-        self._end: float | None = None
+        self._failed_at: float | None = None
         self._pause = 0.05
         self.has_renewed_credentials = False
 
-    def wait(self, seconds_min: float = 0) -> bool:
-        """Pauses before another attempt. Returns False at once if the time limit would pass."""
-        if self._end is None:
-            self._end = time.monotonic() + self._seconds_max
+    def wait(self, seconds_min: float = 0, within_seconds: float = math.inf) -> bool:
+        """Pauses before another attempt. Returns False at once if the time limit or `within_seconds` would pass."""
+        if self._failed_at is None:
+            self._failed_at = time.monotonic()
         pause = max(seconds_min, self._pause * random.uniform(0.5, 1))
-        if time.monotonic() + pause > self._end:
+        if time.monotonic() + pause > self._failed_at + min(self._seconds_max, within_seconds):
             return False
         time.sleep(pause)
         self._pause = min(2 * self._pause, 2)
@@ -53,7 +62,7 @@ class Connection:
     def __init__(self, config: Kubeconfig) -> None:
         self._config = config
         self._address, self._options = _destination(config.cluster)
-        #: Until the server has responded once, a failure means a wrong address or CA, and is not retried.
+        #: Until the server has responded once, a failure may mean a wrong address or CA.
         self.has_responded = False
         #: Keeps threads from running a credential plugin at the same time.
         self._reopening = threading.Lock()
@@ -80,11 +89,17 @@ class Connection:
         if status == grpc.StatusCode.UNAUTHENTICATED and not backoff.has_renewed_credentials:
             backoff.has_renewed_credentials = True
             return self._reopen()
-        if status == grpc.StatusCode.UNAVAILABLE and self.has_responded and backoff.wait():
+        if status == grpc.StatusCode.UNAVAILABLE and self._wait(error, backoff):
             return self._reopen()
         if status == grpc.StatusCode.UNIMPLEMENTED:
             advice = "; only Martlet's API server has the bulk service"
         raise BulkError(f"{self._address}: {status.name}: {error.details()}{advice}", status.name) from None
+
+    def _wait(self, error: grpc.RpcError, backoff: Backoff) -> bool:
+        if self.has_responded:
+            return backoff.wait()
+        is_misconfigured = _MISCONFIGURATION.search(error.details() or "")
+        return not is_misconfigured and backoff.wait(within_seconds=_FIRST_CONTACT_SECONDS)
 
     def _reopen(self) -> None:
         # Other calls may still use the old channel, which closes when the last of them has ended.

@@ -26,7 +26,7 @@ class UnknownOutcomeError(BulkError):
 
 
 class RejectedError(BulkError):
-    """The server rejected operations. `outcomes` has the outcomes of all, and `rejected` those without effect."""
+    """Operations were rejected. `outcomes` has the outcomes of all, and `rejected` those without effect."""
 
     _SHOWN_MAX = 10
 

@@ -118,7 +118,7 @@ def encode(operation: Operation, index: int, run_id: str) -> pb.Operation:
             message.target.subresource = operation.subresource
         case Patch():
             if operation.type not in _PATCH_TYPES:
-                raise ValueError(f"operation {index}: the patch type must be one of {', '.join(_PATCH_TYPES)}")
+                raise ValueError(f"the patch type must be one of {', '.join(_PATCH_TYPES)}")
             message.target.CopyFrom(pb.Target(**vars(operation.target)))
             message.patch.CopyFrom(pb.Patch(type=_PATCH_TYPES[operation.type], patch=_json(operation.patch)))
         case Delete():

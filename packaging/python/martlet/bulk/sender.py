@@ -52,6 +52,13 @@ class Sender:
         self._is_cancelled = False
 
     def execute(self, batch: list[Entry]) -> list[Outcome]:
+        sendable = [entry for entry in batch if not entry.rejection]
+        if self._settings.atomic and len(sendable) < len(batch):
+            return [entry.rejection or _failed_dependency(entry.message.id) for entry in batch]
+        outcomes = iter(self._send(sendable) if sendable else [])
+        return [entry.rejection or next(outcomes) for entry in batch]
+
+    def _send(self, batch: list[Entry]) -> list[Outcome]:
         is_unsafe_as_whole = self._settings.atomic and any(self._is_unsafe(entry.message) for entry in batch)
         attempted = [_Attempted(one.message, not (is_unsafe_as_whole or self._is_unsafe(one.message))) for one in batch]
         pending = attempted
@@ -129,16 +136,17 @@ class Sender:
         return bool(outcome.retry_after_seconds > 0 or outcome.code == 429)
 
     def _outcome(self, attempted: _Attempted) -> Outcome:
-        """Corrects a rejection, which an earlier attempt may have caused or may outlast."""
+        """Corrects a rejection, which an earlier attempt may have caused or may outlast.
+
+        The object of an earlier create may also be deleted by now, and webhooks, policies and schemas may have changed.
+        """
         outcome = attempted.latest
         assert outcome is not None
         if not attempted.may_have_taken_effect or not outcome.rejected:
             return outcome
-        action = None if self._settings.atomic else attempted.message.WhichOneof("action")
-        # A create would have found its own object.
-        if action == "create" and (outcome.code in (400, 422) or outcome.reason == "AlreadyExists"):
-            return outcome
-        if action == "delete" and outcome.code == 404:
+        # A webhook can deny with any code.
+        is_gone = outcome.code == 404 and not outcome.message.startswith("admission webhook ")
+        if is_gone and attempted.message.HasField("delete") and not self._settings.atomic:
             return Outcome(outcome.index, 200)
         return _unknown(outcome.index, outcome.message)
 
@@ -146,6 +154,10 @@ class Sender:
 def _may_have_arrived(error: grpc.RpcError) -> bool:
     is_unsent = (error.details() or "").startswith("failed to connect to all addresses")
     return error.code() == grpc.StatusCode.UNAVAILABLE and not is_unsent
+
+
+def _failed_dependency(index: int) -> Outcome:
+    return Outcome(index, 424, "", "nothing was done, as another operation of the atomic batch was refused")
 
 
 def _unknown(index: int, cause: str) -> Outcome:
