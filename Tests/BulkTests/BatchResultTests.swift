@@ -60,6 +60,19 @@ struct BatchResultTests {
         #expect(try read(message).objects.count == 10)
     }
 
+    @Test("shortens an error that is larger than a message, and no other one")
+    func largeError() throws {
+        let small = BulkOutcome(id: 0, .badRequest(String(repeating: "why ", count: 30)))
+        let large = BulkOutcome(id: 1, .badRequest(String(repeating: "why ", count: 1_000)))
+        let result = BatchResult(batchID: 1, outcomes: [small, large])
+        for messages in [result.messages(bytesMax: 2_000), [result.message(bytesMax: 2_000)]] {
+            let message: [UInt8] = try #require(messages.first)
+            #expect(messages.count == 1 && message.count <= 2_000)
+            #expect(try read(message).objects.count == 2)
+            #expect(message.indices.contains { message[$0...].starts(with: small.message) })
+        }
+    }
+
     @Test("names the operation for which an atomic batch is refused")
     func refused() {
         let outcomes = [BulkOutcome].refused([5, 6, 7], at: 1, .badRequest("why"))

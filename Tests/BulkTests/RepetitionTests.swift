@@ -46,6 +46,9 @@ struct RepetitionTests {
         "exists": .alreadyExists(GroupResource(resource: "pods"), "a"),
         "conflict": .conflict(GroupResource(resource: "pods"), "a"),
         "missing": .notFound(GroupResource(resource: "pods"), "a"),
+        "webhook-denies": .badRequest(#"admission webhook "a" denied the request"#),
+        "webhook-404": APIError(code: 404, reason: .notFound, message: #"admission webhook "a" denied the request"#),
+        "policy-denies": APIError(code: 422, reason: .invalid, message: "ValidatingAdmissionPolicy 'a' denied request"),
         "quota": .forbidden(GroupResource(resource: "pods"), "a", because: "exceeded quota"),
     ]
 

@@ -1,15 +1,26 @@
 """The bulk service and its clients while members fail. test_go_module.py has the same trial for Go."""
 import collections
+import contextlib
+import itertools
 import json
+import pathlib
+import select
 import shutil
 import signal
+import socket
+import socketserver
 import subprocess
 import sys
+import threading
+import urllib.parse
+
+import pytest
+import yaml
 
 import bulk_service
 from bulk_service import bulk as bulk
 from bulk_trial import run_trial
-from members import Members, is_leader
+from members import Members, ask, connect, is_leader
 from plane import BIN, ROOT, ControlPlane
 from waiting import eventually
 
@@ -38,6 +49,68 @@ spec: {template: {spec: {restartPolicy: Never, containers: [{name: main, image: 
         return [BIN / "martlet-wire", "submit", "--kubeconfig", kubeconfig, "-n", namespace, "-f", file]
 
     run_trial(tmp_path, command)
+
+
+@pytest.fixture(scope="module")
+def server(tmp_path_factory):
+    plane = ControlPlane(tmp_path_factory.mktemp("submit"), *API_ONLY).start()
+    yield plane
+    assert plane.stop() == 0
+
+
+def submit_through_balancer(plane, folder, objects, *flags, is_cut=lambda number: False):
+    """`is_cut(number)` is asked before each piece of data from the server, and closes the connection of that number."""
+    config = yaml.safe_load(pathlib.Path(plane.kubeconfig).read_text())
+    cluster = config["clusters"][0]["cluster"]
+    url = urllib.parse.urlsplit(cluster["server"])
+    numbers = itertools.count()
+
+    def forward(caller, *_):
+        number = next(numbers)
+        with socket.create_connection((url.hostname, url.port)) as member, contextlib.suppress(ConnectionError):
+            while data := (source := select.select([caller, member], [], [])[0][0]).recv(65536):
+                if source is member and is_cut(number):
+                    return
+                (member if source is caller else caller).sendall(data)
+
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), forward) as balancer:
+        threading.Thread(target=balancer.serve_forever, args=(0.05,), daemon=True).start()
+        cluster["server"] = f"https://127.0.0.1:{balancer.server_address[1]}"
+        (folder / "config").write_text(json.dumps(config))
+        (folder / "objects.json").write_text("\n".join(map(json.dumps, objects)))
+        done = subprocess.run([BIN / "martlet-wire", "submit", "--kubeconfig", "config", *flags, "-f", "objects.json"],
+                              cwd=folder, capture_output=True, text=True)
+        balancer.shutdown()
+    return done.returncode, done.stderr
+
+
+def secret(name, **fields):
+    return {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": name}, **fields}
+
+
+def test_submit_finds_the_bulk_service_although_its_first_connections_fail(server, tmp_path):
+    result = submit_through_balancer(server, tmp_path, [secret("first")], "--atomic", is_cut=lambda number: number < 2)
+    assert result == (0, "1 of 1 objects created\n")
+
+
+def test_submit_continues_after_an_object_or_an_error_that_is_too_large(server, tmp_path):
+    large = secret("large", stringData={"a": "x" * (4 << 20)})
+    # The error repeats the name several times.
+    status, text = submit_through_balancer(server, tmp_path, [secret("a"), large, secret("X" * 10**6), secret("b")])
+    assert status == 1 and "2 of 4 objects created" in text, text[:1000]
+    assert "objects.json, line 2: Secret: Request entity too large" in text and "objects.json, line 3: Secret: " in text
+
+
+def test_submit_does_not_report_a_lost_create_as_rejected(server, tmp_path):
+    secrets = "/api/v1/namespaces/default/secrets"
+
+    def replace_and_cut(number):
+        if number != 1 or ask(connect(server), "DELETE", f"{secrets}/lost")[0] != 200:
+            return False
+        return ask(connect(server), "POST", secrets, secret("lost"))[0] == 201
+
+    status, text = submit_through_balancer(server, tmp_path, [secret("lost")], is_cut=replace_and_cut)
+    assert status == 1 and 'unknown outcome: secrets "lost" already exists' in text, text
 
 
 def check_effects(bulk, plane, interrupt):

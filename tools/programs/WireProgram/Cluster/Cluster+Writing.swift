@@ -51,12 +51,15 @@ struct WriteOutcome: Sendable {
 /// A call of the bulk service has ended early. The objects without an outcome can be sent again.
 struct LostConnection: Error {
     let failure: Failure
-    let wasSent: Bool
+    /// The objects that may have reached the server.
+    let sentIDs: [Int]
 }
 
 extension Cluster {
     typealias Write = (id: Int, manifest: Manifest)
 
+    /// Leaves room in a message for the other fields of a batch.
+    static let objectBytesMax: Int = GRPCServer.messageBytesMax - 4096
     private static let batchObjectsMax = 100
     private static let batchBytesMax = 1024 * 1024
     /// A server that sends no result for this long has stalled. It repeats operations for 30 seconds, as long as a webhook
@@ -182,30 +185,36 @@ extension Cluster {
     {
         let call: GRPCClientCall
         do { call = try await GRPCClientCall.begin("Submit", kubeconfig: kubeconfig) } catch let failure as Failure {
-            throw LostConnection(failure: failure, wasSent: false)
+            throw LostConnection(failure: failure, sentIDs: [])
         }
         let batches: [[Write]] = settings.isAtomic ? [writes] : Self.batches(of: writes)
-        let sending = Task {
+        let sending = Task { () -> [Int] in
+            var sentIDs: [Int] = []
             for batch in batches {
+                sentIDs += batch.map { $0.id }
                 // Reading the results throws the reason.
-                do { try await call.send(BulkMessages.batch(batch, settings)) } catch { return }
+                do { try await call.send(BulkMessages.batch(batch, settings)) } catch { return sentIDs }
             }
             await call.finish()
+            return sentIDs
         }
-        var failure: (any Error)?
+        var failure: Failure?
+        var isLost: Bool = false
         do {
             // An atomic batch calls the webhooks of all its objects before its only result.
             while let message = try await settings.isAtomic ? call.nextMessage() : Self.nextMessage(of: call) {
                 receive(try BulkMessages.outcomes(message))
             }
         } catch let status as GRPCStatus {
-            let ending = Failure(.unavailable, "\(status.message) (\(status.code))")
-            failure = status.code == .unavailable ? LostConnection(failure: ending, wasSent: true) : ending
+            failure = Failure(.unavailable, "\(status.message) (\(status.code))")
+            isLost = status.code == .unavailable
         } catch { failure = unreadable("a batch") }
         await call.cancel()
-        await sending.value
+        let sentIDs: [Int] = await sending.value
         await call.shutdown()
-        if let failure { throw failure }
+        guard let failure else { return }
+        if isLost { throw LostConnection(failure: failure, sentIDs: sentIDs) }
+        throw failure
     }
 
     private static func nextMessage(of call: GRPCClientCall) async throws(GRPCStatus) -> [UInt8]? {

@@ -1,6 +1,5 @@
 import APIClient
 import APIErrors
-import GRPC
 import KubeClient
 import Transport
 import Wire
@@ -15,7 +14,7 @@ struct Cluster: Sendable {
 
     /// Runs `body` with a connection. An `APIError` that it throws becomes a ``Failure``.
     static func connect(to kubeconfig: Kubeconfig, _ body: (Cluster) async throws -> Void) async throws {
-        let hasBulkService: Bool = try await hasBulkService(kubeconfig)
+        let hasBulkService: Bool = try await BulkProbe.findsService(at: kubeconfig)
         let client: HTTPAPIClient
         do { client = try HTTPAPIClient(kubeconfig, userAgent: userAgent) } catch {
             throw Failure(.usage, "--kubeconfig: \(error)")
@@ -28,17 +27,6 @@ struct Cluster: Sendable {
             throw Failure(.unavailable, "\(kubeconfig.authority): \(error.message)")
         }
         await client.shutdown()
-    }
-
-    /// Asks for no objects. If the server cannot be reached, the first request over HTTP says so.
-    private static func hasBulkService(_ kubeconfig: Kubeconfig) async throws -> Bool {
-        let call: GRPCClientCall
-        do { call = try await GRPCClientCall.begin("Read", kubeconfig: kubeconfig) } catch is Failure { return false }
-        await call.finish(with: [])
-        var code = GRPCStatus.Code.ok
-        do throws(GRPCStatus) { try await call.forEachMessage { _ in } } catch { code = error.code }
-        await call.shutdown()
-        return ![.unavailable, .unimplemented, .unknown].contains(code)
     }
 
     func object(at target: String) async throws -> ValueMap {

@@ -45,7 +45,7 @@ struct Submission {
             self.manifests[repair.index].bytes = Value.map(repair.object).json
             if let warning = repair.warning { warnings[repair.index] = [warning] }
         }
-        for (index, manifest) in manifests.enumerated() {
+        for (index, manifest) in self.manifests.enumerated() {
             let identity: ObjectIdentity = manifest.identity
             var issues: [String] = manifest.duplicateIssues
             if isNamespaceNamed, !identity.namespace.isEmpty, identity.namespace != settings.namespace,
@@ -56,6 +56,10 @@ struct Submission {
             }
             if manifest.isEncrypted {
                 results[index] = .rejected(Manifest.encryptionProblem)
+            } else if manifest.bytes.count > Cluster.objectBytesMax {
+                results[index] = .rejected(
+                    "Request entity too large: the object has \(manifest.bytes.count) bytes, and the limit is "
+                        + "\(Cluster.objectBytesMax)")
             } else if !issues.isEmpty, settings.fieldValidation == .strict {
                 results[index] = .rejected(issues.map(manifest.located).joined(separator: ", "))
             } else if settings.fieldValidation == .warn {
@@ -132,7 +136,9 @@ struct Submission {
                 }
             } catch let error as LostConnection { lost = error }
             let left: [Int] = waiting.filter { results[$0] == .unsent }
-            if lost?.wasSent == true, !settings.isDryRun { doubtful.formUnion(left.filter { later[$0] == nil }) }
+            if let lost, !settings.isDryRun {
+                doubtful.formUnion(lost.sentIDs.filter { results[$0] == .unsent && later[$0] == nil })
+            }
             guard !left.isEmpty else { return }
             if left.count < waiting.count || deadline == nil {
                 deadline = .now + Self.retryDurationMax
@@ -162,8 +168,13 @@ struct Submission {
         let index: Int = outcome.id
         let manifest: Manifest = manifests[index]
         warn(outcome.warnings, about: index)
-        if !outcome.isSuccess { faultLines[index] = manifest.faultLine(outcome) }
-        guard outcome.isSuccess else { return results[index] = result(ofFailure: outcome) }
+        guard outcome.isSuccess else {
+            faultLines[index] = manifest.faultLine(outcome)
+            let last: Result = result(ofFailure: outcome)
+            // No rejection proves that an earlier attempt had no effect: its object may be deleted by now.
+            results[index] = doubtful.contains(index) && last != .present ? .unknown(outcome.message) : last
+            return
+        }
         results[index] = .written
         switch CreationOrder(of: manifest.identity) {
         case .namespaces: newNamespaces.insert(manifest.identity.name)
@@ -176,11 +187,6 @@ struct Submission {
 
     private mutating func result(ofFailure outcome: WriteOutcome) -> Result {
         let manifest: Manifest = manifests[outcome.id]
-        // An earlier attempt may have caused other rejections, or may take effect after them.
-        let isCertain: Bool =
-            !settings.applies && !settings.isAtomic
-            && (outcome.code == 400 || outcome.code == 422 || outcome.reason == "AlreadyExists")
-        if doubtful.contains(outcome.id), !isCertain { return .unknown(outcome.message) }
         guard !settings.isAtomic else { return .rejected(outcome.code == 424 ? "" : outcome.message) }
         let namespace: String = manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
         if settings.isDryRun, outcome.code == 404 {

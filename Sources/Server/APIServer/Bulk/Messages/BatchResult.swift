@@ -80,13 +80,14 @@ struct BatchResult: Sendable {
 
     /// Returns messages of `bytesMax` bytes at most, the last of which is marked.
     ///
-    /// An object that would not fit even alone is omitted, with a warning.
+    /// An object that would not fit even alone is omitted, with a warning. Such an error is shortened.
     func messages(bytesMax: Int) -> [[UInt8]] {
         var messages: [[UInt8]] = []
         var writer = head
         for outcome in outcomes {
             var bytes = outcome.message
             if bytes.count + Self.overheadBytes > bytesMax { bytes = outcome.withoutObject.message }
+            if bytes.count + Self.overheadBytes > bytesMax { bytes = outcome.withoutObject.shortened.message }
             if writer.bytes.count + bytes.count + Self.overheadBytes > bytesMax {
                 messages.append(writer.bytes)
                 writer = head
@@ -98,13 +99,16 @@ struct BatchResult: Sendable {
     }
 
     /// Returns one message of `bytesMax` bytes at most. What does not fit is omitted, with a warning: first objects, and if
-    /// the rest is still too large, the details of errors.
+    /// the rest is still too large, the details of the outcomes that exceed an equal share.
     func message(bytesMax: Int) -> [UInt8] {
         let whole = message(outcomes)
         guard whole.count > bytesMax else { return whole }
         let small = outcomes.map(\.withoutObject)
         var left = bytesMax - message(small).count
-        guard left >= 0 else { return message(small.map(\.shortened)) }
+        guard left >= 0 else {
+            let shareBytes: Int = bytesMax / max(1, small.count) - Self.overheadBytes
+            return message(small.map { $0.message.count > shareBytes ? $0.shortened : $0 })
+        }
         return message(
             zip(outcomes, small).map { outcome, smaller in
                 let added = outcome.object.count + Self.overheadBytes
@@ -145,7 +149,8 @@ extension BulkOutcome {
         var shorter = self
         shorter.warnings = []
         shorter.error = error.map {
-            APIError(code: $0.code, reason: $0.reason, message: String($0.message.prefix(Self.shortCharactersMax)))
+            let beginning = String($0.message.unicodeScalars.prefix(Self.shortCharactersMax))
+            return APIError(code: $0.code, reason: $0.reason, message: beginning)
         }
         return shorter
     }

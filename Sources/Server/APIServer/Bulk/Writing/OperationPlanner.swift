@@ -78,7 +78,7 @@ struct OperationPlanner: Sendable {
             planned.request.requestID = requestID.isEmpty ? "\(batchName)/\(index)" : requestID
             // Evictions and bindings create no object that a repetition could find.
             let isStored: Bool = planned.request.target.subresource == nil
-            return finished(planned, isStored ? .findsObject : .never, isRepeatableByClient: !requestID.isEmpty)
+            return finished(planned, isStored ? .idempotent : .never, isRepeatableByClient: !requestID.isEmpty)
         case .update(let object): return finished(try plan("update", operation.target, object), .idempotent)
         case .apply(let object, let isForced):
             var planned = try plan("patch", operation.target, object)

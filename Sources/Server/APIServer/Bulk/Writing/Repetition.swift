@@ -1,11 +1,11 @@
 import APIErrors
+import ByteText
 import Registry
 
 /// What happens if an operation is executed again after it has taken effect.
 enum Repeatability: Equatable, Sendable {
-    /// A create with a request ID finds its object.
-    case findsObject
-    /// An update, an apply or a merge patch has the same result, or gets a conflict.
+    /// A create with a request ID finds its object. An update, an apply or a merge patch has the same result, or gets a
+    /// conflict.
     case idempotent
     /// A delete with a UID or a resourceVersion finds no object, and cannot delete a new one.
     case findsNothing
@@ -49,7 +49,7 @@ struct Repetition: Sendable {
 
     /// For an atomic batch. With a delete, it could delete and create the same object again.
     init(atomic parts: [Repetition], isDryRun: Bool) {
-        let isRepeatable: Bool = parts.allSatisfy { [.findsObject, .idempotent].contains($0.repeatability) }
+        let isRepeatable: Bool = parts.allSatisfy { $0.repeatability == .idempotent }
         self.init(
             isRepeatable ? .idempotent : .never, isRepeatableByClient: parts.allSatisfy(\.isRepeatableByClient),
             isDryRun: isDryRun)
@@ -71,15 +71,13 @@ struct Repetition: Sendable {
         return .unknown(isRepeatableByClient ? APIError.unknownOutcome(error).askingForRetry : .unknownOutcome(error))
     }
 
-    /// An earlier attempt may be the cause of a rejection, or may take effect after it.
+    /// An earlier attempt may be the cause of a rejection, or may take effect after it. The object of an earlier create may
+    /// also be deleted by now, and webhooks, policies and schemas may have changed.
     private func verdict(afterRejection error: APIError) -> Verdict {
         guard mayHaveTakenEffect else { return .asResponded }
-        switch repeatability {
-        case .findsObject where error.code == 400 || error.code == 422 || error.reason == .alreadyExists:
-            return .asResponded
-        case .findsNothing where error.code == 404: return .deleted
-        default: return .unknown(.unknownOutcome(error))
-        }
+        // A webhook can deny with any code.
+        let isGone: Bool = error.code == 404 && !error.message.hasPrefix("admission webhook ")
+        return repeatability == .findsNothing && isGone ? .deleted : .unknown(.unknownOutcome(error))
     }
 }
 
