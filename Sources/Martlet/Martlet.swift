@@ -53,6 +53,7 @@ struct Martlet: AsyncParsableCommand {
         if ProcessArguments.words.starts(with: StrategyWorker.command) { runWorker() }
         MartletWire.runRendererIfAsked()
         FatalSignals.endProcess()
+        if let problem = ProcMount.problem { LogOutput.writeLine("warning: \(problem)") }
         // The package has one file for all three.
         switch calledName {
         case MartletWire.name: await MartletWire.run(ProcessArguments.words)

@@ -89,7 +89,7 @@ def test_settings_for_nodes_follow_the_flags_and_are_reported_once_edited(tmp_pa
 
 
 def test_a_new_cluster_avoids_the_machines_network_and_a_later_overlap_is_reported(tmp_path):
-    if subprocess.run(["unshare", "--net", "--pid", "--fork", "true"], check=False).returncode:
+    if subprocess.run(["unshare", "--net", "--pid", "--fork", "--mount-proc", "true"], check=False).returncode:
         skip_on_this_machine("gives the tests no network namespace")
     script = """
         ip link set lo up && ip link add eth0 type veth peer name cable && ip link set cable up && ip link set eth0 up
@@ -99,9 +99,22 @@ def test_a_new_cluster_avoids_the_machines_network_and_a_later_overlap_is_report
         ip address add 10.96.0.4/24 dev eth0
         "$0" doctor --json --kubeconfig data/admin.kubeconfig
     """
-    command = ["unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-ec", script, (BIN / "martlet").resolve()]
+    namespaces = ["unshare", "--net", "--pid", "--fork", "--mount-proc", "--kill-child"]
+    command = [*namespaces, "sh", "-ec", script, (BIN / "martlet").resolve()]
     done = subprocess.run(command, cwd=tmp_path, stdout=subprocess.PIPE, check=False)
     assert "CIDR 10.96.0.0/16 overlaps the machine's network 10.96.0.0/24" in said(json.loads(done.stdout), "network")
+
+
+def test_a_proc_of_another_pid_namespace_is_reported():
+    namespace = ["unshare", "--pid", "--fork"]
+    if subprocess.run([*namespace, "--mount-proc", "true"], check=False).returncode:
+        skip_on_this_machine("gives the tests no PID namespace")
+
+    def warning(*options):
+        return subprocess.run([*namespace, *options, BIN / "martlet", "--version"], capture_output=True).stderr
+
+    assert b"/proc is missing or belongs to another PID namespace" in warning()
+    assert warning("--mount-proc") == b""
 
 
 def test_a_dead_conversion_webhook_is_named_by_its_definition(tmp_path):
