@@ -113,7 +113,9 @@ struct DerivedOnceTests {
     func resumedWatches() async throws {
         let world = try await World()
         let type = CoreV1.Pod.messageType
-        let selectors = ["spec.nodeName=n0", "spec.nodeName=n1", "spec.nodeName=n9", "metadata.name=p1"]
+        let selectors =
+            ["spec.nodeName=n0", "spec.nodeName=n1", "spec.nodeName=n9", "metadata.name=p1"]
+            + ["spec.nodeName=n0,status.phase=Pending", "spec.nodeName=n0,status.phase=Running"]
         var live: [(start: Revision, selector: String, session: WatchSession)] = []
         for round in 0..<3 {
             let start = world.store.revision
@@ -123,6 +125,7 @@ struct DerivedOnceTests {
                 let binding = #"{"metadata":{"name":"p\#(number)"},"target":{"name":"n\#((number + round) % 3)"}}"#
                 try await world.must(.post("\(pods)/p\(number)/binding", binding))
                 try await world.must(.merge("\(pods)/p\(number)", #"{"metadata":{"labels":{"a":"b"}}}"#))
+                try await world.must(.merge("\(pods)/p\(number)/status", #"{"status":{"phase":"Running"}}"#))
                 try await world.must(.delete("\(pods)/p\(number)?gracePeriodSeconds=0"))
             }
             // The last round is in another block of the index.

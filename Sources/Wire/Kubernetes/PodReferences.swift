@@ -11,7 +11,7 @@ public struct PodReferences {
     public init(_ pod: CoreV1.Pod) {
         serviceAccount = pod.spec.serviceAccountName
         claims = Self.claims(of: pod)
-        look(at: pod.spec.tree)
+        look(at: pod.spec.tree, along: Route.ofPodSpec)
         secrets.remove("")
         configMaps.remove("")
         for claim in pod.spec.resourceClaims {
@@ -31,17 +31,48 @@ public struct PodReferences {
             })
     }
 
-    /// Collects secrets and config maps by the schema. The type of an inlined reference identifies the kind. All other
-    /// references in a pod are to secrets.
-    private mutating func look(at message: Message) {
-        message.forEachField { field, value in
-            if case .string(let name) = value, field.name == "secretName" { secrets.insert(name) }
-            guard case .message(let inner) = value else { return }
-            guard let reference = CoreV1.LocalObjectReference(inner) else { return look(at: inner) }
-            if field.isInline, message.type.kind.hasPrefix("ConfigMap") {
-                configMaps.insert(reference.name)
+    private mutating func look(at message: Message, along routes: [Route]) {
+        let present = message.fieldNumbers
+        for route in routes where present.contains(route.number) {
+            guard let value = message[route.number] else { continue }
+            if case .list(let elements) = value {
+                for element in elements { add(element, route.target) }
             } else {
-                secrets.insert(reference.name)
+                add(value, route.target)
+            }
+        }
+    }
+
+    private mutating func add(_ value: Value, _ target: Route.Target) {
+        switch target {
+        case .secret: if case .string(let name) = value { secrets.insert(name) }
+        case .configMap: if case .string(let name) = value { configMaps.insert(name) }
+        case .inside(let routes): if case .message(let message) = value { look(at: message, along: routes) }
+        }
+    }
+
+    /// A field that names a secret or a config map, or contains such fields.
+    private struct Route {
+        enum Target {
+            case secret
+            case configMap
+            case inside([Route])
+        }
+
+        let number: Int
+        let target: Target
+
+        static let ofPodSpec: [Route] = all(in: CoreV1.PodSpec.messageType)
+
+        /// The type of an inlined reference identifies the kind. All other references in a pod are to secrets.
+        private static func all(in type: MessageType, named: Target? = nil) -> [Route] {
+            type.fields.compactMap { field in
+                if field.name == "secretName" { return Route(number: field.number, target: .secret) }
+                if field.name == "name", let named { return Route(number: field.number, target: named) }
+                guard let inner = field.type, !field.isMap else { return nil }
+                let kind: Target = field.isInline && type.kind.hasPrefix("ConfigMap") ? .configMap : .secret
+                let routes = all(in: inner, named: inner === CoreV1.LocalObjectReference.messageType ? kind : nil)
+                return routes.isEmpty ? nil : Route(number: field.number, target: .inside(routes))
             }
         }
     }

@@ -66,6 +66,9 @@ public struct Selection: Sendable {
         fieldNames = needsTree ? Set(fields.requirements.map(\.field)).sorted() : []
     }
 
+    /// Whether it selects by an object's node, and by nothing else.
+    var isByNodeAlone: Bool { onlyNode != nil && labels.isEverything && fields.requirements.count == 1 }
+
     /// Everything other than the object that ``fieldValues(of:type:)`` depends on.
     var fieldsVariant: [UInt8] {
         Array("\(kind?.generation ?? 0) \(servedType.apiVersion) \(fieldNames.joined(separator: " "))".utf8)

@@ -38,13 +38,15 @@ final class ChangeIndex: Sendable {
         let number: Int64
     }
 
-    private struct Change {
+    struct Change: Sendable {
         let key: [UInt8]
         let revision: Revision
+        /// Whether the object is known to be on the same node before and after.
+        let staysOnNode: Bool
         /// Of the name, or of the new and the old node. Nil for a version that cannot be read, which concerns all watches.
-        let hashes: (Int?, Int?)
+        fileprivate let hashes: (Int?, Int?)
 
-        func concerns(_ query: Query) -> Bool {
+        fileprivate func concerns(_ query: Query) -> Bool {
             hashes.0 ?? query.hash == query.hash || hashes.1 ?? query.hash == query.hash
         }
     }
@@ -65,7 +67,7 @@ final class ChangeIndex: Sendable {
 
     /// Returns the next changes that the watch may need, and the revision up to which they are complete.
     func find(_ query: Query, after: Revision, through last: Revision, _ hub: WatchHub) throws(StoreError)
-        -> (changes: [(key: [UInt8], revision: Revision)], through: Revision)
+        -> (changes: [Change], through: Revision)
     {
         let range = hub.range(of: query.type, namespace: nil)
         let key = Key(
@@ -83,7 +85,7 @@ final class ChangeIndex: Sendable {
             blocks.withLock { [block] in $0.insert(block, for: key, bytes: bytes) }
         }
         let found = block.changes.filter { $0.concerns(query) && $0.revision > after && $0.revision <= through }
-        return (found.map { ($0.key, $0.revision) }, through)
+        return (found, through)
     }
 
     private static func changes(_ query: Query, in range: KeyRange, after: Revision, through: Revision, _ hub: WatchHub)
@@ -97,17 +99,20 @@ final class ChangeIndex: Sendable {
             let key = event.entry.key
             guard let path = query.nodePath else {
                 let hash = hub.layout.objectName(of: key).name.hashValue
-                return Change(key: key, revision: event.revision, hashes: (hash, hash))
+                return Change(key: key, revision: event.revision, staysOnNode: false, hashes: (hash, hash))
             }
-            func hash(of version: StoredEntry?) -> Int? {
-                guard let version else { return "".hashValue }
+            func node(of version: StoredEntry?) -> String? {
+                guard let version else { return "" }
                 return version.withValue { bytes in
                     guard known.problem(of: bytes, as: query.type, version.modRevision) == nil else { return nil }
-                    return path.text(in: bytes)?.hashValue
+                    return path.text(in: bytes)
                 }
             }
-            let hashes = (hash(of: event.isDelete ? nil : event.entry), hash(of: event.previous))
-            return Change(key: key, revision: event.revision, hashes: hashes)
+            let new = node(of: event.isDelete ? nil : event.entry)
+            let old = node(of: event.previous)
+            return Change(
+                key: key, revision: event.revision, staysOnNode: new?.isEmpty == false && new == old,
+                hashes: (new?.hashValue, old?.hashValue))
         }
     }
 }

@@ -242,11 +242,12 @@ package final class WatchHub: Sendable {
                 else { return nil }
             }
             guard object != nil || change.previous != nil else { continue }
+            let value = object?.value
             events.append(
                 ObjectEvent(
                     type: subject.type, subject: subject.id, revision: change.revision,
-                    namespace: namespace(key, subject.type, collection: name), object: object?.value,
-                    previous: change.previous?.value))
+                    namespace: namespace(key, subject.type, collection: name), object: value,
+                    previous: change.isSelectedAlike ? value : change.previous?.value))
         }
         return events
     }

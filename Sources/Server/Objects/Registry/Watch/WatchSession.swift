@@ -360,8 +360,9 @@ public final class WatchSession: Sendable {
         }
         let (found, through) = try hub.changes.find(query, after: after, through: last, hub)
         var changes: [PastChange] = []
-        for (key, revision) in found where range.contains(key) {
-            changes.append(try PastChange(of: key, at: revision, in: hub.store))
+        for change in found where range.contains(change.key) {
+            let isAlike = change.staysOnNode && selection.isByNodeAlone
+            changes.append(try PastChange(of: change.key, at: change.revision, isSelectedAlike: isAlike, in: hub.store))
         }
         return (changes, through)
     }
