@@ -93,6 +93,7 @@ struct RandomCluster {
                 seed: seed &* 31 &+ UInt64(number)
             ) { configuration in
                 configuration.electionTicks = electionTicks
+                configuration.idleHeartbeats = 3
                 configuration.appendEntriesMax = entriesMax
                 configuration.appendBytesMax = 300
                 configuration.appendsInFlightMax = inFlightMax
@@ -167,7 +168,7 @@ struct RandomCluster {
         switch event {
         case .delivery: return deliver()
         case .write: cluster.finishWrite(id)
-        case .tick: cluster.act(id) { member, actions in member.tick(&actions) }
+        case .tick: tick(id)
         case .proposal: return propose()
         case .read: read(at: id)
         case .compaction: compact(id)
@@ -339,10 +340,20 @@ struct RandomCluster {
         guard !leader.membership.isJoint else { throw Stuck(description: "still joint") }
     }
 
+    /// A store sleeps through the ticks that are said to be quiet.
+    private mutating func tick(_ id: MemberID) {
+        cluster.act(id) { member, actions in
+            let isQuiet = member.quietTicks > 0
+            member.tick(&actions)
+            // A leader that has lost its majority steps down at any tick.
+            #expect(!isQuiet || actions.isEmpty || actions.role == .follower(leader: nil))
+        }
+    }
+
     /// A tick for everybody, and all messages and writes that come of it.
     private mutating func pass() throws {
         for node in cluster.nodes {
-            cluster.act(node.id) { member, actions in member.tick(&actions) }
+            tick(node.id)
             for other in cluster.nodes { cluster.offer(from: node.id, to: other.id) }
         }
         var budget = 2000

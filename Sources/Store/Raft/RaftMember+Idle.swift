@@ -1,5 +1,5 @@
-// While nothing happens, ticks change only counters. Simulated clusters skip such ticks, if a member reports that
-// nothing but heartbeats would follow.
+// While nothing happens, ticks change only counters. A store sleeps through such ticks until the next heartbeat, and
+// simulated clusters skip them, if a member reports that nothing but heartbeats would follow.
 
 extension RaftMember {
     /// Whether ticks, and heartbeats that are answered in time, change nothing but counters that
@@ -14,6 +14,14 @@ extension RaftMember {
             return leader != nil && reads.asked.isEmpty && hearsFromLeader
         case .preCandidate, .candidate: return false
         }
+    }
+
+    /// How many of the next ticks only count: those before an idle leader's heartbeat, or until that is overdue.
+    package var quietTicks: Int {
+        guard isIdle else { return 0 }
+        let interval = configuration.idleHeartbeatTicks
+        if isLeader { return max(0, interval - 1 - leadership.heartbeatTicksPassed) }
+        return max(0, min(interval + 1, electionTicksDrawn - 1) - electionTicksPassed)
     }
 
     /// For how many ticks it has waited for the leader, or for one of those who answer a leader.

@@ -11,6 +11,8 @@ struct ClusterState {
     /// Those who want to read what is committed, while no leader is known.
     var readers: [(completion: Completion, deadline: ContinuousClock.Instant)] = []
     var lastTick = ContinuousClock.now
+    /// The ticks after `lastTick` that the writer sleeps through.
+    var ticksAsleep: Int = 0
     /// The term in which this member was last reported to decide; nil if it does not.
     var decidingTerm: Term?
     var knownLeader: MemberID?
@@ -41,6 +43,9 @@ struct ClusterState {
         foreignPeers = foreignPeers.filter { now - $0.value < Self.foreignPeerLifetime }
     }
 
+    /// A peer of another cluster may have been emptied and added to this one.
+    mutating func forgetForeignPeer(_ name: String) { if !foreignPeers.isEmpty { foreignPeers[name] = nil } }
+
     mutating func refuse(_ reason: FrameRefusal.Reason, from sender: String) {
         faultCount += 1
         if case .otherCluster = reason, foreignPeers.count < Self.refusalsReportedMax { foreignPeers[sender] = .now }
@@ -54,28 +59,37 @@ struct ClusterState {
 extension LogAppender {
     // MARK: Time
 
-    /// Nil if time does not matter.
-    var timeUntilTick: Duration? {
-        guard let cluster, !loop.isEnding else { return nil }
-        let passed = ContinuousClock.now - cluster.lastTick
-        return max(.zero, cluster.options.tickInterval - passed)
+    /// Returns the time until the next tick that does more than count; nil if time does not matter.
+    mutating func planSleep() -> Duration? {
+        guard let work = cluster, !loop.isEnding else { return nil }
+        var ticks = loop.isIdle ? min(replica.raft.quietTicks, work.ticksAtOnceMax) : 0
+        if ticks > 0 { call { replica, core, _ in ticks = min(ticks, replica.idleTicks(core) ?? 0) } }
+        cluster?.ticksAsleep = ticks
+        return max(.zero, work.options.tickInterval * (1 + ticks) - (ContinuousClock.now - work.lastTick))
+    }
+
+    /// Runs the ticks that the writer has slept through. They came before whatever has woken it.
+    mutating func endSleep() throws(StoreError) {
+        guard let ticks = cluster?.ticksAsleep, ticks > 0 else { return }
+        cluster?.ticksAsleep = 0
+        try passTime(ticksMax: ticks)
     }
 
     /// Runs the ticks that are due.
-    mutating func passTime() throws(StoreError) {
+    mutating func passTime(ticksMax: Int = .max) throws(StoreError) {
         guard let work = cluster else { return }
         let (now, interval) = (ContinuousClock.now, work.options.tickInterval)
         guard now - work.lastTick >= interval else { return }
         cluster?.bytesWithoutSpace = .max
         cluster?.forgetForeignPeers(now: now)
-        if now - work.lastTick > interval * work.pauseTicks {
+        if ticksMax == .max, now - work.lastTick > interval * work.pauseTicks {
             cluster?.lastTick = now
             guard try reserveMessageSpace() else { return }
             call { replica, core, effects in replica.recordPause(&core, &effects) }
         }
         // Frames that came meanwhile were processed before. If this member itself was late, it does not count all that
         // time against the others.
-        let due = Int((now - (cluster?.lastTick ?? now)) / interval)
+        let due = min(Int((now - (cluster?.lastTick ?? now)) / interval), ticksMax)
         cluster?.lastTick += interval * due
         for _ in 0..<min(due, work.ticksAtOnceMax) where !loop.isEnding { try tick() }
         answers += cluster?.forwarding.removeExpired(now: now) ?? []
@@ -102,6 +116,7 @@ extension LogAppender {
             cluster?.refuse(.otherCluster(envelope.cluster, ours: replica.members.cluster), from: frame.sender)
             return try run { loop, replica, core, effects in _ = loop.receive(read, &replica, &core, &effects) }
         }
+        cluster?.forgetForeignPeer(frame.sender)
         let bytes = loop.bytesNeeded(for: read, replica)
         guard bytes < cluster?.bytesWithoutSpace ?? .max else { return }
         do throws(StoreError) {

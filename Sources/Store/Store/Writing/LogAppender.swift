@@ -76,6 +76,7 @@ struct LogAppender: ~Copyable {
         guard !loop.isEnding else { return refuseAll(batch) }
         // A disk that was full at the start has kept it from that.
         if cluster == nil, !replica.raft.isLeader { try tick() }
+        try endSleep()
         for frame in batch.frames where !loop.isEnding { try receive(frame) }
         if !loop.isEnding { try passTime() }
         // Messages of this batch that were not sent yet are dropped.

@@ -23,6 +23,9 @@ final class WriteLoop: Sendable {
 
     private struct Listening: Sendable {
         var isWanted = false
+        var isSyncing: Bool = false
+        /// Whether the listener sleeps until the next sync begins.
+        var isParked: Bool = false
         var isClosed = false
     }
 
@@ -96,7 +99,7 @@ final class WriteLoop: Sendable {
         if now.isWork || now.isClosed { return now }
         let (hasToWrite, untilTick) = turn.withLock { turn in
             turn.appender.writeSyncedMark()
-            return (turn.appender.hasToWrite, turn.appender.timeUntilTick)
+            return (turn.appender.hasToWrite, turn.appender.planSleep())
         }
         if hasToWrite { return now }
         guard let untilTick else {
@@ -135,7 +138,11 @@ final class WriteLoop: Sendable {
             inbox.listening = wanted
             return (inbox.isHeard, wake: false)
         }
-        if isHeard { wakeListener() }
+        listening.change { listening in
+            listening.isSyncing = wanted != .none
+            listening.isWanted = listening.isWanted || isHeard
+            return ((), wake: isHeard || listening.isSyncing && listening.isParked)
+        }
     }
 
     // MARK: The listener
@@ -146,9 +153,10 @@ final class WriteLoop: Sendable {
     func listen(period: Duration) {
         while true {
             listening.wait(atMost: period) { $0.isWanted || $0.isClosed }
-            let isClosed = listening.change { listening in
+            let isClosed = listening.wait { listening -> Bool? in
+                listening.isParked = !listening.isSyncing && !listening.isClosed
                 listening.isWanted = false
-                return (listening.isClosed, wake: false)
+                return listening.isParked ? nil : listening.isClosed
             }
             guard !isClosed, listenOnce() else { return }
         }
