@@ -41,7 +41,7 @@ struct AuditTests {
     @Test("has the bodies and annotations of writes that follow a recipe")
     func recipes() async throws {
         let (world, events) = try await world("{level: RequestResponse, resources: [{resources: [pods]}]}")
-        for index in 0..<4 {
+        for index in 0..<10 {
             let body = #"{"metadata":{"name":"p\#(index)"},"spec":{"containers":[{"name":"c","image":"i:\#(index)"}]}}"#
             try await world.must(.post("/api/v1/namespaces/a/pods", body))
             let event = try #require(events.complete.last)

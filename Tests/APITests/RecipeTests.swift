@@ -40,7 +40,7 @@ struct RecipeTests {
             try await limitPods(to: 25, in: world)
             try await world.policy(
                 "validating", "p", #""validations":[{"expression":"object.metadata.labels.app != 'c'"}]"#,
-                operations: #"["*"]"#, resources: #","resources":["pods","pods/status"]"#)
+                operations: #"["*"]"#, resources: #","resources":["pods"]"#)
         }
         var writes = SimilarWrites(random: SeededRandom(seed: seed))
         var statuses: Set<Int> = []
@@ -65,41 +65,23 @@ struct RecipeTests {
             options: .regularExpression)
     }
 
-    @Test("begin with the third one, in each format and for each kind of write")
+    @Test("begin with the ninth pod or Job")
     func areUsed() async throws {
         let world = try await World()
         func count(_ make: (Int) -> Call) async throws -> Int {
             let before = followed(world)
-            for index in 1...6 { try await world.must(make(index)) }
+            for index in 1...12 { try await world.must(make(index)) }
             return followed(world) - before
         }
         #expect(try await count { pod("p\($0)") } == 4)
-        #expect(
-            try await count {
-                .post("\(pods)/p\($0)/binding", #"{"metadata":{"name":"p\#($0)"},"target":{"name":"n\#($0)"}}"#)
-            } == 4)
-        #expect(try await world.must(.get("\(pods)/p6"))["spec.nodeName"] == "n6")
-        let status = { (index: Int, phase: String) in
-            Call.merge(
-                "\(pods)/p\(index)/status",
-                #"{"status":{"phase":"\#(phase)","podIP":"10.0.0.\#(index)","startTime":"2026-01-0\#(index)T00:00:00Z"}}"#
-            ).with("content-type", "application/strategic-merge-patch+json")
-        }
-        #expect(try await count { status($0, "Running") } == 4)
-        #expect(try await count { status($0, "Running") } == 4, "without a change")
-        #expect(try await count { status($0, "Failed") } == 4, "with an address in the managed fields")
-        #expect(
-            try await count {
-                .post("/api/v1/namespaces/a/configmaps", #"{"metadata":{"name":"m\#($0)"},"data":{"v":"d\#($0)"}}"#)
-            } == 4)
         let job = #"{"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
         #expect(
             try await count {
                 .post(
                     "/apis/batch/v1/namespaces/a/jobs", #"{"metadata":{"name":"j\#($0)"},"spec":{"template":\#(job)}}"#)
             } == 4)
-        let made = try await world.must(.get("/apis/batch/v1/namespaces/a/jobs/j6"))
-        #expect(made["spec.template.metadata.labels.job-name"] == "j6")
+        let made = try await world.must(.get("/apis/batch/v1/namespaces/a/jobs/j12"))
+        #expect(made["spec.template.metadata.labels.job-name"] == "j12")
         #expect(made["spec.template.metadata.labels.controller-uid"] == made["metadata.uid"])
     }
 
@@ -132,10 +114,10 @@ struct RecipeTests {
         ])
     func changes(change: Call, expected: String) async throws {
         let world = try await World()
-        for index in 1...4 { try await world.must(pod("p\(index)")) }
+        for index in 1...10 { try await world.must(pod("p\(index)")) }
         let before = followed(world)
         try await world.must(change)
-        let answer = try await world.ask(pod("p5"))
+        let answer = try await world.ask(pod("p11"))
         #expect("\(answer.status) \(answer.text)".contains(expected))
         #expect(before == 2 && followed(world) == before)
     }
@@ -143,40 +125,39 @@ struct RecipeTests {
     @Test(
         "call each webhook once for the objects that it selects",
         arguments: [
-            ("validating", "objectSelector", ["p5"], 7), ("mutating", "objectSelector", ["p5"], 6),
+            ("validating", "objectSelector", ["p11"], 7), ("mutating", "objectSelector", ["p11"], 6),
             ("validating", "namespaceSelector", [], 7), ("mutating", "namespaceSelector", [], 7),
         ] as [(String, String, [String], Int)])
     func webhooks(kind: String, selector: String, called: [String], count: Int) async throws {
         let webhooks = FakeWebhooks()
         let world = try await webhooks.world()
-        try await world.webhook(kind, "w", resources: #"["pods"]"#, #","\#(selector)":{"matchLabels":{"v":"p5"}}"#)
-        for index in 1...9 { try await world.must(pod("p\(index)")) }
+        try await world.webhook(kind, "w", resources: #"["pods"]"#, #","\#(selector)":{"matchLabels":{"v":"p11"}}"#)
+        for index in 1...15 { try await world.must(pod("p\(index)")) }
         #expect(webhooks.reviews.compactMap { $0["name"] } == called && followed(world) == count)
-        try await world.must(.merge("/api/v1/namespaces/a", #"{"metadata":{"labels":{"v":"p5"}}}"#))
-        for _ in 1...4 { #expect(try await world.ask(pod("p5")).status == 409) }
-        #expect(webhooks.reviews.count == called.count + 4)
+        try await world.must(.merge("/api/v1/namespaces/a", #"{"metadata":{"labels":{"v":"p11"}}}"#))
+        for _ in 1...12 { #expect(try await world.ask(pod("p11")).status == 409) }
+        #expect(webhooks.reviews.count == called.count + 12)
     }
 
     @Test("are subject to policies and quotas")
     func policiesAndQuotas() async throws {
-        let world = try await World()
+        let world = try await World(recipeUse: .always)
         try await limitPods(to: 5, in: world)
         try await world.policy(
             "validating", "p", #""validations":[{"expression":"object.spec.containers[0].image != 'i:p4'"}]"#,
             resources: #","resources":["pods"]"#)
         var statuses: [Int] = []
         for index in 1...7 { statuses.append(try await world.ask(pod("p\(index)")).status) }
-        #expect(statuses == [201, 201, 201, 422, 201, 201, 403] && followed(world) == 3)
+        #expect(statuses == [201, 201, 201, 422, 201, 201, 403] && followed(world) == 4)
         for index in 1...3 {
             try await world.must(.merge("\(pods)/p\(index)/status", #"{"status":{"phase":"Failed"}}"#))
         }
         #expect(try await world.must(.get("/api/v1/namespaces/a/resourcequotas/q"))["status.used.pods"] == "2")
-        #expect(followed(world) == 4)
     }
 
     @Test("can be repeated with a request ID", arguments: ["name", "generateName"])
     func requestIDs(field: String) async throws {
-        let world = try await World()
+        let world = try await World(recipeUse: .always)
         var headers: [ObjectHeader] = []
         for index in 0..<10 {
             let target = RequestTarget(
@@ -193,44 +174,7 @@ struct RecipeTests {
                 headers.append(try ObjectHeader(object.bytes))
             }
         }
-        #expect(headers.prefix(5) == headers.dropFirst(5) && followed(world) == 3)
-    }
-
-    @Test("are not learned if a default copies a constant over a variable")
-    func constants() async throws {
-        let world = try await World()
-        func apply(_ index: Int, _ labels: String) -> Call {
-            let template =
-                #"{"metadata":{"labels":{"app":"web"}},"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
-            return Call.merge(
-                "/apis/batch/v1/namespaces/a/jobs/j\(index)?fieldManager=x",
-                #"{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"j\#(index)"\#(labels)},"#
-                    + #""spec":{"manualSelector":true,"selector":{"matchLabels":{"app":"web"}},"template":\#(template)}}"#
-            ).with("content-type", "application/apply-patch+yaml")
-        }
-        for value in ["old", "new"] {
-            for index in 1...5 { try await world.must(apply(index, #","labels":{"app":"\#(value)"}"#)) }
-        }
-        #expect(followed(world) == 3)
-        for index in 1...5 { #expect(try await world.must(apply(index, ""))["metadata.labels.app"] == "web") }
-        #expect(followed(world) == 3)
-    }
-
-    @Test("are looked for in a sample of scattered writes, and wherever they are used")
-    func scattered() {
-        let book = RecipeBook()
-        /// Returns how many of the last 100 writes are scanned.
-        func scanned(namespaces: Int, hits: Bool) -> Int {
-            (0..<5000).count { index in
-                let namespace = "n\(index % namespaces)"
-                guard book.isWorthScanning(.binding, in: namespace) else { return false }
-                if hits { book.countFollowed(.binding, in: namespace) }
-                return index >= 4900
-            }
-        }
-        #expect(scanned(namespaces: 20, hits: true) == 100)
-        #expect(scanned(namespaces: 20, hits: false) < 10)
-        #expect(scanned(namespaces: 8, hits: false) == 100)
+        #expect(headers.prefix(5) == headers.dropFirst(5) && followed(world) == 4)
     }
 
     @Test("count in the metrics of admission like others")
@@ -268,11 +212,6 @@ private struct SimilarWrites {
         "\"\(pick(random.next() % 16 == 0 ? Self.odd : usual))\""
     }
 
-    private mutating func time(_ fraction: String = "") -> String {
-        let zones = [String](repeating: "Z", count: 15) + ["+00:00"]
-        return "\"2026-01-0\(pick(["1", "2"]))T00:00:00\(fraction)\(pick(zones))\""
-    }
-
     private mutating func metadata(_ name: String) -> String {
         #""metadata":{\#(name),"labels":{"app":\#(text())},"annotations":{"note":\#(text())}}"#
     }
@@ -285,53 +224,27 @@ private struct SimilarWrites {
     mutating func next() -> Call {
         let name = pick(["a", "b", "c", "d", "e", "f", "n1"])
         let (named, core) = (#""name":"\#(name)""#, "/api/v1/namespaces/a")
-        let apply = { (path: String, body: String) in
-            Call.merge(path, body).with("content-type", "application/apply-patch+yaml")
-        }
-        switch random.next() % 17 {
+        switch random.next() % 8 {
         case 0:
             let owner = #""ownerReferences":[{"apiVersion":"v1","kind":"Node","name":\#(text()),"uid":\#(text())}]"#
             return .post("\(core)/pods", "{\(metadata(#""generateName":"made-","# + owner)),\(spec())}")
         case 1: return .post("\(core)/pods", "{\(metadata(named)),\(spec(#""nodeName":\#(text(["n1", "n2"])),"#))}")
-        case 2...6:
-            let status =
-                #"{"status":{"podIP":\#(text(["10.0.0.1", "10.0.0.2"])),"#
-                + #""conditions":[{"type":"Ready","status":"True","lastTransitionTime":\#(time())}]}}"#
-            return Call.merge("\(core)/pods/\(name)/status", status).by(pick(["n1", "n2"]))
-                .with("content-type", "application/strategic-merge-patch+json")
-        case 7, 10:
-            let template = #""template":{"metadata":{"labels":{"app":"a"}},\#(spec())}"#
-            return apply(
-                "/apis/apps/v1/namespaces/a/deployments/\(name)?fieldManager=x",
-                #"{"apiVersion":"apps/v1","kind":"Deployment",\#(metadata(named)),"#
-                    + #""spec":{"selector":{"matchLabels":{"app":"a"}},\#(template)}}"#)
-        case 8:
+        case 2:
             let template = #""template":{\#(spec(#""restartPolicy":"Never","#))}"#
             return .post(
                 "/apis/batch/v1/namespaces/a/jobs",
                 #"{"metadata":{"name":\#(text())},"spec":{\#(template)}}"#)
-        case 9:
-            return .post(
-                "/apis/events.k8s.io/v1/namespaces/a/events",
-                #"{"metadata":{"generateName":"made-"},"eventTime":\#(time(".000001")),"regarding":{"namespace":"a","#
-                    + #""name":\#(text())},"note":\#(text()),"reportingInstance":\#(text()),"reportingController":"c","#
-                    + #""action":"a","reason":"r","type":"Normal"}"#)
-        case 12, 13: return .post("\(core)/pods", "{\(metadata(#""name":"u\#(name)""#)),\(spec())}")
-        case 14:
-            let target = #""target":{"kind":"Node","name":\#(text(["n1", "n2", "a"]))}"#
-            return .post("\(core)/pods/u\(name)/binding", "{\(metadata(#""name":"u\#(name)""#)),\(target)}")
-        case 16:
-            let name = #""name":\#(text(["m\(random.next() % 40)"]))"#
-            return .post("\(core)/configmaps", #"{\#(metadata(name)),"data":{"v":\#(text()),"w":\#(text())}}"#)
-        case 15: return .delete("\(core)/pods/u\(name)?gracePeriodSeconds=0")
+        case 3, 4: return .post("\(core)/pods", "{\(metadata(#""name":"u\#(name)""#)),\(spec())}")
+        case 5: return .delete("\(core)/pods/u\(name)?gracePeriodSeconds=0")
+        case 6: return .post("\(core)/pods", "{\(metadata(named)),\(spec())}").by("n1")
         default:
             // A Job without labels gets those of its template, which are constants.
             let labels = pick(["", #","labels":{"app":\#(text())}"#])
             let template =
                 #""template":{"metadata":{"labels":{"app":"a"}},"spec":{"restartPolicy":"Never","containers":[{"name":"c","image":"i"}]}}"#
-            return apply(
-                "/apis/batch/v1/namespaces/a/jobs/m\(name)?fieldManager=x",
-                #"{"apiVersion":"batch/v1","kind":"Job","metadata":{"name":"m\#(name)"\#(labels)},"#
+            return .post(
+                "/apis/batch/v1/namespaces/a/jobs",
+                #"{"metadata":{"generateName":"made-"\#(labels)},"#
                     + #""spec":{"manualSelector":true,"selector":{"matchLabels":{"app":"a"}},\#(template)}}"#)
         }
     }

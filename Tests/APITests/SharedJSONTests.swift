@@ -23,10 +23,9 @@ struct SharedJSONTests {
 
     @Test("gives the same events as the log", arguments: ["", "x%3D1"], [0, 3_000, 70_000])
     func events(selector: String, padding: Int) async throws {
-        let world = try await World()
+        let world = try await World(recipeUse: .always)
         let target = "\(pods)?watch=true&labelSelector=\(selector)&resourceVersion=\(world.store.revision)"
         let live = try await watch(target, world)
-        // Enough for a recipe.
         for number in 1...5 {
             let pod = "\(pods)/p\(number)"
             try await world.pod("p\(number)")

@@ -15,7 +15,7 @@ ONE_ROUND = """
 import argparse, contextlib, pathlib, sys
 import production
 with contextlib.ExitStack() as stack:
-    asked = argparse.Namespace(martlet=sys.argv[1], work=pathlib.Path(sys.argv[2]), seed=1)
+    asked = argparse.Namespace(martlet=sys.argv[1], work=pathlib.Path(sys.argv[2]), seed=1, members=3, on_etcd=False)
     side, _ = production.start("martlet", asked, stack)
     print(sum(exchange.is_success for exchange in side.cluster.session.send(side.traffic.next_round())))
 """
@@ -30,6 +30,12 @@ def python(*arguments):
 @pytest.mark.release
 def test_all_requests_of_the_production_mix_succeed(tmp_path):
     assert python("-c", ONE_ROUND, (BIN / "martlet").absolute(), tmp_path) == 250
+
+
+@pytest.mark.release
+def test_similar_pods_and_jobs_follow_recipes_with_the_production_settings(tmp_path):
+    figures = python("recipes.py", "--martlet", (BIN / "martlet").absolute(), "--work", tmp_path, "--rounds=1", "--json")
+    assert [title for title, row in figures.items() if row["share"] > 0.5] == ["create a pod", "create a Job"]
 
 
 @pytest.mark.release

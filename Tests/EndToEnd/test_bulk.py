@@ -269,14 +269,15 @@ def test_retry(bulk, stub):
     assert (first.name, first.uid, first.resource_version) == (second.name, second.uid, second.resource_version)
 
 
-@pytest.mark.parametrize("similar", [0, 5])
+@pytest.mark.parametrize("similar", [0, 10])
 def test_a_retry_finds_its_object_when_an_earlier_name_has_become_free(bulk, stub, similar):
     def create(name, request_id=""):
-        operation = created(bulk, "ConfigMap", name, 0, request_id, {"generateName": f"taken-{similar}-"})
+        spec = {"containers": [{"name": "c", "image": "i"}]}
+        operation = created(bulk, "Pod", name, 0, request_id, {"generateName": f"taken-{similar}-"}, spec=spec)
         return stub.Write(batch(bulk, [operation])).outcomes[0].name
 
     def delete(name):
-        assert stub.Write(batch(bulk, [changed(bulk, "configmaps", name)])).outcomes[0].code == 200
+        assert stub.Write(batch(bulk, [changed(bulk, "pods", name)])).outcomes[0].code == 200
 
     first_choice = create("", "once")
     delete(first_choice)

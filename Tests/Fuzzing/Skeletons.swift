@@ -4,14 +4,10 @@ private let podType: MessageType = Schema.messageType("kubernetes.core.v1.Pod")
 private let podPaths = VariablePaths(
     of: podType,
     [
-        ("metadata.name", .value(.subdomain)), ("metadata.generateName", .value(.prefix)),
-        ("metadata.uid", .value(.uid)), ("metadata.resourceVersion", .value(.version)),
+        ("metadata.name", .value(.name)), ("metadata.generateName", .value(.prefix)), ("metadata.uid", .value(.uid)),
         ("metadata.labels", .values(.labelValue)), ("metadata.annotations", .annotations),
-        ("metadata.creationTimestamp", .value(.time)), ("metadata.managedFields.time", .value(.entryTime)),
-        ("metadata.managedFields.fieldsV1", .fieldSet), ("spec.containers.name", .value(.name)),
         ("spec.containers.image", .value(.image)), ("spec.containers.args", .value(.text)),
-        ("spec.containers.env.value", .value(.environmentValue)), ("spec.volumes.name", .value(.tokenVolume)),
-        ("status.podIP", .value(.address)),
+        ("spec.containers.env.value", .value(.environmentValue)),
     ])
 
 /// A request body with a pod. Its skeleton and its variables give the same object again. It is valid if it is valid with

@@ -10,16 +10,14 @@ struct SkeletonTests {
         of: pod,
         [
             ("metadata.name", .value(.name)), ("metadata.labels", .values(.labelValue)),
-            ("metadata.annotations", .annotations), ("metadata.creationTimestamp", .value(.time)),
-            ("metadata.managedFields.fieldsV1", .fieldSet), ("spec.containers.args", .value(.text)),
+            ("metadata.annotations", .annotations), ("spec.containers.args", .value(.text)),
         ])
 
     private func json(_ value: String, other: String = "b", rule: String = "1") -> [UInt8] {
         Array(
             #"""
             {"kind":"Pod","apiVersion":"v1","metadata":{"name":"\#(value)","creationTimestamp":"2026-01-01T00:00:00Z",
-            "labels":{"a":"\#(value)","b":"\#(other)"},"annotations":{"a":"\#(value)","x.kubernetes.io/a":"\#(rule)"},
-            "managedFields":[{"fieldsV1":{"k:{\"uid\":\"\#(value)\"}":{}}}]},
+            "labels":{"a":"\#(value)","b":"\#(other)"},"annotations":{"a":"\#(value)","x.kubernetes.io/a":"\#(rule)"}},
             "spec":{"containers":[{"name":"c","args":["\#(String(repeating: value, count: 40))\n"]}]}}
             """#.utf8)
     }
@@ -72,19 +70,9 @@ struct SkeletonTests {
 
     @Test(
         "have markers that are values of their kinds",
-        arguments: VariableKind.allCases.filter { !$0.isTime && $0 != .suffix })
+        arguments: VariableKind.allCases.filter { $0 != .time && $0 != .suffix })
     func markers(kind: VariableKind) {
         let markers = (0..<256).map { kind.marker($0, seed: UInt64($0 % 2) &* .max) }
         #expect(markers.allSatisfy(kind.accepts) && Set(markers).count == markers.count)
-    }
-
-    @Test("take only addresses that are valid")
-    func addresses() {
-        var random = SeededRandom(seed: 1)
-        let parts = ["", "0", "00", "1", "01", "255", "256", "1000", "a"]
-        for _ in 0..<5000 {
-            let text = (0..<3 + random.next() % 3).map { _ in parts[Int(random.next() % 9)] }.joined(separator: ".")
-            #expect(VariableKind.address.accepts(text) == (IPAddress(text) != nil), "\(text)")
-        }
     }
 }

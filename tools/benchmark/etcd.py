@@ -1,4 +1,4 @@
-"""An etcd of one member, and the client that puts load on it."""
+"""One member of an etcd, and the client that puts load on it."""
 import json
 import os
 import select
@@ -14,18 +14,20 @@ class Etcd:
     """etcd on a data directory. `start_ms` is the time from its start to its first linearizable
     read; `client` is None where only API servers use it. It syncs every write, which is its default."""
 
-    def __init__(self, binary, client, directory):
+    def __init__(self, binary, client, directory, name="default", peers=None):
+        """`peers` has the address of each member of its cluster, by name."""
+        peers = peers or {name: f"127.0.0.1:{free_port()}"}
         self.client, self.directory, self.port = client, directory, free_port()
-        urls = [f"http://127.0.0.1:{port}" for port in (self.port, free_port())]
+        urls = [f"http://127.0.0.1:{self.port}", f"http://{peers[name]}"]
         self.url, log = urls[0], directory + ".log"
         with Notices() as notices, open(log, "a") as file:
             began = time.monotonic()
             self.child = subprocess.Popen(
-                [binary, "--data-dir", directory, "--log-level", "error",
+                [binary, "--name", name, "--data-dir", directory, "--log-level", "error",
                  "--quota-backend-bytes", str(8 << 30),
                  "--listen-client-urls", urls[0], "--advertise-client-urls", urls[0],
                  "--listen-peer-urls", urls[1], "--initial-advertise-peer-urls", urls[1],
-                 "--initial-cluster", f"default={urls[1]}"],
+                 "--initial-cluster", ",".join(f"{one}=http://{address}" for one, address in peers.items())],
                 stdout=file, stderr=file, env={**os.environ, "NOTIFY_SOCKET": notices.path})
             if not notices.wait_ready(self.child):
                 self.stop()

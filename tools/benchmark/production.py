@@ -13,19 +13,20 @@ from typing import Any
 import idle
 import yardstick
 from arguments import positive
-from etcd import Etcd, version
-from mix import databases
-from mix.cluster import TOKEN_FILE_LINES, Cluster, server_flags
+from etcd import version
+from mix import databases, planes
+from mix.cluster import Cluster
 from mix.session import Session
 from mix.traffic import WARM_UP_ROUNDS, Traffic
 from process import Process
-from server import KubeAPIServer, Server, StartFailed
+from server import StartFailed
 
 #: Long enough for watch events, the audit log, and etcd's commit of its database every 0.1 s.
 SETTLE_SECONDS = 0.15
 BACKGROUND_SAMPLES = 7
 ROWS = {
     "cpu_us": "CPU time per request of the mix, us",
+    "background_millicores": "CPU between the rounds, millicores",
     "resident_mb": "resident memory after the mix, MB",
     "anonymous_mb": "anonymous memory after the mix, MB",
     "idle_millicores": "CPU of an idle control plane, millicores",
@@ -80,20 +81,9 @@ def object_sizes(cluster: Cluster) -> dict[str, float]:
 def start(name: str, asked: argparse.Namespace, stack: contextlib.ExitStack) -> tuple[Side, str]:
     """Returns a filled server and its version."""
     print(f"starting and filling {name}", file=sys.stderr)
-    work = asked.work / name
-    work.mkdir()
-    processes = []
-    if name == "martlet":
-        server = Server(asked.martlet, work, True, server_flags(work), TOKEN_FILE_LINES)
-    else:
-        etcd = stack.enter_context(Etcd(asked.etcd, None, str(work / "etcd")))
-        processes.append(etcd.process)
-        server = KubeAPIServer(asked.kubernetes / "kube-apiserver", work, etcd, server_flags(work), TOKEN_FILE_LINES)
-    stack.enter_context(server)
-    stack.callback(server.process.kill)
-    session = stack.enter_context(contextlib.closing(Session(server.port)))
-    side = Side(session, [Process(server.process.pid), *processes], asked.martlet, asked.seed)
-    return side, server.expect("GET", "/version")["gitVersion"]
+    servers, processes = planes.start(name == "martlet", asked, asked.work / name, stack)
+    session = stack.enter_context(contextlib.closing(Session([server.port for server in servers])))
+    return Side(session, processes, asked.martlet, asked.seed), servers[0].expect("GET", "/version")["gitVersion"]
 
 
 def measure_mix(asked: argparse.Namespace) -> dict[str, Any]:
@@ -110,6 +100,7 @@ def measure_mix(asked: argparse.Namespace) -> dict[str, Any]:
         for name, side in sides.items():
             # A median would omit Go's garbage collection.
             figures[name] |= {"cpu_us": statistics.mean(figures[name]["rounds_us"]),
+                              "background_millicores": side.background_cores * 1000,
                               "resident_mb": sum(process.resident_mb for process in side.processes),
                               "anonymous_mb": sum(process.heap_mb for process in side.processes)}
         return figures | {"object_kb": object_sizes(sides["martlet"].cluster)}
@@ -119,8 +110,8 @@ def show(figures: dict[str, Any]) -> None:
     own = figures["martlet"]
     other = figures["kubernetes"]
     print(f"| | Martlet | Kubernetes {other['version']} with {figures['etcd']} | ratio |\n|---|---:|---:|---:|")
-    for key, title in ROWS.items():
-        print(f"| {title} | {own[key]:,.1f} | {other[key]:,.1f} | {figures['ratios'][key]:.3f} |")
+    for key, ratio in figures["ratios"].items():
+        print(f"| {ROWS[key]} | {own[key]:,.1f} | {other[key]:,.1f} | {ratio:.3f} |")
     ratios = [mine / theirs for mine, theirs in zip(own["rounds_us"], other["rounds_us"], strict=True)]
     print(f"\nThe CPU ratios of the {len(ratios)} rounds are from {min(ratios):.3f} to {max(ratios):.3f}, "
           f"with a median of {statistics.median(ratios):.3f}.")
@@ -134,6 +125,8 @@ def main() -> None:
     parser.add_argument("--etcd", required=True)
     parser.add_argument("--work", type=Path, required=True)
     parser.add_argument("--kubernetes", type=lambda text: Path(text).absolute(), required=True)
+    parser.add_argument("--members", type=positive, default=1)
+    parser.add_argument("--on-etcd", action="store_true")
     parser.add_argument("--rounds", type=positive, default=25)
     parser.add_argument("--idle-seconds", type=positive, default=40)
     parser.add_argument("--seed", type=int, default=1)
@@ -146,13 +139,15 @@ def main() -> None:
     machine = yardstick.measure(asked.work)
     try:
         figures = measure_mix(asked) | {"machine": machine, "etcd": version(asked.etcd)}
-        print("measuring idle control planes", file=sys.stderr)
-        costs = idle.measure(asked.martlet, asked.kubernetes, asked.etcd, asked.work / "idle", asked.idle_seconds)
+        if asked.members == 1 and not asked.on_etcd:
+            print("measuring idle control planes", file=sys.stderr)
+            costs = idle.measure(asked.martlet, asked.kubernetes, asked.etcd, asked.work / "idle", asked.idle_seconds)
+            for name, cost in costs.items():
+                figures[name] |= cost
     except StartFailed as failure:
         raise SystemExit(str(failure)) from failure
-    for name, cost in costs.items():
-        figures[name] |= cost
-    figures["ratios"] = {key: figures["martlet"][key] / figures["kubernetes"][key] for key in ROWS}
+    figures["ratios"] = {key: figures["martlet"][key] / figures["kubernetes"][key]
+                         for key in ROWS if key in figures["martlet"]}
     if asked.json:
         print(json.dumps(figures))
     else:

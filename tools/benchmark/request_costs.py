@@ -71,7 +71,7 @@ def measure(martlet: str, work: Path) -> dict[str, int]:
     os.environ["SWIFT_DETERMINISTIC_HASHING"] = "1"
     samples: dict[str, list[int]] = {title: [] for title in REQUESTS}
     with (CountedServer(martlet, work, server_flags(work), TOKEN_FILE_LINES, ["--dump-before=accept4"]) as server,
-          contextlib.closing(Session(server.port)) as session):
+          contextlib.closing(Session([server.port])) as session):
         cluster = Cluster(session, seed=1)
         cluster.open_watches()
         traffic = Traffic(cluster, martlet, seed=1)

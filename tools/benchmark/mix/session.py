@@ -1,6 +1,7 @@
-"""HTTP/2 clients of one server on one thread. Each user has its own connection, as each program in a cluster does."""
+"""HTTP/2 clients of one cluster on one thread. Each user has its own connection, as each program in a cluster does."""
 
 import gzip
+import itertools
 import json
 import selectors
 import socket
@@ -149,10 +150,10 @@ class Connection:
 
 
 class Session:
-    """Any response other than a success ends the program."""
+    """Any response other than a success ends the program. New connections go to the servers in turn."""
 
-    def __init__(self, port: int) -> None:
-        self._port = port
+    def __init__(self, ports: list[int]) -> None:
+        self._ports = itertools.cycle(ports)
         self._connections: dict[User, Connection] = {}
         self._selector = selectors.DefaultSelector()
 
@@ -197,7 +198,7 @@ class Session:
         if user in self._connections and self._connections[user].is_stale:
             self._disconnect(user)
         if user not in self._connections:
-            self._connections[user] = Connection(self._port)
+            self._connections[user] = Connection(next(self._ports))
             self._selector.register(self._connections[user].socket, selectors.EVENT_READ, user)
         return self._connections[user]
 

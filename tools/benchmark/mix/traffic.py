@@ -16,6 +16,17 @@ from mix.session import JSON, Request, User
 WARM_UP_ROUNDS = 3
 
 
+def encode(requests: list[Request], martlet: str) -> None:
+    """Encodes the bodies that are sent as protobuf, of which there must be none or several."""
+    if not (binary := [request for request in requests if request.content_type == PROTOBUF]):
+        return
+    documents = "\n---\n".join(json.dumps(request.body) for request in binary).encode()
+    frames = io.BytesIO(subprocess.check_output(
+        ["martlet-wire", "encode", "--validate=strict", "-f", "-"], executable=martlet, input=documents))
+    for request in binary:
+        request.body = frames.read(int.from_bytes(frames.read(4)))
+
+
 class Traffic:
     """No object is written twice in a round, so its requests succeed in any order."""
 
@@ -33,20 +44,13 @@ class Traffic:
         self._step += 1
         requests = [*self._leases(), *self._gets(), *self._lists_and_watches(), *self._kubelet_requests(),
                     *self._pod_lifecycle(), *self._operator_writes(), *self._access_reviews()]
-        self._encode([request for request in requests if request.content_type == PROTOBUF])
+        encode(requests, self._martlet)
         self._random.shuffle(requests)
         return requests
 
     def repeat_choices(self) -> None:
         """After the warm-up, each round that follows this call concerns the same objects, in the same order."""
         self._random.seed("repeated")
-
-    def _encode(self, requests: list[Request]) -> None:
-        documents = "\n---\n".join(json.dumps(request.body) for request in requests).encode()
-        frames = io.BytesIO(subprocess.check_output(
-            ["martlet-wire", "encode", "--validate=strict", "-f", "-"], executable=self._martlet, input=documents))
-        for request in requests:
-            request.body = frames.read(int.from_bytes(frames.read(4)))
 
     def _applications(self, count: int) -> list[Application]:
         return self._random.sample(self._cluster.applications, count)

@@ -16,7 +16,7 @@ extension Registry {
         if current == nil, !operation.write.isDryRun, !object.metadata.namesNoVersion {
             throw .failure("resourceVersion should not be set on objects to be created")
         }
-        rehearsal?.check(object, replacing: current?.tree)
+        rehearsal?.check(object)
         guard let kind = operation.definition?.custom else { return try await commit(object, over: current, operation) }
         return try await store(object, of: kind, over: current, operation)
     }

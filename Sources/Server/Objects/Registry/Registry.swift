@@ -176,11 +176,7 @@ public final class Registry: Sendable {
         case .eviction: return try await evict(operation)
         case .token: return try await requestToken(operation)
         }
-        if operation.verb == .create || operation.verb == .update || operation.verb == .patch,
-            let outcome = try await followRecipe(operation)
-        {
-            return outcome
-        }
+        if operation.verb == .create, let outcome = try await followRecipe(operation) { return outcome }
         switch operation.verb {
         case .get: return .object(try get(operation), status: 200)
         case .list: return .list(try await listConverted(operation))
@@ -206,7 +202,7 @@ public final class Registry: Sendable {
 
     /// Returns the current object of an operation, or nil.
     package func find(_ operation: Operation, name: String) throws(APIError) -> EncodedObject? {
-        if let rehearsal { return rehearsal.current }
+        guard rehearsal == nil else { return nil }
         let found = try find(
             operation.type, operation.resource, namespace: operation.namespace, name: name)
         guard let found, let kind = operation.definition?.custom, problem(of: found) == nil else { return found }

@@ -1,6 +1,4 @@
 extension Skeleton {
-    private static let orderDirective: StaticString = "$setElementOrder/"
-
     /// Cuts the variables out of a field's value.
     mutating func value(_ syntax: inout JSONSyntax, _ nodes: [VariablePaths.Node], _ index: Int) throws {
         switch (try syntax.kind(), nodes[index].content) {
@@ -11,10 +9,6 @@ extension Skeleton {
         case (.string, .value(let kind)): try string(&syntax, kind)
         case (.object, .values(let kind)): try map(&syntax, kind, hasAnnotations: false)
         case (.object, .annotations): try map(&syntax, .text, hasAnnotations: true)
-        case (.object, .fieldSet):
-            let start: Int = syntax.cursor.position
-            try syntax.skipValue()
-            try fieldSet(syntax.cursor.subrange(start..<syntax.cursor.position))
         default: try syntax.skipValue()
         }
     }
@@ -22,15 +16,7 @@ extension Skeleton {
     private mutating func object(_ syntax: inout JSONSyntax, _ nodes: [VariablePaths.Node], _ index: Int) throws {
         guard try syntax.enterObject() else { return }
         repeat {
-            var key: ByteCursor = try Self.key(&syntax)
-            if key.next == UInt8(ascii: "$") {
-                let slash: Int = key.offset(of: UInt8(ascii: "/"), from: key.position)
-                // Another directive about a list could name its items.
-                guard slash == key.end || key.equals(key.position..<slash + 1, Self.orderDirective) else {
-                    throw Unusual()
-                }
-                key.position = min(slash + 1, key.end)
-            }
+            let key: ByteCursor = try Self.key(&syntax)
             if let child = nodes[index].children.first(where: { key.equals(key.position..<key.end, nodes[$0].name) }) {
                 try value(&syntax, nodes, child)
             } else {
@@ -43,7 +29,7 @@ extension Skeleton {
         guard try syntax.enterObject() else { return }
         repeat {
             let key: ByteCursor = try Self.key(&syntax)
-            let isFixed: Bool = key.next == UInt8(ascii: "$") || hasAnnotations && Self.hasRules(annotation: key)
+            let isFixed: Bool = hasAnnotations && Self.hasRules(annotation: key)
             if try syntax.kind() == .string, !isFixed { try string(&syntax, kind) } else { try syntax.skipValue() }
         } while try syntax.nextMember()
     }
@@ -60,15 +46,7 @@ extension Skeleton {
         let quoted: Range<Int> = try syntax.string()
         let range: Range<Int> = quoted.lowerBound + 1..<quoted.upperBound - 1
         let text: ByteCursor = syntax.cursor.subrange(range)
-        if kind.isTime {
-            // As a fixed part, a time in another form could equal a variable unnoticed.
-            guard range.count == (kind == .microTime ? 27 : 20), text[text.end - 1] == UInt8(ascii: "Z") else {
-                throw Unusual()
-            }
-            copy(text, upTo: range.lowerBound)
-            _ = try add(Timestamp(parsing: TextBytes(cursor: text), hasMicroseconds: kind == .microTime), as: kind)
-            copied = range.upperBound
-        } else if text.offset(of: UInt8(ascii: "\\"), from: text.position) == text.end {
+        if text.offset(of: UInt8(ascii: "\\"), from: text.position) == text.end {
             try cut(range, of: text, text: text, kind)
         } else {
             try Array(syntax.text(quoted).utf8).withCursor { try cut(range, of: text, text: $0, kind) }

@@ -18,7 +18,6 @@ extension Skeleton {
             case .value(let kind): try value(content, kind)
             case .values(let kind): try entry(content, kind, isAnnotation: false)
             case .annotations: try entry(content, .text, isAnnotation: true)
-            case .fieldSet: try only(1, in: content) { skeleton, json in try skeleton.fieldSet(json) }
             }
             close(content)
         }
@@ -36,13 +35,7 @@ extension Skeleton {
     }
 
     private mutating func value(_ value: ByteCursor, _ kind: VariableKind) throws(Unusual) {
-        let range: Range<Int> = value.position..<value.end
-        guard kind.isTime else { return try cut(range, of: value, text: value, kind) }
-        // As a fixed part, a time in another form could equal a variable unnoticed.
-        guard let time = value.time(), time.nanoseconds % (kind == .microTime ? 1000 : 1_000_000_000) == 0 else {
-            throw Unusual()
-        }
-        try cut(range, of: value, value, kind)
+        try cut(value.position..<value.end, of: value, text: value, kind)
     }
 
     private mutating func entry(_ entry: ByteCursor, _ kind: VariableKind, isAnnotation: Bool) throws {

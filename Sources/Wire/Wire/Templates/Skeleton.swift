@@ -27,10 +27,7 @@ public struct Skeleton: ~Copyable {
     public init() {}
 
     /// Returns the bytes that are equal for similar writes. Must be called last.
-    public mutating func key() -> [UInt8] {
-        if variables.entries.count(where: { $0.kind == .entryTime }) > 1 { steps.append(variables.entryTimeRanks) }
-        return steps.array()
-    }
+    public mutating func key() -> [UInt8] { steps.array() }
 
     public mutating func add(_ number: UInt64) { steps.appendVarint(number) }
 
@@ -39,20 +36,10 @@ public struct Skeleton: ~Copyable {
         steps.append(text)
     }
 
-    /// Adds a text as a variable, and returns its index; nil if it is not of the kind, and so is a fixed part.
-    public mutating func add(_ text: String, as kind: VariableKind) throws(Unusual) -> Int? {
-        guard kind.accepts(text) else {
-            steps.append(.fixed)
-            add(text)
-            return nil
-        }
-        return try add(variable: text.withBytes { variables.index(of: $0.cursor, kind) }, kind)
-    }
-
     /// Adds a time as a variable, and returns its index.
-    public mutating func add(_ time: Timestamp, as kind: VariableKind) throws(Unusual) -> Int {
+    public mutating func add(_ time: Timestamp) throws(Unusual) -> Int {
         guard time.seconds >= 0, time == time.clamped else { throw Unusual() }
-        return try add(variable: time.withMessage { variables.index(of: $0, kind) }, kind)
+        return try add(variable: time.withMessage { variables.index(of: $0, .time) }, .time)
     }
 
     /// Adds an object in protobuf, with or without an envelope.
@@ -67,7 +54,7 @@ public struct Skeleton: ~Copyable {
         }
     }
 
-    /// Adds an object, a merge patch or an applied configuration in JSON.
+    /// Adds an object in JSON.
     public mutating func add(json: [UInt8], _ paths: VariablePaths) throws(Unusual) -> Part {
         try add(json, isJSON: true) { (skeleton, bytes) throws(Unusual) in
             var syntax: JSONSyntax = JSONSyntax(bytes)
@@ -101,37 +88,15 @@ public struct Skeleton: ~Copyable {
         return index
     }
 
-    /// Puts a variable in the place of a range of the input.
-    mutating func cut(_ range: Range<Int>, of bytes: ByteCursor, _ value: ByteCursor, _ kind: VariableKind)
-        throws(Unusual)
-    {
-        copy(bytes, upTo: range.lowerBound)
-        _ = try add(variable: variables.index(of: value, kind), kind)
-        copied = range.upperBound
-    }
-
-    /// The same if the text is of the kind.
+    /// Puts a variable in the place of a range of the input, if the range's text is of the kind.
     mutating func cut(_ range: Range<Int>, of bytes: ByteCursor, text: ByteCursor, _ kind: VariableKind) throws(Unusual)
     {
         // Texts with different bytes can be equal in Unicode.
         guard text.isASCII else { throw Unusual() }
-        if !text.isAtEnd, kind.accepts(TextBytes(cursor: text)) { try cut(range, of: bytes, text, kind) }
-    }
-
-    /// Cuts the uids and addresses out of the JSON of a set of fields.
-    mutating func fieldSet(_ json: ByteCursor) throws(Unusual) {
-        var index: Int = json.offset(of: UInt8(ascii: "\\"), from: json.position)
-        while index < json.end {
-            var next: Int = index + 2
-            guard next <= json.end, json[index + 1] != UInt8(ascii: "u") else { throw Unusual() }
-            let isUID: Bool = index + 10 <= json.end && json.equals(index..<index + 10, #"\"uid\":\""#)
-            if isUID || index + 9 <= json.end && json.equals(index..<index + 9, #"\"ip\":\""#) {
-                let start: Int = index + (isUID ? 10 : 9)
-                next = json.offset(of: UInt8(ascii: "\\"), from: start)
-                try cut(start..<next, of: json, text: json.subrange(start..<next), isUID ? .uid : .address)
-            }
-            index = json.offset(of: UInt8(ascii: "\\"), from: next)
-        }
+        guard !text.isAtEnd, kind.accepts(TextBytes(cursor: text)) else { return }
+        copy(bytes, upTo: range.lowerBound)
+        _ = try add(variable: variables.index(of: text, kind), kind)
+        copied = range.upperBound
     }
 
     /// Whether an annotation may have rules: its prefix is a domain of Kubernetes or Martlet.

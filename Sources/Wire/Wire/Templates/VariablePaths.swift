@@ -3,14 +3,12 @@ public struct VariablePaths: Sendable {
     /// What a field holds.
     public enum Content: Sendable, BitwiseCopyable {
         case message
-        /// A text or time, or a list of texts.
+        /// A text, or a list of texts.
         case value(VariableKind)
         /// A map of texts.
         case values(VariableKind)
         /// A map of texts. The values of Kubernetes' own keys have rules, and are no variables.
         case annotations
-        /// `fieldsV1`, in which uids and addresses identify the items of lists.
-        case fieldSet
     }
 
     struct Node: Sendable {

@@ -36,8 +36,6 @@ public struct Variables: Sendable {
         text.withBytes { append($0.cursor, kind) }
     }
 
-    public func text(_ index: Int) -> String { String(decoding: bytes[entries[index].range], as: UTF8.self) }
-
     /// Traps if the variable is no time.
     public func time(_ index: Int) -> Timestamp {
         guard let time = bytes.withCursor({ $0.subrange(entries[index].range).time() }) else {
@@ -46,37 +44,18 @@ public struct Variables: Sendable {
         return time
     }
 
-    /// The position of each entry's time among the others, in the order of the variables.
-    var entryTimeRanks: [UInt8] {
-        let times: [Timestamp] = entries.indices.filter { entries[$0].kind == .entryTime }.map(time)
-        return times.map { time in UInt8(truncatingIfNeeded: times.count { $0 < time }) }
-    }
-
     /// Returns variables of the same kinds with values that are easy to find in a result.
     public func markers(seed: UInt64) -> Variables {
         var markers: Variables = Variables()
-        var ranks: ArraySlice<UInt8> = entryTimeRanks[...]
         for (index, entry) in entries.enumerated() {
-            guard entry.kind.isTime else {
+            guard entry.kind == .time else {
                 markers.append(entry.kind.marker(index, seed: seed), entry.kind)
                 continue
             }
-            let step: Int = entry.kind == .entryTime ? Int(ranks.removeFirst()) : 256 + index
-            let seconds: Int64 = 1_000_000_000 + Int64(seed % 100_000_000) + Int64(step)
-            Timestamp(seconds: seconds, nanoseconds: entry.kind == .microTime ? 1000 : 0).withMessage {
-                markers.append($0, entry.kind)
-            }
+            let seconds: Int64 = 1_000_000_000 + Int64(seed % 100_000_000) + Int64(index)
+            Timestamp(seconds: seconds, nanoseconds: 0).withMessage { markers.append($0, .time) }
         }
         return markers
-    }
-
-    /// Whether each value is one of `others`, with the same kind. All times count as one kind.
-    public func isSubset(of others: Variables) -> Bool {
-        entries.allSatisfy { own in
-            others.entries.contains {
-                ($0.kind == own.kind || $0.kind.isTime && own.kind.isTime) && others.bytes[$0.range] == bytes[own.range]
-            }
-        }
     }
 
     /// Returns a text that is easy to find in a result, for a variable that will be appended.
@@ -85,7 +64,7 @@ public struct Variables: Sendable {
     /// Appends a value as it stands in protobuf, or between the quotes in JSON.
     func write(_ index: Int, asJSON: Bool, to writer: inout ByteWriter) {
         let entry: Entry = entries[index]
-        if asJSON, entry.kind.isTime { return writer.append(time: time(index), micro: entry.kind == .microTime) }
+        if asJSON, entry.kind == .time { return writer.append(time: time(index), micro: false) }
         bytes.withCursor { bytes in
             if asJSON, !entry.kind.isPlain {
                 writer.appendUnquotedJSON(bytes, entry.range)

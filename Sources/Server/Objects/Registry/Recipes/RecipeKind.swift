@@ -1,114 +1,45 @@
 import Kubernetes
 import Wire
 
-/// A kind that is written in masses, with the fields in which similar objects differ.
+/// A kind that is created in masses, with the fields in which similar objects differ.
 ///
 /// A field may be listed only if defaults, admission, validation and warnings treat all values of its
 /// ``VariableKind`` alike. They may copy a value, and compare it with others of its kind.
-final class RecipeKind: Sendable {
+enum RecipeKind {
     private typealias Fields = [(path: String, content: VariablePaths.Content)]
 
-    /// The kind of the objects' names.
-    let names: VariableKind
-    let paths: VariablePaths
+    private static let pod: VariablePaths = paths(CoreV1.Pod.messageType, spec: "spec")
+    private static let job: VariablePaths = paths(BatchV1.Job.messageType, spec: "spec.template.spec")
 
-    private init(_ view: any MessageView.Type, names: VariableKind = .name, _ fields: Fields) {
-        self.names = names
-        paths = VariablePaths(of: view.messageType, Self.metadata(names) + fields)
+    /// Returns nil for a write without recipes. `tools/bench recipes` must show that they save a fifth of the others.
+    static func paths(of operation: Operation) -> VariablePaths? {
+        guard operation.verb == .create, operation.subresource == nil else { return nil }
+        if operation.servedType === CoreV1.Pod.messageType { return pod }
+        return operation.servedType === BatchV1.Job.messageType ? job : nil
     }
 
-    /// Returns nil for a write without recipes, which would save less than a third of it.
-    static func of(_ operation: Operation) -> RecipeKind? {
-        if let subresource = operation.subresource?.name {
-            let isOfPod: Bool = operation.type === CoreV1.Pod.messageType && operation.write.patch != .json
-            return isOfPod && (subresource == "status" || subresource == "binding") ? podStatus : nil
-        }
-        let type: MessageType = operation.servedType
-        if operation.verb == .create { return created[type] ?? workloads[type] }
-        return operation.write.patch == .apply ? workloads[type] : nil
-    }
-
-    /// The body of a write to a pod's subresource `binding`.
-    static let binding: RecipeKind = RecipeKind(CoreV1.Binding.self, values(.subdomain, "target.name"))
-
-    private static let created: [MessageType: RecipeKind] = [
-        CoreV1.Pod.messageType: RecipeKind(CoreV1.Pod.self, containers(in: "spec")),
-        CoreV1.ConfigMap.messageType: RecipeKind(CoreV1.ConfigMap.self, names: .subdomain, [("data", .values(.text))]),
-        CoreV1.Event.messageType: RecipeKind(
-            CoreV1.Event.self, names: .subdomain,
-            event(about: "involvedObject") + values(.note, "message") + values(.text, "source.host")
-                + values(.time, "firstTimestamp", "lastTimestamp")),
-        EventsV1.Event.messageType: RecipeKind(
-            EventsV1.Event.self, names: .subdomain,
-            event(about: "regarding") + values(.note, "note") + values(.text, "deprecatedSource.host")
-                + values(.time, "deprecatedFirstTimestamp", "deprecatedLastTimestamp")),
-    ]
-
-    private static let workloads: [MessageType: RecipeKind] = {
-        let views: [any MessageView.Type] = [
-            AppsV1.Deployment.self, AppsV1.ReplicaSet.self, AppsV1.StatefulSet.self, AppsV1.DaemonSet.self,
-            BatchV1.Job.self,
-        ]
-        return views.reduce(into: [:]) { $0[$1.messageType] = RecipeKind($1, containers(in: "spec.template.spec")) }
-    }()
-
-    /// A binding or a write of the status does not check the spec, so more of it can vary.
-    private static let podStatus: RecipeKind = {
-        var fields: Fields = containers(in: "spec") + values(.subdomain, "spec.nodeName")
-        fields += values(
-            .tokenVolume, "spec.volumes.name", "spec.containers.volumeMounts.name",
-            "spec.initContainers.volumeMounts.name")
-        fields += values(.address, "status.hostIP", "status.hostIPs.ip", "status.podIP", "status.podIPs.ip")
-        fields += values(.time, "status.startTime", "status.conditions.lastTransitionTime")
-        for list in ["status.containerStatuses", "status.initContainerStatuses"] {
-            fields += values(.text, "\(list).image", "\(list).imageID", "\(list).containerID")
-            fields += values(.tokenVolume, "\(list).volumeMounts.name")
-            for state in ["\(list).state", "\(list).lastState"] {
-                fields += values(.text, "\(state).terminated.containerID")
-                fields += values(
-                    .time, "\(state).running.startedAt", "\(state).terminated.startedAt",
-                    "\(state).terminated.finishedAt")
-            }
-        }
-        return RecipeKind(CoreV1.Pod.self, fields)
-    }()
-
-    private static func values(_ kind: VariableKind, _ paths: String...) -> Fields { paths.map { ($0, .value(kind)) } }
-
-    private static func metadata(_ names: VariableKind) -> Fields {
+    private static func paths(_ type: MessageType, spec: String) -> VariablePaths {
         var fields: Fields = [
+            ("metadata.name", .value(.name)), ("metadata.generateName", .value(.prefix)),
             ("metadata.labels", .values(.labelValue)), ("metadata.annotations", .annotations),
-            ("metadata.managedFields.fieldsV1", .fieldSet),
+            ("metadata.uid", .value(.uid)), ("metadata.ownerReferences.uid", .value(.uid)),
+            ("metadata.ownerReferences.name", .value(.text)),
         ]
-        fields += values(names, "metadata.name") + values(.prefix, "metadata.generateName")
-        fields += values(.uid, "metadata.uid", "metadata.ownerReferences.uid")
-        fields += values(.text, "metadata.ownerReferences.name") + values(.version, "metadata.resourceVersion")
-        return fields + values(.time, "metadata.creationTimestamp") + values(.entryTime, "metadata.managedFields.time")
-    }
-
-    private static func containers(in spec: String) -> Fields {
-        ["\(spec).containers", "\(spec).initContainers"].flatMap { list -> Fields in
-            values(.image, "\(list).image") + values(.environmentValue, "\(list).env.value")
-                + values(.text, "\(list).command", "\(list).args")
+        for list in ["\(spec).containers", "\(spec).initContainers"] {
+            fields += [
+                ("\(list).image", .value(.image)), ("\(list).env.value", .value(.environmentValue)),
+                ("\(list).command", .value(.text)), ("\(list).args", .value(.text)),
+            ]
         }
-    }
-
-    private static func event(about subject: String) -> Fields {
-        values(.text, "\(subject).name", "\(subject).uid", "\(subject).resourceVersion", "\(subject).fieldPath")
-            + values(.shortText, "reportingInstance") + values(.microTime, "eventTime", "series.lastObservedTime")
+        return VariablePaths(of: type, fields)
     }
 
     /// Whether an object has a part whose rules depend on the values of variables after all.
     static func isIrregular(_ object: Message) -> Bool {
         let metadata: MetaV1.ObjectMeta = object.metadata
-        // The write may remove the object. Managed fields sort owners by uid. Server-side apply reads the annotation.
-        if metadata.deletionTimestamp != nil || metadata.ownerReferences.count > 1
-            || metadata.annotations[LastApplied.annotation] != nil
-        {
-            return true
-        }
-        guard let pod = CoreV1.Pod(object) else { return false }
-        // Managed fields sort addresses. The claim of an ephemeral volume is named after the pod.
-        return pod.status.podIPs.count > 1 || pod.spec.volumes.contains { $0.volumeSource.ephemeral != nil }
+        // Managed fields sort owners by uid. Server-side apply reads the annotation.
+        if metadata.ownerReferences.count > 1 || metadata.annotations[LastApplied.annotation] != nil { return true }
+        // The claim of an ephemeral volume is named after the pod.
+        return CoreV1.Pod(object)?.spec.volumes.contains { $0.volumeSource.ephemeral != nil } ?? false
     }
 }

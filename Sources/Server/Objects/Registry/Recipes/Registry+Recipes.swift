@@ -4,7 +4,7 @@ import StoreCore
 import Wire
 
 extension Registry {
-    /// Executes a create, update or patch by the recipe of a similar one.
+    /// Executes a create by the recipe of a similar one.
     ///
     /// - Returns: nil if it has to take the general path. Nothing is written then.
     /// - Throws: Errors of validating admission, quotas and the store.
@@ -16,7 +16,7 @@ extension Registry {
         case .takeGeneralPath: return nil
         case .follow(let recipe):
             let outcome: Outcome? = try await follow(recipe, write, operation)
-            if case .some = outcome { recipes.countFollowed(write.kind, in: operation.namespace ?? "") }
+            if case .some = outcome { recipes.countFollowed() }
             return outcome
         case .learn:
             guard let recipe = await Recipe(for: write, operation, self) else { return nil }
@@ -28,34 +28,29 @@ extension Registry {
     private func follow(_ recipe: Recipe, _ write: ScannedWrite, _ operation: Operation) async throws(APIError)
         -> Outcome?
     {
-        let choices: ServerChoices = write.current == nil ? choose(recipe, write, operation) : ServerChoices()
+        let choices: ServerChoices = choose(recipe, write, operation)
         var variables: Variables = write.variables
         choices.add(to: &variables)
-        guard let bytes = recipe.stored?.filled(with: variables) ?? write.current?.bytes else { return nil }
-        let name: String = operation.name ?? bytes.metadataText(Self.nameField)
-        let hasID: Bool = write.current == nil && !operation.write.requestID.isEmpty
+        let bytes: [UInt8] = recipe.stored.filled(with: variables)
+        let name: String = bytes.metadataText(Self.nameField)
+        let hasID: Bool = !operation.write.requestID.isEmpty
         if hasID, try find(operation, name: name) != nil { return nil }
         if hasID, recipe.steps.generatesName, let seed = choices.randoms.last {
             let names: [String] = RepeatedCreate.names(prefix: bytes.metadataText(Self.prefixField), seed: seed)
             if try created(choices.uid, among: Array(names.dropFirst()), operation) != nil { return nil }
         }
-        var object: EncodedObject = EncodedObject(
-            type: operation.type, bytes: bytes, revision: write.current?.revision ?? .none)
+        var object: EncodedObject = EncodedObject(type: operation.type, bytes: bytes, revision: .none)
         object.isCanonical = true
         #if DEBUG
             await Budget.suspended { await compare(object, withGeneralPath: write, operation, choices) }
         #endif
         let key: [UInt8] = key(operation, name: name)
-        // The general path rewrites an outdated object, and reports errors of the store.
-        guard recipe.stored != nil || (try? storage.isOutdated(key)) == false,
-            let companions = try await admit(object, over: write.current, recipe.steps, operation)
-        else { return nil }
-        if recipe.stored == nil { return .object(object, status: recipe.status) }
+        guard let companions = try await admit(object, recipe.steps, operation) else { return nil }
         if operation.write.wantsJSON { object.json = SharedJSON() }
         let result: ObjectStorage.WriteResult
         do throws(StoreError) { result = try await put(object, at: key, with: companions, for: operation) } catch {
             guard case .conflict = error else { throw APIError(store: error) }
-            guard write.current == nil, !recipe.steps.generatesName, !hasID else { return nil }
+            guard !recipe.steps.generatesName, !hasID else { return nil }
             throw try alreadyExists(operation, name)
         }
         switch result {
@@ -67,7 +62,7 @@ extension Registry {
             variables.append("\(object.revision.number)", .version)
             _ = try object.json?.line(of: object) { json.filled(with: variables) }
         }
-        return .object(object, status: recipe.status)
+        return .object(object, status: 201)
     }
 
     /// The numbers of `name` and `generateName` in the metadata.
@@ -78,10 +73,10 @@ extension Registry {
     private func choose(_ recipe: Recipe, _ write: ScannedWrite, _ operation: Operation) -> ServerChoices {
         var choices: ServerChoices = ServerChoices(uid: environment.makeUID())
         for _ in 0..<recipe.steps.randomCount { choices.randoms.append(environment.random()) }
-        guard !operation.write.requestID.isEmpty, let template = recipe.stored else { return choices }
+        guard !operation.write.requestID.isEmpty else { return choices }
         var variables: Variables = write.variables
         choices.add(to: &variables)
-        let sample: [UInt8] = template.filled(with: variables)
+        let sample: [UInt8] = recipe.stored.filled(with: variables)
         let identity: RepeatedCreate = RepeatedCreate(
             name: recipe.steps.generatesName ? "" : sample.metadataText(Self.nameField),
             prefix: sample.metadataText(Self.prefixField), operation)
@@ -93,9 +88,9 @@ extension Registry {
     /// Takes the steps that no recipe can replace, and returns what to store with the object.
     ///
     /// - Returns: nil, before any step, if a mutating webhook or policy selects the object.
-    private func admit(
-        _ object: EncodedObject, over current: EncodedObject?, _ steps: Rehearsal.Steps, _ operation: Operation
-    ) async throws(APIError) -> ObjectStorage.Companions? {
+    private func admit(_ object: EncodedObject, _ steps: Rehearsal.Steps, _ operation: Operation) async throws(APIError)
+        -> ObjectStorage.Companions?
+    {
         func record() throws(APIError) {
             for measurement in steps.measurements { measurement(admission.metrics) }
             guard let audit = operation.audit else { return }
@@ -106,7 +101,7 @@ extension Registry {
             try record()
             return ObjectStorage.Companions()
         }
-        let request: AdmissionRequest = try admissionRequest(object.tree(), replacing: current?.tree(), operation)
+        let request: AdmissionRequest = try admissionRequest(object.tree(), replacing: nil, operation)
         if steps.excluded.contains(where: { $0.mayInclude(request) }) { return nil }
         try record()
         if !steps.plugins.isEmpty { try await Admission.validate(request, by: steps.plugins) }
@@ -132,7 +127,7 @@ extension Registry {
             _ choices: ServerChoices
         ) async {
             let expected: Rehearsal.Result? = await Rehearsal.run(
-                operation, over: write.current, at: write.now(write.variables), choices, in: self)
+                operation, at: write.now(write.variables), choices, in: self)
             guard expected?.object.bytes != object.bytes, await isUnchanged(since: write.generation) else { return }
             func json(_ object: EncodedObject?) -> String {
                 String(decoding: object?.responseJSON(at: 1) ?? Array("an error or a warning".utf8), as: UTF8.self)

@@ -16,7 +16,7 @@ struct ServerChoices: Sendable {
     }
 }
 
-/// A write that takes the general path with given inputs, but stores, calls and counts nothing.
+/// A create that takes the general path with given inputs, but stores, calls and counts nothing.
 final class Rehearsal: Sendable {
     typealias Measurement = @Sendable (AdmissionMetrics) -> Void
 
@@ -37,7 +37,6 @@ final class Rehearsal: Sendable {
 
     struct Result: Sendable {
         let object: EncodedObject
-        let status: Int
         let steps: Steps
     }
 
@@ -48,11 +47,7 @@ final class Rehearsal: Sendable {
         var labels: Value?
     }
 
-    /// Stands for the stored object.
-    let current: EncodedObject?
     private let state: Mutex<State> = Mutex(State())
-
-    private init(current: EncodedObject?) { self.current = current }
 
     /// Records that a similar write can have another result.
     func refuse() { state.withLock { $0.isRepeatable = false } }
@@ -63,11 +58,10 @@ final class Rehearsal: Sendable {
     func add(_ measurement: @escaping Measurement) { state.withLock { $0.steps.measurements.append(measurement) } }
 
     /// Returns nil if the write fails, has warnings, or cannot be repeated.
-    static func run(
-        _ original: Operation, over current: EncodedObject?, at now: Timestamp, _ choices: ServerChoices,
-        in registry: Registry
-    ) async -> Result? {
-        let rehearsal: Rehearsal = Rehearsal(current: current)
+    static func run(_ original: Operation, at now: Timestamp, _ choices: ServerChoices, in registry: Registry) async
+        -> Result?
+    {
+        let rehearsal: Rehearsal = Rehearsal()
         var operation: Operation = original
         operation.slot = nil
         operation.audit = rehearsal
@@ -75,9 +69,9 @@ final class Rehearsal: Sendable {
         let outcome: Outcome? = try? await rehearsal.registry(like: registry, at: now, choices).executeHere(
             .objects, operation)
         let state: State = rehearsal.state.withLock { $0 }
-        guard case .object(let object, let status)? = outcome, state.isRepeatable, operation.warnings.all.isEmpty
+        guard case .object(let object, _)? = outcome, state.isRepeatable, operation.warnings.all.isEmpty
         else { return nil }
-        return Result(object: object, status: status, steps: state.steps)
+        return Result(object: object, steps: state.steps)
     }
 
     /// Returns a registry that rehearses with this time and these choices.
@@ -123,13 +117,13 @@ final class Rehearsal: Sendable {
 
     var hasPerWritePlugins: Bool { state.withLock { !$0.steps.plugins.isEmpty } }
 
-    /// Checks the objects of a write that is about to be stored.
-    func check(_ new: Message, replacing old: Message?) {
+    /// Checks an object that is about to be stored.
+    func check(_ new: Message) {
         // A write's result stands in for what the selectors would have seen.
         let hasOtherLabels: Bool = state.withLock {
             !$0.steps.excluded.isEmpty && $0.labels != new.metadata.tree["labels"]
         }
-        if hasOtherLabels || RecipeKind.isIrregular(new) || old.map(RecipeKind.isIrregular) == true { refuse() }
+        if hasOtherLabels || RecipeKind.isIrregular(new) { refuse() }
     }
 }
 
@@ -146,7 +140,7 @@ extension Rehearsal: OperationAudit {
     func record(request object: Message) {
         state.withLock { state in
             state.steps.recordsBody = true
-            state.steps.generatesName = current == nil && object.needsName
+            state.steps.generatesName = object.needsName
         }
     }
 }
