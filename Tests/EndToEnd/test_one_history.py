@@ -40,6 +40,15 @@ def test_members_with_the_keys_of_a_restored_cluster_create_no_other(tmp_path):
     doctor = subprocess.run(command, capture_output=True, text=True, check=False)
     assert "belongs to another cluster" in doctor.stdout
     assert joiner(first, "n2").start().get(f"{COLLECTION}/orders")
+    assert "peer n2 belongs" not in subprocess.run(command, capture_output=True, text=True, check=False).stdout
+
+
+def test_an_initial_member_that_starts_after_the_others_reports_no_damage(tmp_path):
+    first, second, late = Members(tmp_path, 3, *API_ONLY).planes
+    first.launch()
+    wait_for_write(second.start(), "orders")
+    assert late.start().get(f"{COLLECTION}/orders")
+    assert "notice store: this member has started after the others" in log(late) and "damaged" not in log(late)
 
 
 def test_two_members_that_lost_their_disks_create_no_other_cluster_after_a_restart(tmp_path):

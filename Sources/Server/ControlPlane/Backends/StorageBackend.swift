@@ -70,7 +70,7 @@ extension Settings {
             if hasOthers { usleep(leadershipTransferMicroseconds) }
             ProcessEnd.now(status: end.status)
         }
-        options.onDamage = { Logger(label: "store").error("\($0.text)") }
+        options.onDamage = { Logger(label: "store").log(level: $0.isEmptyStart ? .notice : .error, "\($0.text)") }
         options.quotaBytes = { [quota = settings.storeQuota, path = settings.dataDirectory + "/log"] in
             quota.bytes(dataBytes: $0, diskBytes: disk.space(at: path)?.totalBytes)
         }

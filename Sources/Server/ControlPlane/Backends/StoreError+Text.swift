@@ -1,3 +1,4 @@
+import ByteText
 import Encodings
 import Glibc
 import Store
@@ -21,8 +22,18 @@ extension StoreError {
 }
 
 extension StoreDamage {
+    /// Whether a member starts without a log in a running cluster. It cannot know whether it ever had one.
+    var isEmptyStart: Bool {
+        guard case .rejoin = remedy else { return false }
+        return damage.reason == .missing && file.hasSuffix("/0000000001.log")
+    }
+
     /// One sentence for operators.
     var text: String {
+        guard !isEmptyStart else {
+            return "this member has started after the others, or has lost \(file). It joins with a new ID, and gets "
+                + "the log of the others"
+        }
         let found = "the log is damaged: \(file), offset \(damage.offset): \(damage.reason)"
         return switch remedy {
         case .rejoin:

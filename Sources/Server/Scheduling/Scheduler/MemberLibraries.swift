@@ -76,7 +76,8 @@ struct LibraryComparison: Equatable, Sendable {
             condition.reason = first.state.rawValue
             condition.message =
                 problems.joined(separator: ", ")
-                + ": install the same file on all members, and select the strategy again if it is a new version"
+                + ": install the same file on all members. To load a new version, select another strategy and then "
+                + "this one"
         } else if !unknown.isEmpty {
             condition.status = "Unknown"
             condition.reason = State.unknown.rawValue

@@ -37,7 +37,7 @@ package struct ForceNewCluster {
     /// - Throws: ``LogProblem``: there is none, it is in use, or damaged.
     package init(directory path: String, options: StoreOptions = StoreOptions()) throws(LogProblem) {
         // Nothing may be made where there is no store.
-        guard IdentityFiles.names.contains(where: { OfflineFiles.exists(path + "/" + $0) }) else {
+        guard IdentityFiles.names.contains(where: { !OfflineFiles.isAbsent(path + "/" + $0) }) else {
             throw LogProblem(
                 .unusable, path, "there is no store in this directory",
                 remedy: "Name the data directory of the member that is left")

@@ -15,6 +15,9 @@ enum OfflineFiles {
 
     static func exists(_ path: String) -> Bool { unsafe access(path, F_OK) == 0 }
 
+    /// False if that cannot be known, as without the permission to search its directory.
+    static func isAbsent(_ path: String) -> Bool { !exists(path) && (errno == ENOENT || errno == ENOTDIR) }
+
     /// Returns a descriptor and the file's size.
     static func openToRead(_ path: String) throws(StoreError) -> (Int32, bytes: Int) {
         let descriptor = unsafe open(path, O_RDONLY | O_CLOEXEC)

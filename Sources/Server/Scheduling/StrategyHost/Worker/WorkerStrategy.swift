@@ -44,7 +44,9 @@ internal import Threads
             throw PluginRefusal(id: id, reason: report.refusal ?? "strategy \(id) \(fault), so it is not used")
         }
         guard facts.sha256 == file.sha256 else {
-            throw PluginRefusal(id: id, reason: "strategy \(id) was replaced while it was loaded: select it again")
+            throw PluginRefusal(
+                id: id,
+                reason: "strategy \(id) was replaced while it was loaded: select another strategy and then this one")
         }
         self.facts = facts
         shared = SharedInput(connection.memory, remoteBase: response.address)
