@@ -1,4 +1,5 @@
 import Foundation
+import Synchronization
 import Testing
 import Transport
 
@@ -100,6 +101,27 @@ struct KubeconfigTests {
         #expect(first.authorization == "Bearer first")
         try write("second\n", to: "token")
         #expect(try await config.credentials.current(replacing: first).authorization == "Bearer second")
+    }
+
+    @Test(
+        "sends a request once more after a 401, if it has a new credential and the request may be repeated",
+        arguments: [
+            (401, "new", true, ["old", "new"]), (401, "old", true, ["old"]), (401, "new", false, ["old"]),
+            (403, "new", true, ["old"]),
+        ])
+    func repeats(status: Int, renewed: String, mayRepeat: Bool, tokens: [String]) async throws {
+        let issued = Mutex(["old", renewed])
+        let config = try Kubeconfig(yaml: Array(text.utf8), folder: "").with(
+            Credentials { (ClientCredential(token: issued.withLock { $0.removeFirst() }), nil) })
+        var sent: [String] = []
+        let last: Int = try await config.send(
+            HTTPClientRequest(.get, "/api"), mayRepeat: mayRepeat, status: { _ in status },
+            transmit: { request, _ in
+                sent.append("\(request.target) \(request.headers.values("authorization").joined())")
+                return sent.count
+            })
+        #expect(sent == tokens.map { "/some/prefix/api Bearer \($0)" })
+        #expect(last == tokens.count)
     }
 
     @Test("has no credentials without TLS, also for another user")

@@ -38,29 +38,13 @@ public final class ClusterConnection: Sendable {
     public func send(
         _ request: HTTPClientRequest, _ upload: HTTPClientUpload? = nil
     ) async throws(HTTPClientError) -> HTTPClientResponse {
-        let first: ClientCredential = try await credential(replacing: nil)
-        let response: HTTPClientResponse = try await send(request, upload, with: first)
-        guard response.status == 401 else { return response }
-        let second: ClientCredential = try await credential(replacing: first)
-        return second == first || upload != nil ? response : try await send(request, nil, with: second)
-    }
-
-    private func credential(replacing rejected: ClientCredential?) async throws(HTTPClientError) -> ClientCredential {
-        do throws(KubeconfigError) { return try await config.credentials.current(replacing: rejected) } catch {
-            throw .unreachable("no credentials: \(error)")
+        try await config.send(request, mayRepeat: upload == nil, status: \HTTPClientResponse.status) {
+            request, credential throws(HTTPClientError) in
+            let http: HTTPClient
+            do throws(TLSError) { http = try self.http(for: credential) } catch { throw .tls(error) }
+            guard let upload else { return try await http.send(request) }
+            return try await http.send(request, upload)
         }
-    }
-
-    private func send(
-        _ request: HTTPClientRequest, _ upload: HTTPClientUpload?, with credential: ClientCredential
-    ) async throws(HTTPClientError) -> HTTPClientResponse {
-        var request: HTTPClientRequest = request
-        request.target = config.pathPrefix + request.target
-        if let authorization = credential.authorization { request.headers.set("authorization", authorization) }
-        let http: HTTPClient
-        do throws(TLSError) { http = try self.http(for: credential) } catch { throw .tls(error) }
-        guard let upload else { return try await http.send(request) }
-        return try await http.send(request, upload)
     }
 
     /// A new certificate needs new connections.

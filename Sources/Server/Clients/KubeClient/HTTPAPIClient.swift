@@ -18,10 +18,7 @@ extension RESTClient<ClusterConnection> {
 
 extension ClusterConnection: RESTTransport {
     public func send(_ request: RESTRequest) async throws(APIError) -> RESTResponse {
-        var outgoing = HTTPClientRequest(
-            HTTPMethod(request.method), request.target, headers: ["accept": request.accept], body: request.body)
-        if !request.contentType.isEmpty { outgoing.headers.add("content-type", request.contentType) }
-        outgoing.timeout = request.timeout
+        var outgoing = HTTPClientRequest(request)
         outgoing.followsRedirects = true
         let began = ContinuousClock.now
         var status: Int?
@@ -39,6 +36,14 @@ extension ClusterConnection: RESTTransport {
         func next() async throws(APIError) -> [UInt8]? {
             do throws(RequestBodyError) { return try await body.next() } catch { throw .noResponse("\(error)") }
         }
+    }
+}
+
+extension HTTPClientRequest {
+    init(_ request: RESTRequest) {
+        self.init(HTTPMethod(request.method), request.target, headers: ["accept": request.accept], body: request.body)
+        if !request.contentType.isEmpty { headers.add("content-type", request.contentType) }
+        timeout = request.timeout
     }
 }
 

@@ -18,36 +18,26 @@ public actor MultiplexedConnection: RESTTransport {
         self.loops = loops
     }
 
-    /// Sends the request again if the response is 401 and there is a new credential.
-    public func send(_ request: RESTRequest) async throws(APIError) -> RESTResponse {
-        let first: ClientCredential = try await credential(replacing: nil)
-        let response: RESTResponse = try await send(request, with: first)
-        guard response.status == 401 else { return response }
-        let second: ClientCredential = try await credential(replacing: first)
-        return second == first ? response : try await send(request, with: second)
+    public nonisolated func send(_ request: RESTRequest) async throws(APIError) -> RESTResponse {
+        var outgoing = HTTPClientRequest(request)
+        outgoing.headers.add("user-agent", userAgent)
+        do throws(HTTPClientError) {
+            return try await config.send(outgoing, status: \RESTResponse.status, transmit: transmit)
+        } catch { throw .noResponse(error) }
     }
 
-    private func credential(replacing rejected: ClientCredential?) async throws(APIError) -> ClientCredential {
-        do throws(KubeconfigError) { return try await config.credentials.current(replacing: rejected) } catch {
-            throw .noResponse("no credentials: \(error)")
-        }
-    }
-
-    private func send(_ request: RESTRequest, with credential: ClientCredential) async throws(APIError) -> RESTResponse
-    {
-        var headers: HTTPHeaders = ["accept": request.accept, "user-agent": userAgent]
-        if !request.contentType.isEmpty { headers.add("content-type", request.contentType) }
-        if let authorization = credential.authorization { headers.add("authorization", authorization) }
+    private func transmit(
+        _ request: HTTPClientRequest, with credential: ClientCredential
+    ) async throws(HTTPClientError) -> RESTResponse {
         let connecting: Connecting = connection(for: credential)
         let body: Body
         do throws(HTTPClientError) {
             let call: HTTP2Call = try await connecting.value.get().begin(
-                HTTPMethod(request.method), target: config.pathPrefix + request.target, headers: headers,
-                timeout: request.timeout)
+                request.method, target: request.target, headers: request.headers, timeout: request.timeout)
             body = Body(call)
         } catch {
             if current?.task == connecting { current = nil }
-            throw .noResponse(error)
+            throw error
         }
         await body.call.finish(with: request.body)
         let head: (status: Int, headers: HTTPHeaders) = try await body.read { call throws(HTTPClientError) in
@@ -77,17 +67,17 @@ public actor MultiplexedConnection: RESTTransport {
         deinit { Task { [call] in await call.cancel() } }
 
         func next() async throws(APIError) -> [UInt8]? {
-            try await read { call throws(HTTPClientError) in try await call.next() }
+            do throws(HTTPClientError) {
+                return try await read { call throws(HTTPClientError) in try await call.next() }
+            } catch { throw .noResponse(error) }
         }
 
         /// Ends the request if the task is cancelled meanwhile.
         func read<Part: Sendable>(
             _ part: @Sendable (HTTP2Call) async throws(HTTPClientError) -> Part
-        ) async throws(APIError) -> Part {
-            let result: Result<Part, APIError> = await withTaskCancellationHandler {
-                do throws(HTTPClientError) { return .success(try await part(call)) } catch {
-                    return .failure(.noResponse(error))
-                }
+        ) async throws(HTTPClientError) -> Part {
+            let result: Result<Part, HTTPClientError> = await withTaskCancellationHandler {
+                do throws(HTTPClientError) { return .success(try await part(call)) } catch { return .failure(error) }
             } onCancel: { [call] in
                 Task { await call.cancel() }
             }
