@@ -196,8 +196,7 @@ targets += group(
                 """,
             lifetimes),
         module("GRPC", uses: "ByteText Encodings Transport"),
-        module(
-            "Posix", uses: "ByteText Crashes CSignalStacks Logging Store StoreCore Transport Wire", onCallersExecutor),
+        module("Posix", uses: "ByteText Crashes CSignalStacks Logging Wire", onCallersExecutor),
         module("WebSockets", uses: "Encodings PKI"),
     ])
 
@@ -535,7 +534,7 @@ targets += group(
         tests("PKI", uses: "Encodings PKI"),
         tests("Peers", uses: "ClosedPorts Joining NIOCore NIOPosix Peers PKI Transport"),
         tests("PodSecurity", uses: "CaseFiles Kubernetes PodSecurity Wire", data: ["Cases"]),
-        tests("Posix", uses: "Posix Store StoreCore TemporaryFiles"),
+        tests("Posix", uses: "Posix TemporaryFiles"),
         tests("Raft", uses: "CaseFiles Raft RaftChecks SeededRandomness", data: ["Cases"]),
         tests("RegularExpressions", uses: "RegularExpressions"),
         tests("Replica", uses: "Raft Replica StoreCore"),

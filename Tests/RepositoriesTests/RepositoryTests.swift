@@ -26,9 +26,9 @@ private final class Example {
         for (name, text) in files {
             let file: Path = root.appending(name)
             for parent in file.parent.lineage.reversed() where !parent.exists {
-                try Files.makeDirectory(parent.description, disk: UnsyncedDisk())
+                try Files.makeDirectory(parent.description, sync: .skipped)
             }
-            try Files.write(Array(text.utf8), to: file.description, disk: UnsyncedDisk())
+            try Files.write(Array(text.utf8), to: file.description, sync: .skipped)
         }
         for name in example.lines("directory") { try Files.makeDirectory(root.appending(name).description) }
         var stage = Stage(root: root)

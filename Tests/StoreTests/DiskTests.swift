@@ -1,4 +1,5 @@
 import Store
+import StoreCore
 import Testing
 
 #if canImport(Glibc)
@@ -26,5 +27,15 @@ struct DiskTests {
         let scratch = try Scratch()
         try PosixDisk().erase(scratch.path + "/spare")
         #expect(try scratch.names() == [])
+    }
+}
+
+@Test("A disk's error names the file, and not its descriptor")
+func diskErrorNamesFile() throws {
+    let full = try PosixDisk().open("/dev/full")
+    defer { close(full) }
+    let byte: [UInt8] = [1]
+    #expect(throws: StoreError.system(operation: "write", file: "/dev/full", code: ENOSPC)) {
+        try unsafe PosixDisk().write(byte.span.bytes, to: full, at: 0)
     }
 }

@@ -138,7 +138,7 @@ package struct ControlPlane {
         case .ownAuthority:
             let identity = try ClusterIdentity(
                 directory: directory, extraNames: settings.servingNames(settings.services ?? .standard),
-                nowSeconds: time.now.seconds, logger: Logger(label: "certificates"), disk: settings.disk)
+                nowSeconds: time.now.seconds, logger: Logger(label: "certificates"), sync: settings.fileSync)
             return (settings, identity)
         }
     }

@@ -1,7 +1,5 @@
 import ByteText
 import Glibc
-import Store
-import StoreCore
 
 /// An error of a system call on a file.
 package struct FileError: Error, CustomStringConvertible {
@@ -13,14 +11,6 @@ package struct FileError: Error, CustomStringConvertible {
         self.operation = operation
         self.path = path
         code = errno
-    }
-
-    /// Converts an error of the store's disk.
-    fileprivate init(_ error: StoreError) {
-        guard case .system(let operation, let file, let code) = error else {
-            preconditionFailure("a disk reports what the operating system refuses: \(error)")
-        }
-        (self.operation, self.path, self.code) = (operation, file, code)
     }
 
     package var isDiskFull: Bool { code == ENOSPC || code == EDQUOT }
@@ -35,6 +25,15 @@ package struct FileError: Error, CustomStringConvertible {
         let reason = unsafe String(cString: strerror(code))
         return "cannot \(operation) \(path): \(reason)"
     }
+}
+
+/// What makes an open file or directory survive a power failure.
+package struct FileSync: Sendable {
+    package static let durable = FileSync { fsync($0) == 0 }
+    /// For files that end with their process or test.
+    package static let skipped = FileSync { _ in true }
+
+    let succeeds: @Sendable (_ descriptor: Int32) -> Bool
 }
 
 /// Reads and writes small files as a whole: certificates, keys, configuration.
@@ -52,18 +51,24 @@ package enum Files {
 
     /// Creates a directory and its parents, accessible by the owner only. Syncs them, so that they survive a
     /// power failure.
-    package static func makeDirectory(_ path: String, disk: some Disk = PosixDisk()) throws(FileError) {
+    package static func makeDirectory(_ path: String, sync: FileSync = .durable) throws(FileError) {
         if isDirectory(path) { return }
         if let slash = path.lastIndex(of: "/"), slash != path.startIndex {
-            try makeDirectory(String(path[..<slash]), disk: disk)
+            try makeDirectory(String(path[..<slash]), sync: sync)
         }
         // Another process may have created it meanwhile.
         guard unsafe mkdir(path, 0o700) == 0 || errno == EEXIST && isDirectory(path) else {
             throw FileError("make directory", path)
         }
-        do throws(StoreError) { try disk.syncDirectory(directory(of: path)) } catch {
-            throw FileError(error)
-        }
+        try syncDirectory(of: path, sync)
+    }
+
+    private static func syncDirectory(of path: String, _ sync: FileSync) throws(FileError) {
+        let parent = directory(of: path)
+        let file = unsafe open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard file >= 0 else { throw FileError("open", parent) }
+        defer { close(file) }
+        guard sync.succeeds(file) else { throw FileError("sync", parent) }
     }
 
     /// Returns the parent directory of a file or directory.
@@ -97,21 +102,15 @@ package enum Files {
 
     /// Replaces a file atomically: writes a temporary file, syncs it and renames it. The result survives a
     /// power failure.
-    package static func write(
-        _ bytes: [UInt8], to path: String, disk: some Disk = PosixDisk()
-    ) throws(FileError) {
+    package static func write(_ bytes: [UInt8], to path: String, sync: FileSync = .durable) throws(FileError) {
         let temporary = path + ".new"
         let file = unsafe open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard file >= 0 else { throw FileError("write", temporary) }
         defer { close(file) }
-        do throws(StoreError) {
-            try unsafe disk.write(bytes.span.bytes, to: file, at: 0)
-            try disk.sync(file)
-            try disk.rename(temporary, to: path)
-            try disk.syncDirectory(directory(of: path))
-        } catch {
-            throw FileError(error)
-        }
+        try append(bytes, to: file, temporary)
+        guard sync.succeeds(file) else { throw FileError("sync", temporary) }
+        guard unsafe rename(temporary, path) == 0 else { throw FileError("rename", temporary) }
+        try syncDirectory(of: path, sync)
     }
 
     /// Returns the names of the entries of a directory.

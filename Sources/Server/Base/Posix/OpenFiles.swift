@@ -1,22 +1,7 @@
 import Glibc
-import Transport
 
 /// The limit of open files of this process, including connections.
 package enum OpenFiles {
-    /// Reserved for the log, snapshots and other members.
-    static let reservedCount = 256
-
-    /// Raises the process' limit as far as possible, and limits clients' connections to the unreserved part.
-    package static func serverLimits() -> ServerLimits {
-        var limits = ServerLimits()
-        limits.connectionsMax = connectionsMax(wanted: limits.connectionsMax, limit: raiseLimit())
-        return limits
-    }
-
-    static func connectionsMax(wanted: Int, limit: Int) -> Int {
-        min(wanted, max(limit - reservedCount, limit / 2))
-    }
-
     /// Raises the soft limit to the hard limit, and returns the resulting limit.
     package static func raiseLimit() -> Int {
         let resource = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)

@@ -5,7 +5,6 @@ import KubeClient
 import Logging
 import PKI
 import Posix
-import Store
 import Synchronization
 import Transport
 import Wire
@@ -44,10 +43,10 @@ struct ClusterIdentity: Sendable {
     ///
     /// - Throws: ``KeyFileError``, ``FileError``.
     init(
-        directory: String, extraNames: [String], nowSeconds: Int64, logger: Logger, disk: any Disk = PosixDisk()
+        directory: String, extraNames: [String], nowSeconds: Int64, logger: Logger, sync: FileSync = .durable
     ) throws {
-        try Files.makeDirectory(directory, disk: disk)
-        let files = KeyFiles(directory: directory, disk: disk)
+        try Files.makeDirectory(directory, sync: sync)
+        let files = KeyFiles(directory: directory, sync: sync)
         (self.files, self.logger) = (files, logger)
         servingNames = Self.names + extraNames
         servingKey = try files.key("server.key")
@@ -123,7 +122,7 @@ struct ClusterIdentity: Sendable {
             commonName: "martlet", names: servingNames, key: servingKey.publicKey,
             nowSeconds: nowSeconds, validSeconds: Self.authorityYears * Self.yearSeconds
         ).pem()
-        do throws(FileError) { try Files.write(made, to: path, disk: files.disk) } catch {
+        do throws(FileError) { try Files.write(made, to: path, sync: files.sync) } catch {
             logger.warning("\(error): the new certificate is kept in memory")
             unsaved.pem.withLock { $0 = made }
         }
@@ -235,7 +234,7 @@ struct ClusterIdentity: Sendable {
             current-context: martlet
 
             """
-        try Files.write(Array(text.utf8), to: path, disk: files.disk)
+        try Files.write(Array(text.utf8), to: path, sync: files.sync)
         return certificate.notAfterSeconds
     }
 

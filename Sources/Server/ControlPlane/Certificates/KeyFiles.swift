@@ -1,12 +1,11 @@
 import ByteText
 import PKI
 import Posix
-import Store
 
 /// Keys and certificates in a directory. Existing keys are never replaced. Errors name the file.
 struct KeyFiles: Sendable {
     let directory: String
-    var disk: any Disk = PosixDisk()
+    var sync: FileSync = .durable
 
     func path(_ name: String) -> String { "\(directory)/\(name)" }
 
@@ -17,7 +16,7 @@ struct KeyFiles: Sendable {
         let path = path(name)
         guard !Files.exists(path) else { return try read(name, PrivateKey.init(pem:)).value }
         let made = try PrivateKey.makeP256()
-        try Files.write(made.pem(), to: path, disk: disk)
+        try Files.write(made.pem(), to: path, sync: sync)
         return made
     }
 
@@ -33,7 +32,7 @@ struct KeyFiles: Sendable {
         let made = try CertificateAuthority.makeSelfSigned(
             commonName: "martlet-ca", key: key("ca.key"), nowSeconds: nowSeconds,
             validSeconds: validSeconds)
-        try Files.write(made.certificate.pem(), to: path("ca.crt"), disk: disk)
+        try Files.write(made.certificate.pem(), to: path("ca.crt"), sync: sync)
     }
 
     /// Returns the CA with its key; nil if the key is missing.

@@ -23,9 +23,9 @@ extension Settings {
             let certificate = try issuer.issueServer(
                 commonName: name, names: ClusterIdentity.names + servingNames(services ?? .standard),
                 key: key.publicKey, nowSeconds: now, validSeconds: Self.selfSignedSeconds)
-            try Files.makeDirectory(directory, disk: disk)
-            try Files.write(key.pem(), to: keyPath, disk: disk)
-            try Files.write(certificate.pem() + issuer.certificate.pem(), to: certificatePath, disk: disk)
+            try Files.makeDirectory(directory, sync: fileSync)
+            try Files.write(key.pem(), to: keyPath, sync: fileSync)
+            try Files.write(certificate.pem() + issuer.certificate.pem(), to: certificatePath, sync: fileSync)
             Logger(label: "certificates").notice("made a self-signed serving certificate, \(certificatePath)")
         }
         var settings = self

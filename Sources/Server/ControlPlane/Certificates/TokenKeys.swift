@@ -16,8 +16,9 @@ struct TokenKeys: Sendable {
             earlier = identity?.serviceAccountKey
             return
         }
-        try Files.makeDirectory(directory, disk: settings.disk)
-        signing = try identity?.serviceAccountKey ?? KeyFiles(directory: directory, disk: settings.disk).key("sa.key")
+        try Files.makeDirectory(directory, sync: settings.fileSync)
+        signing =
+            try identity?.serviceAccountKey ?? KeyFiles(directory: directory, sync: settings.fileSync).key("sa.key")
         earlier = nil
     }
 

@@ -57,7 +57,7 @@ struct DataDirectory: Sendable {
             isSigningKeyGiven: rules.isSigningKeyGiven)
         recorded = record
         guard record != rules.record else { return }
-        do { try record.write(in: rules.directory, disk: settings.disk) } catch let error as FileError
+        do { try record.write(in: rules.directory, sync: settings.fileSync) } catch let error as FileError
             where error.isDiskFull
         {
             // The server must start, so that objects can be deleted.
@@ -70,6 +70,6 @@ struct DataDirectory: Sendable {
         let encrypts = settings.encryption?.encryption.fingerprints.encrypts ?? false
         guard var record = recorded, record.encrypts != encrypts else { return }
         record.encrypts = encrypts
-        do { try record.write(in: rules.directory, disk: settings.disk) } catch { logger.warning("\(error)") }
+        do { try record.write(in: rules.directory, sync: settings.fileSync) } catch { logger.warning("\(error)") }
     }
 }

@@ -1,7 +1,6 @@
 import ByteText
 import FoundationEssentials
 import Posix
-import Store
 
 /// What a data directory has served: the file `served.json`. An empty record, `{}`, permits any start.
 ///
@@ -44,11 +43,11 @@ package struct ServedRecord: Codable, Equatable, Sendable {
     /// Returns the name under which a directory has served as a member; nil if it has not.
     package static func member(in directory: String) throws -> String? { try read(in: directory)?.member }
 
-    func write(in directory: String, disk: some Disk = PosixDisk()) throws {
+    func write(in directory: String, sync: FileSync = .durable) throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
         try Files.write(
-            Array(try encoder.encode(self)) + [UInt8(ascii: "\n")], to: Self.path(in: directory), disk: disk)
+            Array(try encoder.encode(self)) + [UInt8(ascii: "\n")], to: Self.path(in: directory), sync: sync)
         // The service's user must be able to read what a command wrote as root. The record has no secrets.
         try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: Self.path(in: directory))
     }

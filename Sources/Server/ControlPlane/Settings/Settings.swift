@@ -132,6 +132,8 @@ package struct Settings: Sendable {
     package var encryption: EncryptionFile?
     /// The disk of the data directory.
     package var disk: any Disk = PosixDisk()
+    /// Small files are synced if the log is.
+    var fileSync: FileSync { disk is UnsyncedDisk ? .skipped : .durable }
     /// Nil if requests are not logged.
     package var audit: AuditSettings?
     /// The feature gates as they were set.

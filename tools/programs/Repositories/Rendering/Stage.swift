@@ -29,7 +29,7 @@ struct Stage {
         for directory in Set(files.keys.map(\.parent) + links.keys.map(\.parent)) {
             try FileManager.default.createDirectory(atPath: directory.description, withIntermediateDirectories: true)
         }
-        for (path, bytes) in files { try Files.write(bytes, to: path.description, disk: UnsyncedDisk()) }
+        for (path, bytes) in files { try Files.write(bytes, to: path.description, sync: .skipped) }
         for (path, target) in links where !path.exists {
             try FileManager.default.createSymbolicLink(
                 atPath: path.description, withDestinationPath: target.description)

@@ -1,4 +1,4 @@
-import Store
+package import StoreCore
 
 /// A disk that does not wait until data has reached it, for stores that end with their process.
 package struct UnsyncedDisk: Disk {
