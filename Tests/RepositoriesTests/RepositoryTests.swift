@@ -63,14 +63,26 @@ private final class Example {
 }
 
 @Suite struct RepositoryTests {
+    @Test(arguments: [
+        ("a/../b", true), ("../cafe\u{301}/a", false), ("../caf\u{e9}s", false), ("a/../..", false), ("/a", false),
+        ("../\u{301}a", false),
+    ])
+    func pathsAreInsideByTheirBytes(text: String, isInside: Bool) {
+        let root = Path(components: ["caf\u{e9}"])
+        #expect(root.contains(root.appending(text)) == isInside)
+    }
+
     /// Each expected line `whole` or `changed PATH` is followed by its findings.
-    @Test(arguments: try ["graph", "boundary", "noise"].flatMap { try Case.load($0) })
+    @Test(arguments: try ["graph", "boundary", "noise", "placeholders"].flatMap { try Case.load($0) })
     func findings(_ given: Case) async throws {
         let example = try Example(given)
         defer { withExtendedLifetime(example) {} }
         var found: [String] = []
         for heading in given.expected where heading == "whole" || heading.hasPrefix("changed ") {
             var options: RepositoryCheck.Options = example.options
+            if let file = try RepositorySettings.file(for: [example.root.description]) {
+                options.settings = try RepositorySettings(file: file)
+            }
             if heading != "whole" {
                 options.changed = [example.root.appending(String(heading.dropFirst(8))).description]
             }

@@ -66,7 +66,7 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Whether `other` is this path or below it.
-    func contains(_ other: Path) -> Bool { other.components.starts(with: components) }
+    func contains(_ other: Path) -> Bool { other.components.starts(with: components) { $0 == $1 } }
 
     func commonAncestor(with other: Path) -> Path {
         Path(components: zip(components, other.components).prefix { $0 == $1 }.map(\.0))
