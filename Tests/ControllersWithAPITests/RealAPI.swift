@@ -87,7 +87,7 @@ final class RealAPI: Sendable {
 
     /// All controllers, each under its own account.
     func controllers(
-        _ settings: ControllerSettings, logger: Logger,
+        _ settings: ControllerSettings, logger: Logger, time: (any TimeSource)? = nil,
         wrap: @escaping @Sendable (any APIClient, _ user: String) -> any APIClient
     ) -> ControllerSet {
         var settings = settings
@@ -99,7 +99,7 @@ final class RealAPI: Sendable {
                 let user = UserInfo(name: identity.user, groups: identity.groups)
                 return wrap(InProcessClient(server: server, as: user), identity.user)
             },
-            time: time, logger: logger, settings: settings)
+            time: time ?? self.time, logger: logger, settings: settings)
     }
 
     /// Runs all controllers while `body` does.

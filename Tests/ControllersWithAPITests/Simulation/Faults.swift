@@ -34,6 +34,8 @@ final class Faults: Sendable {
         var openCalls = 0
         var writes: [Call] = []
         var refused: [Call] = []
+        /// Writes of reconciles that had exceeded their budget, and whose results may be incomplete.
+        var overBudget: [Call] = []
     }
 
     let state: Mutex<State>
@@ -52,7 +54,10 @@ final class Faults: Sendable {
     func fate(of call: Call) -> Fate {
         if call.address.resource.name == "events" { return .lost }
         let isRefused = stories.contains { $0.concerns(call) && $0.refuses(call) }
+        var isOverBudget = false
+        do throws(Budget.Exceeded) { try Budget.check() } catch { isOverBudget = error != .cancelled }
         return state.withLock { state in
+            if isOverBudget { state.overBudget.append(call) }
             guard !isRefused else {
                 state.refused.append(call)
                 return .refused

@@ -24,6 +24,23 @@ struct SimulationTests {
         let destructions = await simulation.destructions
         #expect(destructions == [], "deletions of objects in use")
     }
+
+    @Test(
+        "writes nothing after a budget ends at a random step, and then what fresh controllers would",
+        arguments: Seeds.of(0..<4))
+    func exhaustsBudgets(seed: UInt64) async throws {
+        let exhaustion = Exhaustion(random: SeededRandom(seed: ~seed))
+        let simulation = try await Simulation(seed: seed, exhaustion: exhaustion)
+        let unfinished = try await simulation.play()
+        #expect(unfinished == [], "stories that wait forever, with their step")
+        let missed = unfinished.isEmpty ? try await simulation.missedWork() : []
+        #expect(missed == [], "writes of fresh controllers")
+        await simulation.stop()
+        let (overBudget, destructions) = await (simulation.overBudget, simulation.destructions)
+        #expect(overBudget == [], "writes that may be incomplete")
+        #expect(destructions == [], "deletions of objects in use")
+        #expect(exhaustion.exceeded.contains(.steps))
+    }
 }
 
 private actor Simulation {
@@ -37,16 +54,21 @@ private actor Simulation {
     ]
 
     private let api: RealAPI
-    private let stories = Story.all
+    private let stories: [Story]
+    /// If it is set, exhausted budgets are the only faults.
+    private let exhaustion: Exhaustion?
     /// A restart repairs a missed wake-up, so half of the seeds have none.
     private let restarts: Bool
     private var random: SeededRandom
     private var process: (faults: Faults, task: Task<Void, Never>)?
     private(set) var destructions: [String] = []
+    private(set) var overBudget: [String] = []
 
-    init(seed: UInt64) async throws {
+    init(seed: UInt64, exhaustion: Exhaustion? = nil) async throws {
+        self.exhaustion = exhaustion
+        stories = Story.all + (exhaustion == nil ? [] : [.longSelectors])
         random = SeededRandom(seed: seed)
-        restarts = seed % 2 == 1
+        restarts = seed % 2 == 1 && exhaustion == nil
         api = try await RealAPI()
         for node in Machines.nodes { try await Machines(api: api).register(node) }
         for story in stories {
@@ -61,7 +83,9 @@ private actor Simulation {
         // The nodes renew no leases.
         settings.nodeMonitorGrace = .seconds(100_000_000)
         let silent = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
-        let controllers = api.controllers(settings, logger: silent) { client, _ in
+        if let exhaustion { settings.makeBudget = { exhaustion.budget() } }
+        let time = exhaustion.map { ExhaustingTime(time: api.time, exhaustion: $0) }
+        let controllers = api.controllers(settings, logger: silent, time: time) { client, _ in
             FaultyClient(client: client, faults: faults)
         }
         return Task { await controllers.run() }
@@ -71,6 +95,7 @@ private actor Simulation {
         guard let (faults, task) = process.take() else { return }
         task.cancel()
         await task.value
+        overBudget += faults.state.withLock { $0.overBudget }.map(\.description)
         destructions += faults.state.withLock { $0.writes }.filter { call in
             stories.contains { $0.concerns(call) && $0.inUse.contains(where: call.isDeletion) }
         }.map(\.description)
@@ -109,6 +134,8 @@ private actor Simulation {
             process = (faults, start(faults))
         }
         guard let faults = process?.faults else { return }
+        if !hasFaults { exhaustion?.end() }
+        let hasFaults = hasFaults && exhaustion == nil
         faults.state.withLock { state in
             state.failuresPermille = hasFaults ? 150 : 0
             state.lagging = state.lagging.filter { _ in hasFaults && state.random.chance(permille: 600) }

@@ -192,6 +192,32 @@ extension Story {
             { try await $0.all(CoreV1.Pod.self).first?.status.resourceClaimStatuses.count == 1 },
         ])
 
+    /// Matching a selector with many values costs steps. The autoscaler raises the replicas to its minimum.
+    static let longSelectors: Story = {
+        let values = (0..<110).map { "v\($0)" }.joined(separator: ", ")
+        let workloads = ["ReplicaSet", "StatefulSet", "DaemonSet"].map { kind in
+            let name = kind.lowercased()
+            let selector = "selector: {matchExpressions: [{key: app, operator: In, values: [\(name), \(values)]}]}"
+            let template = "template: {metadata: {labels: {app: \(name), served: s}}, spec: {\(containers)}}"
+            return object("apps/v1", kind, name, "spec: {\(selector), \(template)}")
+        }
+        let target = "scaleTargetRef: {apiVersion: apps/v1, kind: ReplicaSet, name: replicaset}"
+        return Story(
+            namespace: "long-selectors",
+            objects: workloads + [
+                object("v1", "Service", "s", "spec: {selector: {served: s}, ports: [{port: 80}]}"),
+                object(
+                    "autoscaling/v2", "HorizontalPodAutoscaler", "a",
+                    "spec: {\(target), minReplicas: 2, maxReplicas: 3}"),
+            ],
+            inUse: ["replicasets", "statefulsets", "daemonsets", "services"],
+            steps: [
+                { try await $0.running().count { $0.metadata.label("app") == "replicaset" } == 2 },
+                { try await $0.running().contains { $0.metadata.label("app") == "statefulset" } },
+                { try await $0.running().contains { $0.metadata.label("app") == "daemonset" } },
+            ])
+    }()
+
     private static let deletedNamespace = Story(
         namespace: "deleted-namespace",
         objects: [

@@ -48,6 +48,7 @@ public struct RouteController: Controller {
             if let failure { context.events.record(Self.note(node, failure)) }
             if let condition = Self.condition(node, hasRoutes: failure == nil, now: context.time.now) {
                 let json = String(decoding: ObjectCodec.encode(condition.tree, .json), as: UTF8.self)
+                try Budget.require()
                 _ = try await context.client.patch(
                     ResourceAddress(of: node.tree, subresource: "status"),
                     Patch(.strategic, json: "{\"status\":{\"conditions\":[\(json)]}}"),

@@ -66,6 +66,7 @@ public struct HorizontalPodAutoscalerController: Controller {
                 history: histories[key] ?? ScalingHistory(), now: context.time.now,
                 settings: context.settings.autoscalers)
             var outcome = observed.reconcile()
+            try Budget.require()
             notes = outcome.notes
             if let rescale = outcome.rescale {
                 notes.append(await self.rescale(scale, rescale, address, regarding, &outcome))
@@ -73,6 +74,8 @@ public struct HorizontalPodAutoscalerController: Controller {
             histories[key] = outcome.history
             updated.status = outcome.status
         } catch {
+            // The loop reports an exceeded budget.
+            try Budget.require()
             notes.append(EventNote(.warning, about: regarding, "FailedGetScale", error.message))
             updated.status.set(
                 "AbleToScale", false, "FailedGetScale",
@@ -128,6 +131,7 @@ public struct HorizontalPodAutoscalerController: Controller {
         var scale = scale
         for attempt in 1...Self.attemptsMax {
             scale.spec.replicas = replicas
+            try Budget.require()
             do throws(APIError) {
                 _ = try await context.client.update(scale.tree, at: address, WriteOptions())
                 return

@@ -100,6 +100,8 @@ public struct ControllerSettings: Sendable {
     /// Metrics of the controllers' work queues.
     public var workQueues = WorkQueueMetrics()
     public var metrics: ControllerMetrics = ControllerMetrics()
+    /// Returns the budget of one reconcile.
+    var makeBudget: @Sendable () -> Budget = { Budget() }
 
     public init() {}
 }

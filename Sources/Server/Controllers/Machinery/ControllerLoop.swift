@@ -28,7 +28,8 @@ final class ControllerLoop: Sendable {
 
     private let workers: Workers<ObjectKey>
     private let workerCount: Int
-    private let hasBudget: Bool
+    /// Nil if reconciles have no budget.
+    private let makeBudget: (@Sendable () -> Budget)?
     private let informers: InformerSet
     private let logger: Logger
     private let failures: FailureLog
@@ -48,7 +49,7 @@ final class ControllerLoop: Sendable {
         _ context: ControllerContext, queue: String? = nil, workersMin: Int = 1, workers count: Int? = nil,
         hasBudget: Bool = true
     ) {
-        self.hasBudget = hasBudget
+        makeBudget = hasBudget ? context.settings.makeBudget : nil
         workers = Workers(time: context.time)
         workerCount = count ?? max(context.settings.workers, workersMin)
         (logger, failures) = (context.logger, context.failures)
@@ -160,8 +161,7 @@ final class ControllerLoop: Sendable {
         let object: @Sendable (ObjectKey) -> Message? = { feeds.first?.informer.object($0) }
         await workers.run(count: workerCount, object: object) { [self] key in
             if workers.resetDropped() { addAll(feeds) }
-            guard hasBudget else { return await attempt(key, rules, work) }
-            let budget = Budget()
+            guard let budget = makeBudget?() else { return await attempt(key, rules, work) }
             let outcome = await budget.run { await self.attempt(key, rules, work) }
             guard let limit = budget.exceeded, limit != .cancelled else { return outcome }
             if let object = object(key) { report(limit, about: object) }
