@@ -209,7 +209,8 @@ targets += group(
         module(
             "APIClient",
             uses: """
-                APIErrors ByteText Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring Timeouts Wire
+                APIErrors ByteText Caching Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring
+                Timeouts Wire
                 """),
         module(
             "KubeClient", uses: "APIClient APIErrors ArgumentParser ByteText Encodings Posix Timeouts Transport Wire"),
@@ -261,7 +262,7 @@ targets += group(
         module("Discovery", uses: "BuildInfo Encodings Kubernetes PKI Wire"),
         module("PodSecurity", uses: "APIErrors ByteText Kubernetes Wire"),
         module("Tables", uses: "APIErrors Kubernetes Wire"),
-        module("Validation", uses: "APIErrors ByteText CEL Kubernetes RegularExpressions Wire"),
+        module("Validation", uses: "APIErrors ByteText Caching CEL Kubernetes RegularExpressions Wire"),
         module(
             "Registry",
             uses: """
@@ -307,7 +308,7 @@ targets += group(
 targets += group(
     "Sources/Server/Scheduling",
     [
-        module("SchedulerEngine", uses: "ByteText Crashes CSchedulerABI"),
+        module("SchedulerEngine", uses: "ByteText Caching Crashes CSchedulerABI"),
         cModule("CSandbox", [.define("_GNU_SOURCE")]),
         module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
         module(

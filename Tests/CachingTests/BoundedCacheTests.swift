@@ -42,6 +42,17 @@ struct BoundedCacheTests {
         #expect(cache.peek(1) == nil)
     }
 
+    @Test("reports what it evicts, and removes entries by their values")
+    func removals() {
+        var cache = BoundedCache<Int, Int>(bytesMax: 10_000)
+        var evicted: Set<Int> = []
+        for key in 0..<100 { cache.insert(key, for: key, bytes: 400) { evicted.insert($0) } }
+        let kept = (0..<100).compactMap(cache.peek)
+        #expect(!evicted.isEmpty && evicted == Set(0..<100).subtracting(kept))
+        cache.removeAll { $0 % 3 != 0 }
+        #expect((0..<100).compactMap(cache.peek) == kept.filter { $0 % 3 == 0 })
+    }
+
     @Test("stores neither a large value nor one from an exhausted budget, and drops the key's old value for them")
     func refusals() {
         var cache = BoundedCache<Int, String>(bytesMax: 8000)

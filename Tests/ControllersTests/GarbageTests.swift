@@ -14,13 +14,6 @@ struct GarbageTests {
         #expect(script.play(example.script) == example.expected)
     }
 
-    @Test("A set of recent members forgets the oldest")
-    func recent() {
-        var set = RecentSet<String>(countMax: 2)
-        for member in ["a", "b", "b", "c"] { set.insert(member) }
-        #expect(!set.contains("a") && set.contains("b") && set.contains("c"))
-    }
-
     @Test("Deleted owners are kept while they are recent or have dependents")
     func deletedOwners() {
         var deleted = DeletedOwners()

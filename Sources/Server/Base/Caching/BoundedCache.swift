@@ -3,9 +3,9 @@ internal import Wire
 /// Values that can be computed again, up to a limit in bytes. Has no lock.
 ///
 /// A full cache evicts single entries: about the oldest first, but not one that was read since it was last considered.
-public struct BoundedCache<Key: Hashable & Sendable, Value: Sendable>: Sendable {
+public struct BoundedCache<Key: Hashable & Sendable, Value> {
     @usableFromInline
-    struct Entry: Sendable {
+    struct Entry {
         let key: Key
         @usableFromInline let value: Value
         let byteCount: Int
@@ -43,13 +43,15 @@ public struct BoundedCache<Key: Hashable & Sendable, Value: Sendable>: Sendable 
     /// Replaces the key's value. Stores nothing if the entry is larger than an eighth of the cache, or if the current
     /// ``Budget`` is exhausted, since the value may then be incomplete.
     ///
-    /// - Parameter bytes: The memory that key and value refer to.
-    public mutating func insert(_ value: Value, for key: Key, bytes: Int) {
+    /// - Parameters:
+    ///   - bytes: The memory that key and value refer to.
+    ///   - evicted: Gets each value that is evicted to make room.
+    public mutating func insert(_ value: Value, for key: Key, bytes: Int, evicted: (Value) -> Void = { _ in }) {
         insertionCount += 1
         remove(key)
         let size = bytes + Self.overheadBytes
         guard size <= bytesMax / 8, Budget.spend() else { return }
-        while byteCount + size > bytesMax { evictOne() }
+        while byteCount + size > bytesMax { evicted(evictOne()) }
         positions[key] = entries.count
         entries.append(Entry(key: key, value: value, byteCount: size))
         byteCount += size
@@ -64,13 +66,27 @@ public struct BoundedCache<Key: Hashable & Sendable, Value: Sendable>: Sendable 
         positions[last.key] = position
     }
 
-    private mutating func evictOne() {
+    /// - Complexity: O(*n*) in entries.
+    public mutating func removeAll(where isObsolete: (Value) -> Bool) {
+        for position in entries.indices.reversed() where isObsolete(entries[position].value) {
+            remove(entries[position].key)
+        }
+    }
+
+    private mutating func evictOne() -> Value {
         while true {
             if hand >= entries.count { hand = 0 }
             // The hand also passes the newest entry, which takes the position of an evicted one.
             defer { hand += 1 }
-            guard entries[hand].isUsed else { return remove(entries[hand].key) }
+            guard entries[hand].isUsed else {
+                let entry = entries[hand]
+                remove(entry.key)
+                return entry.value
+            }
             entries[hand].isUsed = false
         }
     }
 }
+
+extension BoundedCache: Sendable where Value: Sendable {}
+extension BoundedCache.Entry: Sendable where Value: Sendable {}

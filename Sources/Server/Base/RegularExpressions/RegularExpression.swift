@@ -17,6 +17,12 @@ public struct RegularExpression: Sendable {
     /// Whether it takes only a few KB. Repetitions can make a short pattern much larger.
     public var isSmall: Bool { program.instructions.count <= 512 }
 
+    /// An estimate of its memory. The repetitions of a set share its ranges, which the pattern lists.
+    public var byteCount: Int {
+        program.instructions.capacity * MemoryLayout<RegexProgram.Instruction>.stride
+            + program.sets.capacity * MemoryLayout<ScalarSet>.stride + 32 * pattern.utf8.count
+    }
+
     /// Returns whether the expression matches anywhere in `text`.
     public func matches(_ text: String) -> Bool {
         var matcher = RegexMatcher(program, Array(text.utf8))

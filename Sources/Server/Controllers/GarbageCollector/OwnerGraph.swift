@@ -42,8 +42,7 @@ struct OwnerGraph: Sendable {
     /// The objects with owners of a kind that is not built in.
     private var dependentsByKind: [OwnerKind: Set<String>] = [:]
     /// The owners of the object that was recorded last, by the uid of the first owner.
-    private var recentOwners: [String: [MetaV1.OwnerReference]] = [:]
-    private static let recentOwnersMax = 1024
+    private var recentOwners: BoundedCache<String, [MetaV1.OwnerReference]> = BoundedCache(bytesMax: 4 << 20)
     private var uidsByType: [MessageType: Set<String>] = [:]
     /// Known objects that the current list of their type has not returned yet.
     private var unlisted: [MessageType: Set<String>] = [:]
@@ -52,7 +51,7 @@ struct OwnerGraph: Sendable {
     /// Owners that the server did not find, with the ``clock`` from before the request.
     private var absent: BoundedCache<OwnerAddress, Int> = BoundedCache(bytesMax: 2 << 20)
     /// References to owners in other namespaces that have been reported.
-    private var reported = RecentSet<Reference>(countMax: 4096)
+    private var reported: BoundedCache<Reference, Void> = BoundedCache(bytesMax: 1 << 20)
 
     private struct Reference: Hashable {
         let dependent: String
@@ -78,7 +77,7 @@ struct OwnerGraph: Sendable {
 
     /// Whether nothing is left of the objects that were added.
     var isEmpty: Bool {
-        nodes.isEmpty && dependents.isEmpty && dependentsByKind.isEmpty && recentOwners.isEmpty && uidsByType.isEmpty
+        nodes.isEmpty && dependents.isEmpty && dependentsByKind.isEmpty && recentOwners.count == 0 && uidsByType.isEmpty
     }
 
     func node(_ uid: String) -> Node? { nodes[uid] }
@@ -100,8 +99,11 @@ struct OwnerGraph: Sendable {
     mutating func misplacedOwners(of uid: String) -> [MetaV1.OwnerReference] {
         guard let node = node(uid) else { return [] }
         return node.owners.filter { owner in
-            isMisplaced(owner, of: node)
-                && reported.insert(Reference(dependent: uid, ownerHash: owner.uid.hashValue))
+            guard isMisplaced(owner, of: node) else { return false }
+            let reference = Reference(dependent: uid, ownerHash: owner.uid.hashValue)
+            guard reported.value(for: reference) == nil else { return false }
+            reported.insert((), for: reference, bytes: uid.utf8.count + 32)
+            return true
         }
     }
 
@@ -141,7 +143,7 @@ struct OwnerGraph: Sendable {
         let uid = metadata.uid
         var node = Node(type, metadata)
         node.fingerprint = mark?.fingerprint
-        node.owners = shared(node.owners)
+        node.owners = shared(node.owners, of: metadata)
         unlisted[type]?.remove(uid)
         let before = nodes[uid]
         if let before, before.type === node.type, before.resourceVersion >= node.resourceVersion {
@@ -165,11 +167,13 @@ struct OwnerGraph: Sendable {
     }
 
     /// Returns equal references that another object has, if it was recorded recently.
-    private mutating func shared(_ owners: [MetaV1.OwnerReference]) -> [MetaV1.OwnerReference] {
+    private mutating func shared(_ owners: [MetaV1.OwnerReference], of metadata: MetaV1.ObjectMeta) -> [MetaV1
+        .OwnerReference]
+    {
         guard let first = owners.first?.uid else { return owners }
-        if let known = recentOwners[first], known == owners { return known }
-        if recentOwners.count >= Self.recentOwnersMax { recentOwners = [:] }
-        recentOwners[first] = owners
+        if let known = recentOwners.value(for: first), known == owners { return known }
+        // The references are slices of the metadata's bytes.
+        recentOwners.insert(owners, for: first, bytes: ObjectCodec.bytes(metadata.tree).count + 64 * owners.count)
         return owners
     }
 
@@ -240,7 +244,7 @@ struct OwnerGraph: Sendable {
         dependents[owner.uid]?.remove(uid)
         if dependents[owner.uid]?.isEmpty == true {
             dependents[owner.uid] = nil
-            recentOwners[owner.uid] = nil
+            recentOwners.remove(owner.uid)
         }
         guard let kind = OwnerKind(owner) else { return }
         dependentsByKind[kind]?.remove(uid)

@@ -400,6 +400,8 @@ extension SchedulerEngine {
 
     private mutating func release(_ podClass: PodClass) {
         podClass.users -= 1
-        if podClass.users == 0 { classes[podClass.key] = nil }
+        guard podClass.users == 0 else { return }
+        classes[podClass.key] = nil
+        podClass.cache?.clear()
     }
 }

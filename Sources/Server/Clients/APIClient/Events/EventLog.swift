@@ -1,3 +1,4 @@
+internal import Caching
 import Kubernetes
 internal import Wire
 
@@ -9,14 +10,12 @@ internal import Wire
 struct EventLog: Sendable {
     /// An event to write.
     struct Entry: Sendable {
-        fileprivate let key: Key
+        fileprivate let key: Int
         let event: CoreV1.Event
         /// Whether it replaces an earlier event.
         let isRepeated: Bool
     }
 
-    /// Maximum number of entries in each table. A full one is emptied.
-    static let entriesMax = 1024
     /// An event that did not repeat for this time is written as a new one.
     static let memory = Duration.seconds(600)
     /// With this number of different messages, events are combined.
@@ -28,26 +27,6 @@ struct EventLog: Sendable {
     /// Interval between two removals of entries that have no effect any more.
     static let cleanUpInterval = Duration.seconds(60)
 
-    fileprivate struct Subject: Hashable {
-        let kind: String
-        let namespace: String
-        let name: String
-        let uid: String
-        let severity: EventNote.Severity
-    }
-
-    fileprivate struct Topic: Hashable {
-        let subject: Subject
-        let reason: String
-    }
-
-    fileprivate struct Key: Hashable {
-        let topic: Topic
-        let part: String
-        /// Empty for combined events.
-        let message: String
-    }
-
     /// What an update of an event needs to know.
     private struct Written {
         let metadata: MetaV1.ObjectMeta
@@ -57,7 +36,7 @@ struct EventLog: Sendable {
     }
 
     private struct Messages {
-        var texts: Set<String> = []
+        var hashes: Set<Int> = []
         var last: Timestamp
     }
 
@@ -71,9 +50,12 @@ struct EventLog: Sendable {
         }
     }
 
-    private var written: [Key: Written] = [:]
-    private var messages: [Topic: Messages] = [:]
-    private var budgets: [Subject: Budget] = [:]
+    /// By a hash of the object, the severity, the reason and the message. Clients can neither see nor predict the hashes.
+    private var written: BoundedCache<Int, Written> = BoundedCache(bytesMax: 2 << 20)
+    /// By a hash of the object, the severity and the reason.
+    private var messages: BoundedCache<Int, Messages> = BoundedCache(bytesMax: 512 << 10)
+    /// By a hash of the object and the severity.
+    private var budgets: BoundedCache<Int, Budget> = BoundedCache(bytesMax: 256 << 10)
     /// Nanoseconds since 1970 in the name of the last new event.
     private var lastMoment: UInt64 = 0
     private var cleanedUpAt: Timestamp?
@@ -85,17 +67,16 @@ struct EventLog: Sendable {
     mutating func entry(for note: EventNote, component: String, now: Timestamp) -> Entry? {
         cleanUp(now)
         let regarding = note.regarding
-        let subject = Subject(
-            kind: regarding.kind, namespace: regarding.namespace, name: regarding.name, uid: regarding.uid,
-            severity: note.severity)
+        let subject: Int = Self.hash(
+            note.severity.hashValue, regarding.kind, regarding.namespace, regarding.name, regarding.uid)
         guard spend(subject, now) else { return nil }
-        let topic = Topic(subject: subject, reason: note.reason)
-        let isCombined = combines(note.message, topic, now)
-        let key = Key(
-            topic: topic, part: isCombined ? "" : regarding.fieldPath, message: isCombined ? "" : note.message)
+        let topic: Int = Self.hash(subject, note.reason)
+        let message: Int = note.message.hashValue
+        let isCombined = combines(message, topic, now)
+        let key: Int = isCombined ? topic : Self.hash(topic ^ message, regarding.fieldPath)
         var event = event(note, component, now)
         if isCombined { event.message = "(combined from similar events): " + note.message }
-        guard let earlier = written[key], now - earlier.last < Self.memory else {
+        guard let earlier = written.value(for: key), now - earlier.last < Self.memory else {
             event.metadata.name = regarding.eventName(at: nextMoment(now))
             return Entry(key: key, event: event, isRepeated: false)
         }
@@ -107,46 +88,45 @@ struct EventLog: Sendable {
 
     mutating func remember(_ entry: Entry, as metadata: MetaV1.ObjectMeta) {
         guard let last = entry.event.lastTimestamp else { return }
-        Self.makeRoom(&written)
-        written[entry.key] = Written(
-            metadata: metadata, first: entry.event.firstTimestamp, last: last, count: entry.event.count)
+        let known = Written(metadata: metadata, first: entry.event.firstTimestamp, last: last, count: entry.event.count)
+        // The metadata may be a slice of the whole event's bytes.
+        let bytes: Int = 1024 + entry.event.message.utf8.count + entry.event.involvedObject.name.utf8.count
+        written.insert(known, for: entry.key, bytes: bytes)
     }
 
-    mutating func forget(_ entry: Entry) { written[entry.key] = nil }
+    mutating func forget(_ entry: Entry) { written.remove(entry.key) }
 
     /// Most entries are about objects that are gone. Kept until the tables are full, they would let memory grow for days.
     private mutating func cleanUp(_ now: Timestamp) {
         if let cleanedUpAt, (.zero..<Self.cleanUpInterval).contains(now - cleanedUpAt) { return }
         cleanedUpAt = now
-        written = written.filter { now - $0.value.last < Self.memory }
-        messages = messages.filter { now - $0.value.last <= Self.memory }
-        budgets = budgets.filter { $0.value.count(at: now) < Double(Self.burstMax) }
+        written.removeAll { now - $0.last >= Self.memory }
+        messages.removeAll { now - $0.last > Self.memory }
+        budgets.removeAll { $0.count(at: now) >= Double(Self.burstMax) }
     }
 
     /// Returns whether another event about an object can be written now.
-    private mutating func spend(_ subject: Subject, _ now: Timestamp) -> Bool {
-        Self.makeRoom(&budgets)
-        var budget = budgets[subject] ?? Budget(count: Double(Self.burstMax), since: now)
-        budget = Budget(count: budget.count(at: now), since: now)
-        let isEnough = budget.count >= 1
-        if isEnough { budget.count -= 1 }
-        budgets[subject] = budget
-        return isEnough
+    private mutating func spend(_ subject: Int, _ now: Timestamp) -> Bool {
+        let count: Double = budgets.value(for: subject)?.count(at: now) ?? Double(Self.burstMax)
+        budgets.insert(Budget(count: count >= 1 ? count - 1 : count, since: now), for: subject, bytes: 0)
+        return count >= 1
     }
 
-    /// Records a message. Returns whether its event is combined with others.
-    private mutating func combines(_ message: String, _ topic: Topic, _ now: Timestamp) -> Bool {
-        Self.makeRoom(&messages)
-        var known = messages[topic] ?? Messages(last: now)
-        if now - known.last > Self.memory { known.texts = [] }
+    /// Records the hash of a message. Returns whether its event is combined with others.
+    private mutating func combines(_ message: Int, _ topic: Int, _ now: Timestamp) -> Bool {
+        var known = messages.value(for: topic) ?? Messages(last: now)
+        if now - known.last > Self.memory { known.hashes = [] }
         known.last = now
-        if known.texts.count < Self.messagesMax { known.texts.insert(message) }
-        messages[topic] = known
-        return known.texts.count >= Self.messagesMax
+        if known.hashes.count < Self.messagesMax { known.hashes.insert(message) }
+        messages.insert(known, for: topic, bytes: 256)
+        return known.hashes.count >= Self.messagesMax
     }
 
-    private static func makeRoom<Key, Entry>(_ table: inout [Key: Entry]) {
-        if table.count >= entriesMax { table.removeAll(keepingCapacity: true) }
+    private static func hash(_ start: Int, _ texts: String...) -> Int {
+        var hasher = Hasher()
+        hasher.combine(start)
+        for text in texts { hasher.combine(text) }
+        return hasher.finalize()
     }
 
     /// Returns a number that no earlier event has in its name, even if the clock has a low resolution.

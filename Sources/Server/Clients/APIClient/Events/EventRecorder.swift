@@ -51,7 +51,7 @@ extension CoreV1.ObjectReference {
 public final class EventRecorder: Sendable {
     /// Maximum number of events in the queue.
     public static let pendingMax = 1024
-    /// Longer messages are truncated. They can quote a whole object, and are kept to count repetitions.
+    /// Longer messages are truncated. They can quote a whole object.
     private static let messageBytesMax: Int = 16 << 10
     /// The number of objects whose events are written at the same time, so that the store syncs them together.
     private static let concurrencyMax: Int = 16

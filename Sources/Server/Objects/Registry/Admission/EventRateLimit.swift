@@ -39,7 +39,8 @@ final class EventLimit: Sendable {
     private let rate: Double
     private let burst: Double
     private let bucketsMax: Int
-    private let buckets = Mutex<[TextKey: (tokens: Double, at: Timestamp)]>([:])
+    /// By the hash of the key, which can be as long as an event. Clients can neither see nor predict it.
+    private let buckets: Mutex<[Int: (tokens: Double, at: Timestamp)]> = Mutex([:])
 
     static func all(of configuration: Value) throws(ConfigurationError) -> [EventLimit] {
         let file = try ConfigurationMap(
@@ -67,15 +68,16 @@ final class EventLimit: Sendable {
     /// Returns why the event exceeds the limit; nil if it does not.
     fileprivate func take(for request: AdmissionRequest, now: Timestamp) -> String? {
         let key: String = key(of: request)
+        let hash: Int = key.hashValue
         let isAllowed: Bool = buckets.withLock { buckets in
-            if buckets[key] == nil, buckets.count >= bucketsMax {
+            if buckets[hash] == nil, buckets.count >= bucketsMax {
                 // Keeps the more recently used half.
                 let recent = buckets.sorted { $0.value.at > $1.value.at }.prefix(bucketsMax / 2)
                 buckets = Dictionary(uniqueKeysWithValues: recent.map { ($0.key, $0.value) })
             }
             let tokens: Double =
-                buckets[key].map { min(burst, $0.tokens + max(.zero, now - $0.at) / .seconds(1) * rate) } ?? burst
-            buckets[key] = (tokens >= 1 ? tokens - 1 : tokens, now)
+                buckets[hash].map { min(burst, $0.tokens + max(.zero, now - $0.at) / .seconds(1) * rate) } ?? burst
+            buckets[hash] = (tokens >= 1 ? tokens - 1 : tokens, now)
             return tokens >= 1
         }
         return isAllowed ? nil : "limit reached on type \(scope.rawValue) for key \(key)"

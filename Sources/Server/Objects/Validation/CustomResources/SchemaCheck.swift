@@ -1,4 +1,5 @@
 import APIErrors
+internal import Caching
 internal import RegularExpressions
 internal import Synchronization
 internal import Wire
@@ -8,13 +9,11 @@ internal import Wire
 /// In an update, errors in unchanged values are ignored. Objects from before a stricter schema can therefore be
 /// updated. Kubernetes calls this ratcheting.
 struct SchemaCheck {
-    private let patterns: SchemaPatterns
     private let skipsUnchanged: Bool
     var report: SchemaReport
 
     init(_ schema: StructuralSchema, base: String? = nil, skipsUnchanged: Bool = false) {
         self.skipsUnchanged = skipsUnchanged
-        patterns = schema.derived { _ in SchemaDerivatives() }.patterns
         report = SchemaReport(base: base)
     }
 
@@ -156,7 +155,7 @@ struct SchemaCheck {
             report.tooLong(countMax)
         case .minLength(let countMin) where text.unicodeScalars.count < countMin:
             report.invalid(text, "should be at least \(countMin) chars long")
-        case .pattern(let pattern) where !patterns.matches(text, pattern):
+        case .pattern(let pattern) where !SchemaPatterns.matches(text, pattern):
             report.invalid(text, "should match '\(pattern)'")
         case .format(let format):
             if !TextFormat.isKept(format, text) { report.wrongType(text, format) }
@@ -291,20 +290,19 @@ struct SchemaCheck {
 
 /// Data that the checks compute from a schema and cache with it.
 final class SchemaDerivatives: Sendable {
-    let patterns = SchemaPatterns()
     let rules = CompiledRules()
     let outcomes = RuleOutcomes()
 }
 
-/// The regular expressions of a schema, each compiled on first use.
-final class SchemaPatterns: Sendable {
-    private let known = Mutex<[TextKey: RegularExpression]>([:])
+/// The regular expressions of all schemas, each compiled on first use.
+enum SchemaPatterns {
+    private static let known: Mutex<BoundedCache<TextKey, RegularExpression>> = Mutex(BoundedCache(bytesMax: 32 << 20))
 
-    func matches(_ text: String, _ pattern: String) -> Bool {
-        if let expression = known.withLock({ $0[pattern] }) { return expression.matches(text) }
+    static func matches(_ text: String, _ pattern: String) -> Bool {
+        if let expression = known.withLock({ $0.value(for: TextKey(pattern)) }) { return expression.matches(text) }
         // Validation refuses definitions with invalid patterns.
         guard let expression = try? RegularExpression(pattern) else { return false }
-        known.withLock { $0[pattern] = expression }
+        known.withLock { $0.insert(expression, for: TextKey(pattern), bytes: expression.byteCount) }
         return expression.matches(text)
     }
 }

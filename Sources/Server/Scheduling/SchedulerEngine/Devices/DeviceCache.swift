@@ -1,3 +1,5 @@
+import Caching
+
 /// Whether the nodes have devices for one ``DeviceDemand``. A node is evaluated when a pod could run there otherwise,
 /// and again after its devices have changed.
 final class DeviceCache {
@@ -16,7 +18,6 @@ final class DeviceCache {
     private var work = DeviceWork()
     private let shape: Int
     private var position = DeviceChanges.Position()
-    fileprivate(set) var lastUse: UInt64 = 0
 
     fileprivate init(_ demand: DeviceDemand, drivers: Int, _ table: borrowing NodeTable) {
         shares = drivers > 0 ? DeviceShares(drivers: drivers, stride: table.stride) : nil
@@ -112,11 +113,9 @@ struct DeviceChanges {
 
 /// The caches of recently used demands.
 struct DeviceCaches {
-    /// Largest number of caches. Above it, the least recently used one is removed.
-    static let cachesMax = 256
+    private static let cachesMax: Int = 256
 
-    private var byDemand: [DeviceDemand: DeviceCache] = [:]
-    private var uses: UInt64 = 0
+    private var byDemand: BoundedCache<DeviceDemand, DeviceCache> = BoundedCache(bytesMax: 32 << 20)
 
     /// Returns the cache of a demand, in which changed nodes are marked.
     ///
@@ -125,20 +124,15 @@ struct DeviceCaches {
         for demand: DeviceDemand, drivers: Int, _ changes: DeviceChanges, _ table: borrowing NodeTable
     ) -> DeviceCache {
         let cache =
-            byDemand[demand].flatMap { $0.fits(drivers: drivers, table) ? $0 : nil }
+            byDemand.value(for: demand).flatMap { $0.fits(drivers: drivers, table) ? $0 : nil }
             ?? make(demand, drivers: drivers, table)
-        uses += 1
-        cache.lastUse = uses
         cache.synchronize(changes, table)
         return cache
     }
 
     private mutating func make(_ demand: DeviceDemand, drivers: Int, _ table: borrowing NodeTable) -> DeviceCache {
-        if byDemand.count >= Self.cachesMax, let oldest = byDemand.values.min(by: { $0.lastUse < $1.lastUse }) {
-            byDemand[oldest.demand] = nil
-        }
         let cache = DeviceCache(demand, drivers: drivers, table)
-        byDemand[demand] = cache
+        byDemand.insert(cache, for: demand, bytes: demand.byteCount, countMax: Self.cachesMax)
         return cache
     }
 }

@@ -1,4 +1,5 @@
 import ByteText
+import Caching
 
 /// Evaluates the expressions that select devices. They are in CEL, which the engine does not know.
 public protocol DeviceSelecting: Sendable {
@@ -33,7 +34,7 @@ final class PoolDevice {
     let description: DeviceDescription
     /// The nodes that reach it.
     let nodes: DeviceNodes
-    private var results: [TextKey: Result<Bool, DeviceSelectorError>] = [:]
+    private var results: BoundedCache<TextKey, Result<Bool, DeviceSelectorError>> = BoundedCache(bytesMax: 256 << 10)
     /// Largest number of results that are kept.
     private static let resultsMax = 64
 
@@ -47,13 +48,16 @@ final class PoolDevice {
         by expression: String, _ selectors: any DeviceSelecting, steps: inout Int
     ) throws(DeviceSelectorError) -> Bool {
         steps += 1 + expression.utf8.count / 128
-        if let known = results[expression] { return try known.get() }
-        if results.count >= Self.resultsMax { results = [:] }
+        if let known = results.value(for: TextKey(expression)) { return try known.get() }
+        var bytes: Int = expression.byteCount
         let result: Result<Bool, DeviceSelectorError>
         do throws(DeviceSelectorError) {
             result = .success(try selectors.selects(description, of: id.driver, by: expression, steps: &steps))
-        } catch { result = .failure(error) }
-        results[expression] = result
+        } catch {
+            result = .failure(error)
+            bytes += error.message.byteCount
+        }
+        results.insert(result, for: TextKey(expression), bytes: bytes, countMax: Self.resultsMax)
         return try result.get()
     }
 }

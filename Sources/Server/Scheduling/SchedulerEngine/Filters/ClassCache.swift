@@ -55,6 +55,11 @@ final class ClassCache {
         owner?.cache = nil
         owner = pod
         pod.cache = self
+        clear()
+    }
+
+    /// Drops all results, and with them what it has kept of the class's description.
+    func clear() {
         (demand, requests, position, strategyScores, rejection) = (nil, nil, nil, nil, nil)
         (domainFilters, finalCodes, interPodStamp, reserved, unreserved) = (nil, nil, nil, ReservedNodes(), nil)
         devices = nil

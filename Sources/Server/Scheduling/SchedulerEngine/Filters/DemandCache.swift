@@ -1,3 +1,5 @@
+import Caching
+
 /// Results of one ``NodeDemand`` for every node. Valid while the nodes' descriptions are unchanged.
 final class DemandCache {
     let statuses: Column<UInt8>
@@ -14,7 +16,6 @@ final class DemandCache {
     private let shape: Int
     private var position: UInt64 = 0
     private var isNew = true
-    fileprivate(set) var lastUse: UInt64 = 0
 
     fileprivate init(_ demand: NodeDemand, names: Set<String>?, _ table: borrowing NodeTable) {
         self.demand = demand
@@ -63,36 +64,28 @@ final class DemandCache {
 
 /// The caches of recently used demands.
 struct DemandCaches {
-    /// Largest number of caches. Above it, the least recently used one is removed.
-    static let cachesMax = 256
+    private static let cachesMax: Int = 256
 
-    private var byDemand: [NodeDemand: DemandCache] = [:]
-    private var uses: UInt64 = 0
+    /// A demand lists all volumes that the pod's claims could bind to.
+    private var byDemand: BoundedCache<NodeDemand, DemandCache> = BoundedCache(bytesMax: 64 << 20)
 
     /// Returns the cache of a class's demand, after updating it.
     mutating func current(for pod: PodClass, _ table: borrowing NodeTable) -> DemandCache {
         let cache = find(pod, table)
-        uses += 1
-        cache.lastUse = uses
         cache.synchronize(with: table)
         return cache
     }
 
     private mutating func find(_ pod: PodClass, _ table: borrowing NodeTable) -> DemandCache {
         if let cache = pod.demandCache, cache.fits(table) { return cache }
-        let cache = byDemand[pod.key.demand].flatMap { $0.fits(table) ? $0 : nil } ?? make(pod, table)
+        let cache = byDemand.value(for: pod.key.demand).flatMap { $0.fits(table) ? $0 : nil } ?? make(pod, table)
         pod.demandCache = cache
         return cache
     }
 
     private mutating func make(_ pod: PodClass, _ table: borrowing NodeTable) -> DemandCache {
-        if byDemand.count >= Self.cachesMax,
-            let oldest = byDemand.values.min(by: { $0.lastUse < $1.lastUse })
-        {
-            byDemand[oldest.demand] = nil
-        }
         let cache = DemandCache(pod.key.demand, names: pod.nodeNames, table)
-        byDemand[pod.key.demand] = cache
+        byDemand.insert(cache, for: cache.demand, bytes: cache.demand.byteCount, countMax: Self.cachesMax)
         return cache
     }
 }

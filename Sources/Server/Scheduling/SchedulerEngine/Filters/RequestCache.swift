@@ -1,4 +1,5 @@
 import ByteText
+import Caching
 
 /// What the filters of pods on nodes and the scores of resources read of a pod.
 struct RequestKey: Hashable {
@@ -47,7 +48,6 @@ final class RequestCache {
     let key: RequestKey
     private let shape: Int
     private var position: UInt64?
-    fileprivate(set) var lastUse: UInt64 = 0
 
     fileprivate init(_ key: RequestKey, _ table: borrowing NodeTable) {
         self.key = key
@@ -98,19 +98,15 @@ final class RequestCache {
 
 /// The caches of recently used requests.
 struct RequestCaches {
-    /// Largest number of caches. Above it, the least recently used one is removed.
-    static let cachesMax = 512
+    private static let cachesMax: Int = 512
 
-    private var byKey: [RequestKey: RequestCache] = [:]
-    private var uses: UInt64 = 0
+    private var byKey: BoundedCache<RequestKey, RequestCache> = BoundedCache(bytesMax: 32 << 20)
 
     /// Returns the cache of a class's requests, after updating it.
     mutating func current(
         for pod: PodClass, _ weights: ScoreWeights, _ table: borrowing NodeTable
     ) -> RequestCache {
         let cache = find(pod, weights, table)
-        uses += 1
-        cache.lastUse = uses
         cache.synchronize(pod, table)
         return cache
     }
@@ -120,17 +116,14 @@ struct RequestCaches {
     ) -> RequestCache {
         if let known = pod.requestCache, known.fits(table), known.key.weights == weights { return known }
         let key = RequestKey(pod.key, weights)
-        let cache = byKey[key].flatMap { $0.fits(table) ? $0 : nil } ?? make(key, table)
+        let cache = byKey.value(for: key).flatMap { $0.fits(table) ? $0 : nil } ?? make(key, table)
         pod.requestCache = cache
         return cache
     }
 
     private mutating func make(_ key: RequestKey, _ table: borrowing NodeTable) -> RequestCache {
-        if byKey.count >= Self.cachesMax, let oldest = byKey.values.min(by: { $0.lastUse < $1.lastUse }) {
-            byKey[oldest.key] = nil
-        }
         let cache = RequestCache(key, table)
-        byKey[key] = cache
+        byKey.insert(cache, for: key, bytes: key.byteCount, countMax: Self.cachesMax)
         return cache
     }
 }

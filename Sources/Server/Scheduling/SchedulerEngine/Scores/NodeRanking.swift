@@ -1,3 +1,5 @@
+import Caching
+
 /// The nodes on which pods fit, in cells of nodes that differ only in the score of their own resources.
 ///
 /// A binding moves one node, and a decision compares the best nodes of the cells. So neither looks at all nodes.
@@ -58,7 +60,6 @@ final class NodeRanking {
 
     let requests: RequestCache
     let demand: DemandCache
-    fileprivate(set) var lastUse: UInt64 = 0
 
     private var cells: [Cell] = []
     private var cellByKey: [Key: Int] = [:]
@@ -268,8 +269,7 @@ final class NodeRanking {
 
 /// The rankings of recently scheduled classes.
 struct NodeRankings {
-    /// Largest number of rankings. Above it, the least recently used one is removed.
-    static let rankingsMax = 256
+    private static let rankingsMax: Int = 256
 
     /// A ranking keeps its caches, so that nothing else can have their identities.
     private struct Key: Hashable {
@@ -279,8 +279,7 @@ struct NodeRankings {
         var owner: ObjectIdentifier?
     }
 
-    private var byKey: [Key: NodeRanking] = [:]
-    private var uses: UInt64 = 0
+    private var byKey: BoundedCache<Key, NodeRanking> = BoundedCache(bytesMax: 64 << 20)
     /// The class of the last decisions, and the exceptions that they had together.
     private var streak: (podClass: ObjectIdentifier, exceptionCount: Int)?
 
@@ -302,17 +301,11 @@ struct NodeRankings {
         let key = Key(
             requests: ObjectIdentifier(requests), demand: ObjectIdentifier(demand),
             owner: owner.map { ObjectIdentifier($0) })
-        uses += 1
-        if let ranking = byKey[key] {
-            ranking.lastUse = uses
-            return ranking
-        }
-        if byKey.count >= Self.rankingsMax, let oldest = byKey.min(by: { $0.value.lastUse < $1.value.lastUse }) {
-            byKey[oldest.key] = nil
-        }
+        if let ranking = byKey.value(for: key) { return ranking }
         let ranking = NodeRanking(requests, demand, stride: stride)
-        ranking.lastUse = uses
-        byKey[key] = ranking
+        // The ranking of one class also keeps the counters of its rules.
+        let bytes: Int = requests.key.byteCount + demand.demand.byteCount + (owner?.rules.byteCount ?? 0)
+        byKey.insert(ranking, for: key, bytes: bytes, countMax: Self.rankingsMax)
         return ranking
     }
 }

@@ -1,4 +1,5 @@
 import ByteText
+import Caching
 
 /// Counts the matching pods on each node, and in the domains of the topologies in use.
 final class PodCounter {
@@ -24,7 +25,6 @@ final class PodCounter {
     /// The nodes with matching pods, in no order.
     private var nodes: [Int32] = []
     fileprivate let handle: PodCounters.Handle
-    fileprivate var lastUse: UInt64 = 0
     private var sums: [Sums] = []
 
     fileprivate init(_ key: Key, _ handle: PodCounters.Handle, stride: Int) {
@@ -128,14 +128,11 @@ extension PodCounter: CountedPods {
 
 /// Recently used counters, updated when pods are added to nodes or removed.
 struct PodCounters {
-    /// Largest number of counters. Above it, the least recently used one is removed, and counted again when
-    /// needed.
-    static let countersMax = 1024
+    private static let countersMax: Int = 1024
 
-    private var byKey: [PodCounter.Key: PodCounter] = [:]
+    private var byKey: BoundedCache<PodCounter.Key, PodCounter> = BoundedCache(bytesMax: 32 << 20)
     /// Counters by a property that all their pods have, so that a pod is compared with few counters.
     private var byHandle: [Handle: [PodCounter]] = [:]
-    private var uses: UInt64 = 0
 
     fileprivate enum Handle: Hashable {
         case owner(String)
@@ -144,11 +141,9 @@ struct PodCounters {
         case anyPod
     }
 
-    /// Returns the counter for `key`. A new one counts all pods.
+    /// Returns the counter for `key`. A new one counts all pods. It may be evicted, so it is only valid until pods change.
     mutating func counter(_ key: PodCounter.Key, _ table: borrowing NodeTable) -> PodCounter {
-        uses += 1
-        let counter = byKey[key] ?? make(key, table)
-        counter.lastUse = uses
+        let counter = byKey.value(for: key) ?? make(key, table)
         if counter.onNode.count != table.stride { recount(counter, table) }
         return counter
     }
@@ -160,10 +155,10 @@ struct PodCounters {
     }
 
     /// Called when a node and its pods are removed.
-    func clear(_ node: Int) { for counter in byKey.values { counter.clear(node) } }
+    func clear(_ node: Int) { for counter in byHandle.values.joined() { counter.clear(node) } }
 
     private func forEachCounting(_ pod: PodDescription, _ body: (PodCounter) -> Void) {
-        guard !byKey.isEmpty else { return }
+        guard !byHandle.isEmpty else { return }
         func visit(_ handle: Handle) {
             for counter in byHandle[handle] ?? [] where counter.counts(pod) { body(counter) }
         }
@@ -176,16 +171,14 @@ struct PodCounters {
     }
 
     private mutating func make(_ key: PodCounter.Key, _ table: borrowing NodeTable) -> PodCounter {
-        if byKey.count >= Self.countersMax,
-            let oldest = byKey.values.min(by: { $0.lastUse < $1.lastUse })
-        {
-            byKey[oldest.key] = nil
-            byHandle[oldest.handle]?.removeAll { $0 === oldest }
-            if byHandle[oldest.handle]?.isEmpty == true { byHandle[oldest.handle] = nil }
-        }
         let counter = PodCounter(key, handle(of: key), stride: table.stride)
-        byKey[key] = counter
-        byHandle[counter.handle, default: []].append(counter)
+        var evicted: [PodCounter] = []
+        byKey.insert(counter, for: key, bytes: key.byteCount, countMax: Self.countersMax) { evicted.append($0) }
+        for old in evicted {
+            byHandle[old.handle]?.removeAll { $0 === old }
+            if byHandle[old.handle]?.isEmpty == true { byHandle[old.handle] = nil }
+        }
+        if byKey.peek(key) != nil { byHandle[counter.handle, default: []].append(counter) }
         recount(counter, table)
         return counter
     }

@@ -1,3 +1,5 @@
+import Caching
+
 /// The domains of a topology. Nodes with the same value of its label are in the same domain.
 ///
 /// Domain 0 has the nodes without the label; the others are numbered from 1.
@@ -73,24 +75,25 @@ final class Topology {
 
 /// Recently used topologies.
 struct Topologies {
-    /// Above this number all are removed, and computed again when needed.
     static let topologiesMax = 64
+    /// One more than a label's key can have. The key of a spread constraint is not validated.
+    private static let keyBytesMax: Int = 318
 
-    private var byKey: [String: Topology] = [:]
+    private var byKey: BoundedCache<String, Topology> = BoundedCache(bytesMax: 4 << 20)
 
     /// Returns a topology for the current nodes.
     ///
     /// - Complexity: O(*n*) in nodes if one has come, gone or moved, or has changed without being in a domain.
     mutating func current(_ key: String, _ table: borrowing NodeTable) -> Topology {
-        let topology = byKey[key] ?? make(key)
+        let topology = byKey.value(for: key) ?? make(key)
         topology.synchronize(with: table)
         return topology
     }
 
     private mutating func make(_ key: String) -> Topology {
-        if byKey.count >= Self.topologiesMax { byKey.removeAll() }
-        let topology = Topology(key)
-        byKey[key] = topology
+        // Counters keep their topologies, also evicted ones.
+        let topology = Topology(String(decoding: key.utf8.prefix(Self.keyBytesMax), as: UTF8.self))
+        byKey.insert(topology, for: key, bytes: key.byteCount, countMax: Self.topologiesMax)
         return topology
     }
 }

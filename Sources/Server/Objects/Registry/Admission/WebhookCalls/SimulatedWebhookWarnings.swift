@@ -1,3 +1,4 @@
+import Caching
 import Synchronization
 import Wire
 
@@ -11,21 +12,18 @@ final class SimulatedWebhookWarnings: Sendable {
 
     /// The seconds until a user is told again.
     private static let intervalSeconds: Int64 = 300
-    /// Above it, all are forgotten, and told again.
-    private static let subjectsMax = 1024
 
-    private let told = Mutex<[Subject: Timestamp]>([:])
+    private let told: Mutex<BoundedCache<Subject, Timestamp>> = Mutex(BoundedCache(bytesMax: 512 << 10))
 
     /// Returns whether to tell a user about a service now.
     func isDue(_ user: String, service: String, now: Timestamp) -> Bool {
         told.withLock { told in
             let subject = Subject(user: user, service: service)
             // The time of day may have been set back.
-            if let last = told[subject], (0..<Self.intervalSeconds).contains(now.seconds - last.seconds) {
+            if let last = told.value(for: subject), (0..<Self.intervalSeconds).contains(now.seconds - last.seconds) {
                 return false
             }
-            if told.count >= Self.subjectsMax { told.removeAll() }
-            told[subject] = now
+            told.insert(now, for: subject, bytes: user.utf8.count + service.utf8.count + 64)
             return true
         }
     }
