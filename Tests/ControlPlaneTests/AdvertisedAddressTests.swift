@@ -24,7 +24,8 @@ struct AdvertisedAddressTests {
     func choice(host: String, addresses: String, expected: String?) {
         #expect(
             AdvertisedAddress.choose(
-                host: host, addresses: addresses.split(separator: " ").map(String.init), routes: routes)
+                host: host, addresses: addresses.split(separator: " ").map(String.init),
+                routes: KernelRoute.table(routes))
                 == expected)
     }
 }

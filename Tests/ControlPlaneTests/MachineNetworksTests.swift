@@ -12,7 +12,7 @@ struct MachineNetworksTests {
             let words = row.split(separator: " ")
             return "\(words[0])\t\(words[1])\t\(words[2])\t0001\t0\t0\t0\t\(words[3])\t0\t0\t0\n"
         }
-        return MachineNetworks(routes: "Iface\tDestination\n" + lines.joined())
+        return MachineNetworks(routes: KernelRoute.table("Iface\tDestination\n" + lines.joined()))
     }
 
     private let cloud: [String] = ["eth0 00000000 0100000A 00000000", "eth0 0000000A 00000000 00FFFFFF"]

@@ -107,7 +107,7 @@ struct APIListener: Sendable {
 
     private static func reachable(_ address: HTTPServer.Address) -> APIAddress? {
         AdvertisedAddress.choose(
-            host: address.host, addresses: Files.hostAddresses, routes: MachineNetworks.readRoutes()
+            host: address.host, addresses: Files.hostAddresses, routes: KernelRoute.read()
         ).map { APIAddress(host: $0, port: address.port) }
     }
 

@@ -1,4 +1,5 @@
 import ByteText
+import Wire
 
 /// Selects the address at which clients on other machines reach a server.
 package enum AdvertisedAddress {
@@ -9,19 +10,13 @@ package enum AdvertisedAddress {
     /// - Parameters:
     ///   - host: The address that the server listens at.
     ///   - addresses: All addresses of the machine.
-    ///   - routes: The kernel's routing table, in the format of /proc/net/route.
-    static func choose(host: String, addresses: [String], routes: String) -> String? {
+    static func choose(host: String, addresses: [String], routes: [KernelRoute]) -> String? {
         if isReachable(host) { return host }
         let reachable = addresses.filter(isReachable)
-        let table = routes.split(separator: "\n").dropFirst().map { $0.split(separator: "\t") }
-            .filter { $0.count > 7 }
-        let interface = table.first { $0[1] == "00000000" }?[0]
-        let networks = table.filter { $0[0] == interface && $0[1] != "00000000" }
-            .compactMap { row in number(row[1]).flatMap { base in number(row[7]).map { (base, $0) } } }
-        let byRoute = reachable.first { address in
-            number(dotted: address).map { number in
-                networks.contains { base, mask in number & mask == base }
-            } ?? false
+        let interface = routes.first { $0.destination.address.ipv4 == 0 }?.interface
+        let networks = routes.filter { $0.interface == interface && $0.destination.address.ipv4 != 0 }
+        let byRoute = reachable.first { text in
+            IPAddress(text).map { address in networks.contains { $0.destination.contains(address) } } ?? false
         }
         return byRoute ?? reachable.first { !$0.contains(":") } ?? reachable.first
     }
@@ -35,15 +30,5 @@ package enum AdvertisedAddress {
     package static func isReachable(_ address: String) -> Bool {
         !["0.0.0.0", "::", "::1", "localhost"].contains(address)
             && !["127.", "169.254.", "fe80:"].contains { address.hasPrefix($0) }
-    }
-
-    /// The kernel prints addresses in hexadecimal, last byte first.
-    private static func number(_ hexadecimal: Substring) -> UInt32? {
-        UInt32(hexadecimal, radix: 16)?.byteSwapped
-    }
-
-    private static func number(dotted address: String) -> UInt32? {
-        let bytes = address.split(separator: ".").compactMap { UInt8($0) }
-        return bytes.count == 4 ? bytes.reduce(0) { $0 << 8 | UInt32($1) } : nil
     }
 }

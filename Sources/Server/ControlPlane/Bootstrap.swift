@@ -98,7 +98,7 @@ struct Bootstrap {
         builtIn.podRange = settings.controllers.nodeNetworks?.description
         // A given serving certificate has the address of the Service `kubernetes` in the standard range.
         if settings.expectsRealNodes, identity != nil {
-            builtIn.newServiceRange = MachineNetworks(routes: MachineNetworks.readRoutes())
+            builtIn.newServiceRange = MachineNetworks(routes: KernelRoute.read())
                 .freeServiceRange(pods: settings.controllers.nodeNetworks?.range)
         }
         builtIn.serviceNodePort = settings.serviceNodePort

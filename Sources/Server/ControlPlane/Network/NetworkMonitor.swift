@@ -48,7 +48,7 @@ final class NetworkMonitor: Sendable {
     private var overlaps: [Overlap] {
         let watched = ranges.withLock { $0 }
         guard !watched.isEmpty else { return [] }
-        let networks = MachineNetworks(routes: MachineNetworks.readRoutes()).primary
+        let networks = MachineNetworks(routes: KernelRoute.read()).primary
         return watched.compactMap { kind, range in
             networks.first(where: range.overlaps).map { Overlap(kind: kind, range: range, network: $0) }
         }
