@@ -58,10 +58,10 @@ struct ClusterObjects {
         }
         let listing: ClusterListing
         do throws(APIError) {
-            listing = try await ClusterListing(from: client) { StatusLine.show("Listing \($0): \($1)") }
+            listing = try await ClusterListing(from: client) { Progress.show("Listing \($0): \($1)") }
         } catch {
             await client.shutdown()
-            StatusLine.clear()
+            Progress.clear()
             let remedy: String = error.code == 403 ? "; use a kubeconfig that may list nodes and all pods" : ""
             throw StoreCommandError(description: "\(source): \(error.message)\(remedy)")
         }
@@ -87,11 +87,11 @@ struct ClusterObjects {
     // MARK: Dumps
 
     private static func read(_ path: String, with files: inout ObjectFiles, into dump: inout ClusterDump) throws {
-        defer { StatusLine.clear() }
+        defer { Progress.clear() }
         do {
             for file in try files.files(at: [path], entering: { directory, _ in !isDataDirectory(directory) }) {
                 try files.forEachContent(of: file) { file, bytes in
-                    StatusLine.show("Reading \(file.name)")
+                    Progress.show("Reading \(file.name)")
                     return try dump.add(bytes, of: file)
                 }
             }

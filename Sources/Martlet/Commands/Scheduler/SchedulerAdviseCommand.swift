@@ -66,7 +66,7 @@ extension SchedulerCommand {
 
         func run() async throws {
             var read = from.isEmpty ? try await ClusterObjects(of: cluster.load()) : try ClusterObjects(from: from)
-            defer { StatusLine.clear() }
+            defer { Progress.clear() }
             try read.checkNotEmpty()
             read.objects = read.objects.map(adopted)
             let stored = StoredCluster(
@@ -78,7 +78,7 @@ extension SchedulerCommand {
                 lines = try explanation(of: pod, in: stored, read.source)
             } else {
                 let simulator: StoredCluster.Simulator = stored.simulator(pricing: try prices.pricing())
-                StatusLine.show("Planning")
+                Progress.show("Planning")
                 var advice = Advice(
                     of: read, try await forecasts(simulator), stored, simulator,
                     expectsPrices: prices.isSet)
@@ -89,7 +89,7 @@ extension SchedulerCommand {
                 }
                 lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
             }
-            StatusLine.clear()
+            Progress.clear()
             var output = LineOutput()
             // A dump may have any characters in its names.
             for line in lines { try output.line(line) }

@@ -58,12 +58,9 @@ extension StoreCommand {
 
         private func execute(_ planned: Undelete) async throws {
             var undelete = planned
-            let progress = Progress(interval: Self.progressInterval)
-            let quietEnd = ContinuousClock.now + Self.progressInterval
+            let progress = Progress(after: Self.progressInterval, interval: Self.progressInterval)
             do {
-                try await undelete.run { left in
-                    if ContinuousClock.now > quietEnd { progress.report("\(left) objects left") }
-                }
+                try await undelete.run { left in progress.report("\(left) objects left") }
             } catch {
                 try show(undelete.outcomes)
                 throw BackupError("\(error). Run the command again to continue")

@@ -1,48 +1,35 @@
 import Synchronization
 
-/// Shows the progress of a long run on standard error: a bar on a terminal, and an occasional line in a log.
+/// Counts finished work for ``Progress``: a bar on a terminal, and an occasional line in a log.
 package final class ProgressBar: Sendable {
-    private struct State {
-        var done = 0
-        var next: ContinuousClock.Instant
-        var isDrawn = false
-    }
+    private static let width = 30
 
     private let total: Int
     private let unit: String
-    private let isTerminal: Bool
-    private let state: Mutex<State>
-
-    private static let width = 30
+    private let done = Mutex<Int>(0)
+    private let progress: Progress =
+        Progress.isTerminal
+        ? Progress(after: .seconds(1), interval: .milliseconds(100)) { Progress.show($0) }
+        : Progress(after: .seconds(30), interval: .seconds(30))
 
     package init(total: Int, unit: String) {
         self.total = total
         self.unit = unit
-        isTerminal = StatusLine.isTerminal
-        state = Mutex(State(next: .now + .seconds(isTerminal ? 1 : 30)))
     }
 
     /// - Parameter detail: Follows the count.
-    package func advance(by count: Int, detail: @autoclosure () -> String = "") {
-        let detail = detail()
-        state.withLock { state in
-            state.done += count
-            guard state.next <= .now else { return }
-            state.next = .now + (isTerminal ? .milliseconds(100) : .seconds(30))
-            let text = "\(state.done) of \(total) \(unit)\(detail)"
-            guard isTerminal else { return LogOutput.writeLine(text) }
-            let filled: Int = min(Self.width, Self.width * state.done / max(total, 1))
-            let bar = String(repeating: "#", count: filled) + String(repeating: ".", count: Self.width - filled)
-            StatusLine.show("[\(bar)] \(text)")
-            state.isDrawn = true
+    package func advance(by count: Int, detail: String = "") {
+        done.withLock { done in
+            done += count
+            progress.report("\(bar(done))\(done) of \(total) \(unit)\(detail)")
         }
     }
 
-    /// Removes the bar, so that other output can follow.
-    package func clear() {
-        state.withLock { state in
-            if state.isDrawn { StatusLine.clear() }
-            state.isDrawn = false
-        }
+    package func clear() { Progress.clear() }
+
+    private func bar(_ done: Int) -> String {
+        guard Progress.isTerminal else { return "" }
+        let filled: Int = min(Self.width, Self.width * done / max(total, 1))
+        return "[\(String(repeating: "#", count: filled))\(String(repeating: ".", count: Self.width - filled))] "
     }
 }

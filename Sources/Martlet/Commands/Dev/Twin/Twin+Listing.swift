@@ -54,7 +54,7 @@ extension Twin {
         let name: String = type.resource?.name ?? type.kind
         do {
             let items = try await Pager(ResourceAddress(type), of: client).all {
-                StatusLine.show("Listing \(name): \($0)")
+                Progress.show("Listing \(name): \($0)")
             }
             for item in items { try add(item.tree()) }
         } catch let error as APIError where type !== CoreV1.Node.messageType && type !== CoreV1.Pod.messageType {

@@ -37,7 +37,7 @@ struct TwinSource: ParsableArguments {
             throw SettingError("--from", "takes one kubeconfig, or dumps")
         }
         guard !from.isEmpty else { return nil }
-        defer { StatusLine.clear() }
+        defer { Progress.clear() }
         var twin: Twin = if let kubeconfig { try await list(kubeconfig) } else { try readDumps() }
         guard addedNodeCount + twin.nodes.count <= NodeTemplate.countMax else {
             throw SettingError("--from", "\(twin.source): at most \(NodeTemplate.countMax) nodes can be simulated")
