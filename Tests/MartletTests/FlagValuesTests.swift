@@ -18,4 +18,17 @@ struct FlagValuesTests {
         #expect(flags["token-auth-file"] == "" && flags["oidc-issuer-url"] == "")
         #expect(flags["v"] == "0")
     }
+
+    @Test("have the names that the command line takes")
+    func names() throws {
+        let commands: [any ParsableCommand.Type] = [
+            Serve.self, APIServerProgram.self, ControllerManagerProgram.self, SchedulerProgram.self,
+        ]
+        for command in commands {
+            let listed = FlagValues.all(of: try command.parse([])).keys.map { "--\($0)" }
+            let declared = HelpTests.flags(in: command.helpMessage(columns: Help.columns))
+            let unlisted: Set<String> = ["--help", "--version", "--one-pass-creates"]
+            #expect(Set(listed).symmetricDifference(declared).subtracting(unlisted) == [], "\(command)")
+        }
+    }
 }

@@ -17,44 +17,49 @@ struct HelpTests {
     }
 
     /// The help of a command, without parsing its flags, which takes a debug build seconds.
-    private func page(of command: any ParsableCommand.Type, _ flag: String) -> String {
-        Help([flag]).text { Martlet.helpMessage(for: command, columns: $0) }
+    private func page(_ words: String...) -> String {
+        let command: any ParsableCommand.Type = words.contains("dev") ? Dev.self : Serve.self
+        return Help(words).text { Martlet.helpMessage(for: command, columns: $0) }
     }
 
-    private func flags(in text: String) throws -> [String] {
-        try #require(HelpPage(text)).sections.flatMap(\.entries).compactMap(HelpPage.flag)
+    /// The first long name of each flag in a help text.
+    static func flags(in text: some StringProtocol) -> [String] {
+        String(text).split(separator: "\n").filter { $0.hasPrefix("  -") }.compactMap { line in
+            line.split { $0 == " " || $0 == "," }.first { $0.hasPrefix("--") }.map(String.init)
+        }
     }
 
     @Test("of serve has the common flags on one screen")
-    func serve() throws {
-        let text = page(of: Serve.self, "--help")
+    func serve() {
+        let text = page("serve", "--help")
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
         #expect(lines.count <= 42 && lines.allSatisfy { $0.count <= 80 }, "\(text)")
-        #expect(try flags(in: text).first == "--data-dir")
+        #expect(Self.flags(in: text).first == "--data-dir")
         #expect(text.contains("'martlet serve --help-all'") && !text.contains("--audit-log-path"))
+        #expect(page("help", "serve") == text && page("serve", "-h") == text)
     }
 
-    @Test("has every flag once with --help-all, and the common ones first", arguments: ["serve", "dev"])
-    func all(command: String) throws {
-        let type: any ParsableCommand.Type = command == "serve" ? Serve.self : Dev.self
-        let common = try flags(in: page(of: type, "--help"))
-        let all = try flags(in: page(of: type, "--help-all"))
-        let declared = try flags(in: Martlet.helpMessage(for: type, columns: 80))
-        #expect(all.sorted() == declared.sorted() && all.count > common.count + 100)
-        #expect(all.starts(with: common) && common.contains("--simulated-nodes"))
-        #expect(try #require(Help.commonServerFlags[command]).isSubset(of: common))
+    @Test(
+        "has every flag once with --help-all",
+        arguments: [("serve", "--etcd-servers", "--node-cpu"), ("dev", "--node-cpu", "--etcd-servers")])
+    func all(command: String, shown: String, omitted: String) {
+        let common = Self.flags(in: page(command, "--help"))
+        let all = Self.flags(in: page(command, "--help-all"))
+        #expect(Set(all).count == all.count && all.count > common.count + 100 && Set(common).isSubset(of: all))
+        #expect(Set(common).isSuperset(of: ["--simulated-nodes", "--config", "--v", shown]))
+        #expect(!common.contains(omitted) && all.contains(omitted) && !all.contains("--one-pass-creates"))
     }
 
     @Test("groups the flags of --help-all by topic")
-    func topics() throws {
-        let sections = try #require(HelpPage(page(of: Serve.self, "--help-all"))).sections
-        func heading(of flag: String) -> String? {
-            sections.first { $0.entries.compactMap(HelpPage.flag).contains(flag) }?.heading
+    func topics() {
+        let sections = page("serve", "--help-all").split(separator: "\n\n")
+        func heading(of flag: String) -> Substring? {
+            sections.first { Self.flags(in: $0).contains(flag) }?.prefix { $0 != "\n" }
         }
         #expect(heading(of: "--service-account-issuer") == "SERVICE ACCOUNTS:")
         #expect(heading(of: "--service-node-port-range") == "NETWORK:")
         #expect(heading(of: "--kubelet-certificate-authority") == "KUBELETS:")
-        #expect(heading(of: "--log-format") == "OTHER OPTIONS:")
+        #expect(heading(of: "--log-format") == "SERVER:")
     }
 
     @Test("leaves --help-all to the command that dev runs")
@@ -62,19 +67,26 @@ struct HelpTests {
         #expect(Help(["dev", "--", "tool", "--help-all"]).words == ["dev", "--", "tool", "--help-all"])
     }
 
-    @Test("wraps paragraphs once, and examples never")
+    /// ArgumentParser wraps each line by itself. A wrapped example could not be pasted.
+    @Test("has each paragraph on one line, and examples that fit")
     func wrapping() throws {
-        let example = "    " + String(repeating: "example ", count: 12) + "end"
-        let word = String(repeating: "x", count: 39)
-        #expect(
-            HelpPage.reflowed("\(word)\n\(word) \(word)\nend:\n\n\(example)\n\n- a\n- b")
-                == "\(word) \(word)\n\(word) end:\n\n\(example)\n\n- a\n- b")
+        var commands: [any ParsableCommand.Type] = [Martlet.self]
+        while let command = commands.popLast() {
+            commands += command.configuration.subcommands
+            var isInParagraph = false
+            for line in command.configuration.discussion.split(separator: "\n", omittingEmptySubsequences: false) {
+                let isProse = !line.isEmpty && !line.hasPrefix(" ")
+                #expect(isProse ? !isInParagraph : line.count < Help.columns, "\(line)")
+                isInParagraph = isProse
+            }
+        }
         #expect(try printed("store", "--help-all").contains("\n  See 'martlet help store <subcommand>'"))
     }
 
     @Test("wraps a long usage line between its flags")
     func usage() throws {
-        let usage = try #require(HelpPage(try printed("store", "import", "--help"))).usage
+        let blocks = try printed("store", "import", "--help").split(separator: "\n\n")
+        let usage = try #require(blocks.first { $0.hasPrefix("USAGE: ") })
         let lines = usage.split(separator: "\n")
         #expect(lines.count > 1 && lines.allSatisfy { $0.count <= 80 && $0.hasSuffix("]") }, "\(usage)")
         #expect(usage.contains("[--etcd-snapshot <etcd-snapshot>]") && usage.contains("[--data-dir <data-dir>]"))
@@ -83,5 +95,6 @@ struct HelpTests {
     @Test("has the version as a command and as a flag")
     func version() throws {
         #expect(try printed("version").hasPrefix(Martlet.version) && printed("--version") == printed("version"))
+        #expect(Help(["serve", "--version"]).text { _ in "1" } == "1")
     }
 }

@@ -6,11 +6,10 @@ import Wire
 /// Flags of `martlet serve` for its controllers. Most have the names of kube-controller-manager's.
 struct ControllerFlags: ParsableArguments {
     @Option(
-        name: .customLong("controllers"),
         help: ArgumentHelp(
             "Controllers to enable: * enables those that are on by default in Kubernetes, foo enables the"
                 + " controller named foo, and -foo disables it."))
-    var controllerNames = Self.defaultNames
+    var controllers = Self.defaultNames
     @Option(help: "Maximum validity of issued certificates, and the default if a request has no expirationSeconds.")
     var clusterSigningDuration = "8760h"
     @Option(help: "Number of terminated pods above which the oldest are deleted; 0 disables the deletion.")
@@ -85,7 +84,7 @@ struct ControllerFlags: ParsableArguments {
     func settings(hasSimulatedNodes: Bool, runsCloud: Bool) throws(SettingError) -> ControllerSettings {
         var settings = ControllerSettings()
         do throws(UnknownController) {
-            settings.controllers = try ControllerSet.names(controllerNames.split(separator: ",").map { String($0) })
+            settings.controllers = try ControllerSet.names(controllers.split(separator: ",").map { String($0) })
         } catch { throw SettingError("--controllers", "\(error)") }
         settings.certificateDuration = try Self.duration(
             clusterSigningDuration, "--cluster-signing-duration", example: "8760h", min: (.seconds(600), "10m"))

@@ -5,12 +5,12 @@ extension EncryptionFile {
 
     /// Returns nil without the flag.
     init?(_ serve: Serve) throws(SettingError) {
-        guard let path = serve.encryptionProviderConfig else {
-            guard !serve.encryptionProviderConfigAutomaticReload else {
+        guard let path = serve.storage.encryptionProviderConfig else {
+            guard !serve.storage.encryptionProviderConfigAutomaticReload else {
                 throw SettingError(Self.reloadFlag, "must be set with \(Self.flag)")
             }
             return nil
         }
-        try self.init(path: path, isFollowed: serve.encryptionProviderConfigAutomaticReload)
+        try self.init(path: path, isFollowed: serve.storage.encryptionProviderConfigAutomaticReload)
     }
 }

@@ -1,28 +1,24 @@
 import ArgumentParser
 import ByteText
 
-/// The flags of a command with their values, for /flagz.
+/// The flags of a parsed command with their values, for /flagz and for the settings that members compare.
+///
+/// The command line is not enough: a flag that is left out has its default, which members compare too.
 enum FlagValues {
     /// Flags whose values are secrets.
     private static let classified: Set = ["join-token"]
-    /// Flags that are not named after their properties.
-    private static let customNames: [String: String] = ["_controllerNames": "controllers"]
 
     /// Returns the values by the names of the flags, without dashes.
     static func all(of command: any ParsableArguments) -> [String: String] {
         var flags: [String: String] = [:]
-        for (label, wrapper) in Mirror(reflecting: command).children {
-            // The value of a property `dataDir` is in its wrapper, `_dataDir`.
-            guard let label, label.hasPrefix("_"),
-                let value = Mirror(reflecting: wrapper).descendant("_parsedValue", "value")
-            else { continue }
+        for case (let label?, let property as any ParsedProperty) in Mirror(reflecting: command).children {
+            let value: Any = property.wrappedValue
             if let group = value as? any ParsableArguments {
                 flags.merge(all(of: group)) { $1 }
                 continue
             }
-            let name =
-                customNames[label]
-                ?? label.dropFirst().runes.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
+            // The wrapper of `dataDir` is `_dataDir`, and its flag is `--data-dir`.
+            let name: String = label.dropFirst().runes.map { $0.isUppercase ? "-\($0.lowercased())" : "\($0)" }.joined()
             flags[name] = classified.contains(name) && !text(value).isEmpty ? "CLASSIFIED" : text(value)
         }
         return flags
@@ -37,3 +33,14 @@ enum FlagValues {
         }
     }
 }
+
+/// A property wrapper of ArgumentParser.
+private protocol ParsedProperty {
+    associatedtype Value
+    var wrappedValue: Value { get }
+}
+
+extension Argument: ParsedProperty {}
+extension Flag: ParsedProperty {}
+extension Option: ParsedProperty {}
+extension OptionGroup: ParsedProperty {}

@@ -7,18 +7,18 @@ extension KubeletFiles {
 
     /// - Throws: ``SettingError`` that names the flag.
     init(_ serve: Serve) throws(SettingError) {
-        self.init(addressTypes: serve.kubeletPreferredAddressTypes.split(separator: ",").map(String.init))
+        self.init(addressTypes: serve.kubelets.kubeletPreferredAddressTypes.split(separator: ",").map(String.init))
         if let unknown = addressTypes.first(where: { !Self.addressTypesKnown.contains($0) }) {
             throw SettingError(
                 "--kubelet-preferred-address-types",
                 "knows \(Self.addressTypesKnown.joined(separator: ", ")), not \"\(unknown)\"")
         }
-        if let path = serve.kubeletCertificateAuthority {
+        if let path = serve.kubelets.kubeletCertificateAuthority {
             authoritiesPEM = try SettingFile.read(path, "--kubelet-certificate-authority") {
                 (pem) throws(PKIError) in _ = try (Certificate(pem: pem), Certificate.all(pem: pem))
             }
         }
-        switch (serve.kubeletClientCertificate, serve.kubeletClientKey) {
+        switch (serve.kubelets.kubeletClientCertificate, serve.kubelets.kubeletClientKey) {
         case (nil, nil): break
         case (let certificate?, let key?):
             client = try SettingFile.readPair(

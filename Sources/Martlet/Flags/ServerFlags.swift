@@ -1,125 +1,36 @@
 import ArgumentParser
 import ByteText
-import Registry
-import Validation
 
 /// The flags of every command that runs a control plane.
 struct ServerFlags: ParsableArguments {
     static let standardIssuer = "https://kubernetes.default.svc"
 
-    @Option(help: "Directory with the shared libraries of scheduling strategies.")
-    var pluginDir: String?
-    @Option(help: "Comma-separated list of components to disable: controllers, scheduler, cloud.")
-    var disable = ""
-    @Option(help: "CSV file of static bearer tokens, with lines token,user,uid,\"group,...\".")
-    var tokenAuthFile: String?
-    @Option(help: "PEM file of additional CAs for client certificates.")
-    var clientCaFile: String?
-    @Option(help: "PEM file with the serving certificate. Default: one issued by the cluster's CA.")
-    var tlsCertFile: String?
-    @Option(help: "PEM file with the private key of --tls-cert-file.")
-    var tlsPrivateKeyFile: String?
-    @OptionGroup var tls: TLSFlags
-    @OptionGroup var endpoint: EndpointFlags
-    @Option(help: "PEM file with the client certificate for kubelets. Default: one issued by the cluster's CA.")
-    var kubeletClientCertificate: String?
-    @Option(help: "PEM file with the private key of --kubelet-client-certificate.")
-    var kubeletClientKey: String?
-    @Option(help: "PEM file of CAs that verify kubelets' serving certificates. Without it, they are not verified.")
-    var kubeletCertificateAuthority: String?
-    @OptionGroup(title: "Extension API servers")
-    var frontProxy: FrontProxyFlags
-    @Option(help: "IP address to advertise to pods and other machines. Default: an address of this machine.")
-    var advertiseAddress: String?
-    @Option(help: "Node address types for connections to kubelets, in order of preference.")
-    var kubeletPreferredAddressTypes = "InternalIP,ExternalIP,Hostname"
-    @Option(help: "PEM file of additional public keys that verify service account tokens. May be repeated.")
-    var serviceAccountKeyFile: [String] = []
-    @Option(help: "PEM file with the private key that signs service account tokens. Default: pki/sa.key.")
-    var serviceAccountSigningKeyFile: String?
-    @Option(
-        help: ArgumentHelp(
-            "Issuer of service account tokens. Default: \(ServerFlags.standardIssuer). May be repeated: the"
-                + " first issuer is used for new tokens, and all are accepted."))
-    var serviceAccountIssuer: [String] = []
-    @Option(help: "Comma-separated audiences. A token must have at least one of them. Default: the issuers.")
-    var apiAudiences = ""
-    @Option(help: "JWKS URI to publish in /.well-known/openid-configuration. Default: a URL of this server.")
-    var serviceAccountJwksUri: String?
-    @OptionGroup var tokenLifetime: TokenLifetimeFlags
-    @Option(
-        help: ArgumentHelp(
-            "Service CIDR, or one per IP family: 10.0.0.0/16,fd00::/112. Default: 10.0.0.0/16, or another"
-                + " range if this machine has a route into it and no nodes are simulated. After the"
-                + " first start, you can only add a second family."))
-    var serviceClusterIpRange: String?
-    @Option(help: "Range of node ports. Services keep the ports that they were allocated from an earlier range.")
-    var serviceNodePortRange = NodePortRange.standard.description
-    @OptionGroup var installer: InstallerFlags
-    @OptionGroup(title: "Audit log")
-    var audit: AuditFlags
-    @OptionGroup(title: "Audit webhook")
-    var auditWebhook: AuditWebhookFlags
-    @OptionGroup(title: "Controllers")
-    var controllers: ControllerFlags
-    @OptionGroup var nodes: SimulatedNodeFlags
-    @Option(help: "Whether to accept bootstrap tokens, which authenticate new nodes.")
-    var enableBootstrapTokenAuth = true
-    @OptionGroup(title: "OpenID Connect")
-    var openID: OpenIDFlags
-    @OptionGroup(title: "Authorization")
-    var authorization: AuthorizationFlags
-    @Option(help: "Whether to accept requests without credentials, as the user system:anonymous. Default: true.")
-    var anonymousAuth: Bool?
-    @Option(
-        help: ArgumentHelp(
-            "File with an AuthenticationConfiguration: OpenID Connect issuers, their claim mappings, and anonymous"
-                + " requests."))
-    var authenticationConfig: String?
-    @Option(help: "Comma-separated list of admission plugins to enable in addition to the default ones.")
-    var enableAdmissionPlugins = ""
-    @Option(help: "Comma-separated list of admission plugins to disable.")
-    var disableAdmissionPlugins = ""
-    @Option(help: "tolerationSeconds of the not-ready toleration that is added to pods without one.")
-    var defaultNotReadyTolerationSeconds = DefaultTolerations().notReadySeconds
-    @Option(help: "tolerationSeconds of the unreachable toleration that is added to pods without one.")
-    var defaultUnreachableTolerationSeconds = DefaultTolerations().unreachableSeconds
-    @Option(help: "File with an EncryptionConfiguration: resources to encrypt at rest, and the keys.")
-    var encryptionProviderConfig: String?
-    @Option(help: "Whether to reload --encryption-provider-config when the file changes.")
-    var encryptionProviderConfigAutomaticReload = false
-    @Option(help: "File with an AdmissionConfiguration, which configures admission plugins such as PodSecurity.")
-    var admissionControlConfigFile: String?
-    @Option(
-        help: ArgumentHelp(
-            "Whether to skip webhooks whose pods are all on simulated nodes, with a warning to the client."
-                + " Simulated nodes run no containers, so calls to such webhooks would fail."))
-    var skipSimulatedWebhooks = true
-    @Option(
-        help: ArgumentHelp(
-            "Whether to enable API Priority and Fairness. Without it, reads and writes each have a"
-                + " concurrency limit."))
-    var enablePriorityAndFairness = true
-    @Option(
-        help: ArgumentHelp(
-            "Added to --max-mutating-requests-inflight to give the server's concurrency limit; no limit if"
-                + " both are 0. Without priority and fairness, the limit for reads, or 0 for none."))
-    var maxRequestsInflight = 400
-    @Option(
-        help: ArgumentHelp(
-            "Added to --max-requests-inflight to give the server's concurrency limit; no limit if both are 0."
-                + " Without priority and fairness, the limit for writes, or 0 for none."))
-    var maxMutatingRequestsInflight = 200
+    @OptionGroup(title: "Store", visibility: .advanced) var storage: StorageFlags
+    @OptionGroup(title: "etcd", visibility: .advanced) var etcd: EtcdFlags
+    @OptionGroup(title: "TLS", visibility: .advanced) var serving: ServingFlags
+    @OptionGroup(title: "TLS", visibility: .advanced) var tls: TLSFlags
+    @OptionGroup(title: "Network", visibility: .advanced) var endpoint: EndpointFlags
+    @OptionGroup(title: "Network", visibility: .advanced) var network: NetworkFlags
+    @OptionGroup(title: "Authentication", visibility: .advanced) var authentication: AuthenticationFlags
+    @OptionGroup(title: "OpenID Connect", visibility: .advanced) var openID: OpenIDFlags
+    @OptionGroup(title: "Service accounts", visibility: .advanced) var serviceAccounts: ServiceAccountFlags
+    @OptionGroup(title: "Service accounts", visibility: .advanced) var tokenLifetime: TokenLifetimeFlags
+    @OptionGroup(title: "Authorization", visibility: .advanced) var authorization: AuthorizationFlags
+    @OptionGroup(title: "Admission", visibility: .advanced) var admission: AdmissionFlags
+    @OptionGroup(title: "Request limits", visibility: .advanced) var requests: RequestFlags
+    @OptionGroup(title: "Audit log", visibility: .advanced) var audit: AuditFlags
+    @OptionGroup(title: "Audit webhook", visibility: .advanced) var auditWebhook: AuditWebhookFlags
+    @OptionGroup(title: "Kubelets", visibility: .advanced) var kubelets: KubeletFlags
+    @OptionGroup(title: "Extension API servers", visibility: .advanced) var frontProxy: FrontProxyFlags
+    @OptionGroup(title: "Controllers", visibility: .advanced) var controllers: ControllerFlags
+    @OptionGroup(title: "Simulated nodes", visibility: .advanced(exceptIn: "dev")) var nodes: SimulatedNodeFlags
+    @OptionGroup(title: "Server", visibility: .advanced) var general: GeneralFlags
+
     @Option(
         help: ArgumentHelp(
             "Kubernetes v1.36 feature gates: A=true,B=false. A gate that Martlet cannot change is rejected.",
-            valueName: "list"))
+            valueName: "list", visibility: .advanced(exceptIn: "dev")))
     var featureGates = ""
-    @Option(
-        help: ArgumentHelp(
-            "API versions and resources to enable or disable, such as batch/v1/cronjobs=false. Alpha and beta"
-                + " versions also require their feature gate."))
-    var runtimeConfig = ""
     @Option(
         help: ArgumentHelp(
             "YAML file with flag values (the command line takes precedence), a KubeSchedulerConfiguration, or"
@@ -127,29 +38,9 @@ struct ServerFlags: ParsableArguments {
     var config: String?
     @Option(
         help: ArgumentHelp(
-            "Comma-separated URLs of an existing etcd to use instead of the built-in store.", valueName: "urls"))
+            "Comma-separated URLs of an existing etcd to use instead of the built-in store.", valueName: "urls",
+            visibility: .advanced(exceptIn: "serve")))
     var etcdServers: String?
-    @OptionGroup(title: "etcd")
-    var etcd: EtcdFlags
-    @Option(
-        help: ArgumentHelp(
-            "Interval of compaction: earlier revisions can be read and watched for at least this long. 0"
-                + " disables compaction."))
-    var etcdCompactionInterval = "5m"
-    @Option(
-        help: ArgumentHelp(
-            "Size limit of the store in bytes. Above it, writes that grow the store are rejected. 0: half of"
-                + " the machine's memory, at most a third of the disk, but at least twice the size at startup."
-                + " Negative: no limit."))
-    var quotaBackendBytes = 0
-    @Option(
-        help: ArgumentHelp(
-            "Disables fsync. For tests only: a power failure or a crash of the machine can damage data."))
-    var unsafeNoFsync = false
-    @Option(help: "How long to retain an event after its last update; 0 for no limit.")
-    var eventTtl = "1h"
-    @Option(name: [.long, .customLong("logging-format")], help: "Format of the log on standard error: text or json.")
-    var logFormat = "text"
     @Option(name: .shortAndLong, help: "Log verbosity, 0 to 9.")
     var v = 0
 }

@@ -23,14 +23,14 @@ extension Settings {
     /// - Throws: ``SettingError`` naming the flag.
     init(_ serve: Serve) throws {
         let dataDirectory = try Self.directory(serve.dataDir, flag: "--data-dir")
-        let named = serve.serviceAccountIssuer.flatMap { $0.split(separator: ",").map(String.init) }
+        let named = serve.serviceAccounts.serviceAccountIssuer.flatMap { $0.split(separator: ",").map(String.init) }
         let issuers = named.isEmpty ? [ServerFlags.standardIssuer] : named
         let authentication = try AuthenticationFile(serve, ownIssuers: issuers)
         self.init(
             dataDirectory: dataDirectory, cluster: try Self.cluster(serve, dataDirectory: dataDirectory),
             certificates: try CertificateFiles(
-                certificate: serve.tlsCertFile, key: serve.tlsPrivateKeyFile,
-                clientCAs: serve.clientCaFile, proxyCAs: serve.frontProxy.requestheaderClientCaFile),
+                certificate: serve.serving.tlsCertFile, key: serve.serving.tlsPrivateKeyFile,
+                clientCAs: serve.authentication.clientCaFile, proxyCAs: serve.frontProxy.requestheaderClientCaFile),
             kubelets: try KubeletFiles(serve), frontProxies: try serve.frontProxy.proxies(),
             serviceAccountIssuers: issuers,
             foreignIssuers: try authentication?.issuers ?? serve.openID.issuers(ownIssuers: issuers),
@@ -44,12 +44,12 @@ extension Settings {
         try readAuthentication(serve)
         try readStorage(serve)
         try readFiles(serve)
-        try serve.installer.apply(to: &self)
+        try readInstallerFlags(serve)
     }
 
     private mutating func readNetwork(_ serve: Serve) throws(SettingError) {
         (host, port) = try Self.address(serve.listen, flag: "--listen")
-        if let text = serve.serviceClusterIpRange {
+        if let text = serve.network.serviceClusterIpRange {
             services = ServiceRange(text)
             guard services != nil else {
                 throw SettingError(
@@ -57,23 +57,23 @@ extension Settings {
                     "takes a range such as 10.0.0.0/16, or one of each family: 10.0.0.0/16,fd00::/112")
             }
         }
-        guard let ports = NodePortRange(serve.serviceNodePortRange) else {
+        guard let ports = NodePortRange(serve.network.serviceNodePortRange) else {
             throw SettingError("--service-node-port-range", "takes a range of ports such as 30000-32767")
         }
         (nodePorts, tlsPolicy) = (ports, try serve.tls.policy())
         _ = try certificates.read()
         (endpoint, extraServingNames) = (try serve.endpoint.endpoint(), try serve.endpoint.names())
         frontProxy = try serve.frontProxy.files()
-        advertisedHost = serve.advertiseAddress
+        advertisedHost = serve.network.advertiseAddress
     }
 
     private mutating func readComponents(_ serve: Serve) throws(SettingError) {
         simulatedNodes = serve.simulatedNodes
-        pluginDirectory = serve.pluginDir ?? pluginDirectory
-        guard serve.pluginDir == nil || Files.exists(pluginDirectory) else {
+        pluginDirectory = serve.general.pluginDir ?? pluginDirectory
+        guard serve.general.pluginDir == nil || Files.exists(pluginDirectory) else {
             throw SettingError("--plugin-dir", "\(pluginDirectory): there is no such directory")
         }
-        let disabled = serve.disable.split(separator: ",").map(String.init)
+        let disabled = serve.general.disable.split(separator: ",").map(String.init)
         if let unknown = disabled.first(where: { !Self.parts.contains($0) }) {
             throw SettingError(
                 "--disable", "knows controllers, scheduler and cloud, not \"\(unknown)\"")
@@ -88,7 +88,7 @@ extension Settings {
     }
 
     private mutating func readLog(_ serve: Serve) throws(SettingError) {
-        log = try Log(format: serve.logFormat, flag: "--log-format", verbosity: serve.v)
+        log = try Log(format: serve.general.logFormat, flag: "--log-format", verbosity: serve.v)
         audit = try serve.audit.settings(serve.auditWebhook)
         if let warning = serve.audit.warning(serve.auditWebhook) { warnings.append(("audit", warning)) }
         for field in audit?.policy.unknownFields ?? [] {
@@ -98,9 +98,9 @@ extension Settings {
 
     private mutating func readAPI(_ serve: Serve) throws(SettingError) {
         try readAdmission(serve)
-        requestsMax = serve.maxRequestsInflight
-        mutatingRequestsMax = serve.maxMutatingRequestsInflight
-        hasPriorities = serve.enablePriorityAndFairness
+        requestsMax = serve.requests.maxRequestsInflight
+        mutatingRequestsMax = serve.requests.maxMutatingRequestsInflight
+        hasPriorities = serve.requests.enablePriorityAndFairness
         guard requestsMax >= 0 else {
             throw SettingError("--max-requests-inflight", "can not be negative value")
         }
@@ -108,7 +108,7 @@ extension Settings {
             throw SettingError("--max-mutating-requests-inflight", "can not be negative value")
         }
         let gates = try FeatureGates(serve.featureGates)
-        let runtimeConfig = try RuntimeConfig(serve.runtimeConfig)
+        let runtimeConfig = try RuntimeConfig(serve.general.runtimeConfig)
         features = gates.features
         optionalAPIs = OptionalAPIs(features: runtimeConfig.effective(features))
         optionalAPIs.disabled = runtimeConfig.disabled
@@ -122,17 +122,17 @@ extension Settings {
     }
 
     private mutating func readAuthentication(_ serve: Serve) throws(SettingError) {
-        acceptsBootstrapTokens = serve.enableBootstrapTokenAuth
-        let named = serve.apiAudiences.split(separator: ",").map(String.init)
+        acceptsBootstrapTokens = serve.authentication.enableBootstrapTokenAuth
+        let named = serve.serviceAccounts.apiAudiences.split(separator: ",").map(String.init)
         audiences = named.isEmpty ? serviceAccountIssuers : named
-        serviceAccountKeysURL = serve.serviceAccountJwksUri
+        serviceAccountKeysURL = serve.serviceAccounts.serviceAccountJwksUri
         if let url = serviceAccountKeysURL, !url.hasPrefix("https://") {
             throw SettingError("--service-account-jwks-uri", "requires https scheme, parsed as: \(url)")
         }
         tokenLifetime = try serve.tokenLifetime.lifetime()
         // As in kube-apiserver: with AlwaysAllow, anonymous requests are refused regardless of the flag.
         let anonymous = authentication?.anonymous
-        let isAnonymousRequestWanted = anonymous?.isAllowed ?? serve.anonymousAuth ?? true
+        let isAnonymousRequestWanted = anonymous?.isAllowed ?? serve.authentication.anonymousAuth ?? true
         allowsAnonymous = isAnonymousRequestWanted && !authorization.allowsEverything
         anonymousPaths = anonymous?.paths ?? []
         guard isAnonymousRequestWanted, !allowsAnonymous else { return }
@@ -145,14 +145,14 @@ extension Settings {
 
     private mutating func readStorage(_ serve: Serve) throws(SettingError) {
         compactionInterval = try Self.interval(
-            serve.etcdCompactionInterval, flag: "--etcd-compaction-interval")
-        storeQuota = StoreQuota(flag: serve.quotaBackendBytes)
+            serve.storage.etcdCompactionInterval, flag: "--etcd-compaction-interval")
+        storeQuota = StoreQuota(flag: serve.storage.quotaBackendBytes)
         etcd = try Self.etcd(serve)
         encryption = try EncryptionFile(serve)
-        disk = serve.unsafeNoFsync ? UnsyncedDisk() : PosixDisk()
+        disk = serve.storage.unsafeNoFsync ? UnsyncedDisk() : PosixDisk()
         snapshots = try serve.snapshots.schedule(dataDirectory: dataDirectory)
         if let warning = serve.snapshots.warning { warnings.append(("snapshots", warning)) }
-        eventTTL = try Self.interval(serve.eventTtl, flag: "--event-ttl")
+        eventTTL = try Self.interval(serve.storage.eventTtl, flag: "--event-ttl")
     }
 
     private static func etcd(_ serve: Serve) throws(SettingError) -> EtcdSettings? {
@@ -167,20 +167,22 @@ extension Settings {
 
     private mutating func readAdmission(_ serve: Serve) throws(SettingError) {
         let names = { (list: String) in list.split(separator: ",").map { String($0) } }
-        let enabled = names(serve.enableAdmissionPlugins)
+        let enabled = names(serve.admission.enableAdmissionPlugins)
         do throws(AdmissionSettings.Problem) {
             var settings = try AdmissionSettings(
-                enabling: enabled, disabling: names(serve.disableAdmissionPlugins))
-            settings.skipsSimulatedWebhooks = serve.skipSimulatedWebhooks
+                enabling: enabled, disabling: names(serve.admission.disableAdmissionPlugins))
+            settings.skipsSimulatedWebhooks = serve.admission.skipSimulatedWebhooks
             settings.defaultTolerations = DefaultTolerations(
-                notReadySeconds: serve.defaultNotReadyTolerationSeconds,
-                unreachableSeconds: serve.defaultUnreachableTolerationSeconds)
-            if let path = serve.admissionControlConfigFile {
+                notReadySeconds: serve.admission.defaultNotReadyTolerationSeconds,
+                unreachableSeconds: serve.admission.defaultUnreachableTolerationSeconds)
+            if let path = serve.admission.admissionControlConfigFile {
                 for text in try settings.configure(file: Files.absolute(path)) { warnings.append(("admission", text)) }
             }
             try settings.checkConfigured()
             admission = settings
-        } catch { throw SettingError("--\(error.flag)", error.problem, file: serve.admissionControlConfigFile) }
+        } catch {
+            throw SettingError("--\(error.flag)", error.problem, file: serve.admission.admissionControlConfigFile)
+        }
     }
 
     private static func cluster(
@@ -202,19 +204,19 @@ extension Settings {
     }
 
     private mutating func readFiles(_ serve: Serve) throws {
-        if let path = serve.tokenAuthFile {
+        if let path = serve.authentication.tokenAuthFile {
             do { tokens = try StaticTokens(csv: Files.read(path)) } catch {
                 let file = error is FileError ? "" : "\(path): "
                 throw SettingError("--token-auth-file", file, cause: error)
             }
         }
-        for path in serve.serviceAccountKeyFile {
+        for path in serve.serviceAccounts.serviceAccountKeyFile {
             if !serviceAccountKeys.isEmpty { serviceAccountKeys.append(UInt8(ascii: "\n")) }
             serviceAccountKeys += try SettingFile.read(path, "--service-account-key-file") {
                 (pem) throws(PKIError) in _ = try PublicKey.all(pem: pem)
             }
         }
-        if let path = serve.serviceAccountSigningKeyFile {
+        if let path = serve.serviceAccounts.serviceAccountSigningKeyFile {
             var key: PrivateKey?
             _ = try SettingFile.read(path, "--service-account-signing-key-file") {
                 (pem) throws(PKIError) in key = try PrivateKey(pem: pem)

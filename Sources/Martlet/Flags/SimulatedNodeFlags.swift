@@ -17,7 +17,7 @@ struct SimulatedNodeFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Run time of pods on simulated nodes whose restart policy is Never or OnFailure, unless they or their"
-                + " namespace have the annotation run-duration.", valueName: "duration"))
+                + " namespace have the annotation run-duration.", valueName: "duration", visibility: .advanced))
     var simulatedRunDuration: String?
     @Option(help: ArgumentHelp("CPU capacity of each simulated node. Default: 4.", valueName: "quantity"))
     var nodeCpu: String?
@@ -34,7 +34,7 @@ struct SimulatedNodeFlags: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Duration of simulated nodes' leases. Nodes renew them after a quarter of it. Default:"
-                + " \(NodeTemplate.leaseSecondsUsual)."))
+                + " \(NodeTemplate.leaseSecondsUsual).", visibility: .advanced))
     var nodeLeaseDurationSeconds: Int?
 
     /// Rejects flags that would apply to no node. Copied nodes keep their size and labels.

@@ -9,15 +9,21 @@ import Posix
 struct SnapshotFlags: ParsableArguments {
     @Option(help: ArgumentHelp("Time between snapshots, such as 1h. Default: 0, no snapshots.", valueName: "duration"))
     var snapshotInterval: String?
-    @Option(help: ArgumentHelp("Directory for snapshots. Default: snapshots/ in the data directory.", valueName: "dir"))
+    @Option(
+        help: ArgumentHelp(
+            "Directory for snapshots. Default: snapshots/ in the data directory.", valueName: "dir",
+            visibility: .advanced))
     var snapshotDir: String?
-    @Option(help: ArgumentHelp("Number of snapshots to keep. Default: 24.", valueName: "count"))
+    @Option(help: ArgumentHelp("Number of snapshots to keep. Default: 24.", valueName: "count", visibility: .advanced))
     var snapshotRetention: Int?
     @Option(
         help: ArgumentHelp(
-            "Program to run with the path of each new snapshot, for example to upload it.", valueName: "file"))
+            "Program to run with the path of each new snapshot, for example to upload it.", valueName: "file",
+            visibility: .advanced))
     var snapshotHook: String?
-    @Option(help: ArgumentHelp("Time after which the hook is killed. Default: 10m.", valueName: "duration"))
+    @Option(
+        help: ArgumentHelp(
+            "Time after which the hook is killed. Default: 10m.", valueName: "duration", visibility: .advanced))
     var snapshotHookTimeout: String?
 
     /// Returns nil without a schedule. A directory that cannot be written does not keep the cluster from starting.

@@ -19,9 +19,9 @@ struct ConsoleCommand: AsyncParsableCommand {
                 martlet console
                 http://127.0.0.1:40123/?key=...
 
-            The page shows how full the nodes are, why pods run where they do, and which
-            nodes another scheduling strategy would free. It works with any Kubernetes
-            cluster, with the permissions of the kubeconfig's user. Anyone on this machine
+            The page shows how full the nodes are, why pods run where they do, and which \
+            nodes another scheduling strategy would free. It works with any Kubernetes \
+            cluster, with the permissions of the kubeconfig's user. Anyone on this machine \
             who has the URL can use these permissions until Ctrl-C stops the console.
             """)
 

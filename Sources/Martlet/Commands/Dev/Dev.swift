@@ -11,23 +11,25 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     static let configuration = CommandConfiguration(
         abstract: "Run a temporary control plane for tests.",
         discussion: """
-            The control plane has a temporary data directory, a free port and simulated nodes. It can run a
+            The control plane has a temporary data directory, a free port and simulated nodes. It can run a \
             command with KUBECONFIG set, and returns the command's exit status:
 
                 martlet dev -- pytest tests
 
             --apply loads manifests first. With --simulated-strict, pods that a kubelet would not start stay pending:
 
-                martlet dev --simulated-strict --apply deploy/ -- kubectl rollout status deployment/web --timeout 30s
+                martlet dev --simulated-strict --apply deploy/ -- \\
+                    kubectl rollout status deployment/web --timeout 30s
 
             --from starts a twin of any cluster, to rehearse a change:
 
-                martlet dev --from ~/.kube/config -- kubectl drain node-7 --ignore-daemonsets
+                martlet dev --from ~/.kube/config -- \\
+                    kubectl drain node-7 --ignore-daemonsets
 
             Without a command, paste the second line of the output into another terminal:
 
-                ready https://127.0.0.1:40123 kubeconfig=/tmp/martlet-dev-x7K2aq/admin.kubeconfig after 0.112 s
-                export KUBECONFIG=/tmp/martlet-dev-x7K2aq/admin.kubeconfig
+                ready https://127.0.0.1:40123 kubeconfig=DIR/admin.kubeconfig after 0.112 s
+                export KUBECONFIG=DIR/admin.kubeconfig
 
             Ctrl-C stops the control plane. With --merge-kubeconfig, kubectl uses it in every terminal.
             """)
@@ -94,7 +96,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
     private func start(in directory: String, as twin: consuming Twin?, _ signals: Signals) async throws -> ControlPlane
     {
         var settings = try settings(directory)
-        try twin?.install(in: &settings, scalesPods: flags.controllers.controllerNames.contains("horizontal"))
+        try twin?.install(in: &settings, scalesPods: flags.controllers.controllers.contains("horizontal"))
         settings.startLogging()
         return try await ControlPlane.start(settings, rereads: signals.hangups)
     }
@@ -123,7 +125,7 @@ struct Dev: AsyncParsableCommand, ServingCommand {
         var serve = try Serve.parse([])
         (serve.dataDir, serve.listen, serve.simulatedNodes) = (directory, listen, addedNodeCount)
         serve.flags = flags
-        serve.flags.unsafeNoFsync = true
+        serve.flags.storage.unsafeNoFsync = true
         if !source.from.isEmpty, flags.controllers.cloudProvider == nil, flags.controllers.loadBalancerCidr == nil {
             serve.flags.controllers.loadBalancerCidr = ControllerFlags.simulatedLoadBalancers
         }

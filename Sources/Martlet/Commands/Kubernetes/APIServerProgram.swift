@@ -14,12 +14,12 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace kube-apiserver.",
         discussion: """
-            Runs only the API server of martlet serve, on a cluster's etcd. Under envtest, it uses the data
-            directory of the etcd binary in the same directory. With MARTLET_ENVTEST_CONTROLLERS, it also runs
-            controllers: a list such as garbagecollector,namespace, or all, which adds the scheduler and three
+            Runs only the API server of martlet serve, on a cluster's etcd. Under envtest, it uses the data \
+            directory of the etcd binary in the same directory. With MARTLET_ENVTEST_CONTROLLERS, it also runs \
+            controllers: a list such as garbagecollector,namespace, or all, which adds the scheduler and three \
             simulated nodes.
 
-            With --client-ca-file, --requestheader-client-ca-file or a serving certificate, it trusts only the given
+            With --client-ca-file, --requestheader-client-ca-file or a serving certificate, it trusts only the given \
             CAs, and creates no CA and no admin.kubeconfig.
             """, version: version, shouldDisplay: false)
 
@@ -49,21 +49,27 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
             serve.flags = flags
             try controllers(isUnderEnvtest: location != nil).apply(to: &serve)
             let certificate = certDir + "/apiserver.crt"
-            if flags.tlsCertFile == nil, flags.tlsPrivateKeyFile == nil, Files.exists(certificate) {
-                (serve.flags.tlsCertFile, serve.flags.tlsPrivateKeyFile) = (certificate, certDir + "/apiserver.key")
+            if flags.serving.tlsCertFile == nil, flags.serving.tlsPrivateKeyFile == nil, Files.exists(certificate) {
+                (serve.flags.serving.tlsCertFile, serve.flags.serving.tlsPrivateKeyFile) = (
+                    certificate, certDir + "/apiserver.key"
+                )
             }
             if let location {
                 serve.dataDir = location.directory
                 serve.flags.etcdServers = nil
-                serve.flags.unsafeNoFsync = flags.unsafeNoFsync || !location.isDurable
+                serve.flags.storage.unsafeNoFsync = flags.storage.unsafeNoFsync || !location.isDurable
             } else {
-                let generatesKeys = serve.flags.tlsCertFile == nil || flags.serviceAccountSigningKeyFile == nil
+                let generatesKeys =
+                    serve.flags.serving.tlsCertFile == nil || flags.serviceAccounts.serviceAccountSigningKeyFile == nil
                 let made = try WorkingDirectory(certDir: certDir, generatesKeys: generatesKeys)
                 serve.dataDir = made.path
                 directory = made
             }
         } catch { throw ExitReason(error) }
-        let authorities = [flags.clientCaFile, flags.frontProxy.requestheaderClientCaFile, serve.flags.tlsCertFile]
+        let authorities = [
+            flags.authentication.clientCaFile, flags.frontProxy.requestheaderClientCaFile,
+            serve.flags.serving.tlsCertFile,
+        ]
         let isGiven = authorities.contains { $0 != nil }
         try await serve.run { settings in
             settings.trust = isGiven ? .givenOnly(certificateDirectory: certDir) : .ownAuthority
@@ -75,9 +81,9 @@ struct APIServerProgram: AsyncParsableCommand, ServingCommand {
 
     /// The flag takes precedence over the variable.
     private func controllers(isUnderEnvtest: Bool) throws(SettingError) -> TestControllers {
-        let hasFlag: Bool = flags.controllers.controllerNames != ControllerFlags.defaultNames
+        let hasFlag: Bool = flags.controllers.controllers != ControllerFlags.defaultNames
         let variable: String? = unsafe getenv(TestControllers.variable).map { unsafe String(cString: $0) }
-        let text: String = hasFlag ? flags.controllers.controllerNames : variable ?? ""
+        let text: String = hasFlag ? flags.controllers.controllers : variable ?? ""
         let source: String = hasFlag ? "--controllers" : TestControllers.variable
         guard isUnderEnvtest || text.isEmpty else {
             throw SettingError(source, "needs Martlet's etcd binary: with a real etcd, run kube-controller-manager")

@@ -13,8 +13,8 @@ struct EtcdProgram: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace etcd in Kubernetes' envtest.",
         discussion: """
-            Provides the data directory for the kube-apiserver binary in the same directory, and responds to health
-            checks. It does not implement the etcd API. etcd's flags for members, tuning and logs are accepted, and
+            Provides the data directory for the kube-apiserver binary in the same directory, and responds to health \
+            checks. It does not implement the etcd API. etcd's flags for members, tuning and logs are accepted, and \
             have no effect.
             """, shouldDisplay: false)
 

@@ -12,7 +12,7 @@ struct SchedulerProgram: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: name, abstract: "Replace kube-scheduler.",
         discussion: """
-            Runs the scheduler of martlet serve for any API server. For a second scheduler, give it a profile with
+            Runs the scheduler of martlet serve for any API server. For a second scheduler, give it a profile with \
             another schedulerName in --config, and another Lease.
             """,
         version: APIServerProgram.version, shouldDisplay: false)

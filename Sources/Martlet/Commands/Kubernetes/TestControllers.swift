@@ -30,12 +30,12 @@ enum TestControllers {
 
     func apply(to serve: inout Serve) {
         switch self {
-        case .off: serve.flags.disable = "controllers,scheduler"
+        case .off: serve.flags.general.disable = "controllers,scheduler"
         case .named(let names):
-            serve.flags.disable += ",scheduler"
-            serve.flags.controllers.controllerNames = names.joined(separator: ",")
+            serve.flags.general.disable += ",scheduler"
+            serve.flags.controllers.controllers = names.joined(separator: ",")
         case .all:
-            serve.flags.controllers.controllerNames = ControllerFlags.defaultNames
+            serve.flags.controllers.controllers = ControllerFlags.defaultNames
             serve.simulatedNodes = Self.nodeCount
             // envtest passes RBAC alone, under which nodes have no permissions.
             if let modes = serve.flags.authorization.authorizationMode, !modes.split(separator: ",").contains("Node") {

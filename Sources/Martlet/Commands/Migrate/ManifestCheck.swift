@@ -102,11 +102,11 @@ struct ManifestCheck {
         serve.flags = program.flags
         // These are checked on their own, since the settings stop at their first error.
         attempt(.apiServer) { _ = try FeatureGates(program.flags.featureGates) }
-        attempt(.apiServer) { try RuntimeConfig(program.flags.runtimeConfig).checkAllServed() }
-        attempt(.apiServer) { _ = try program.flags.installer.clusterEgress() }
+        attempt(.apiServer) { try RuntimeConfig(program.flags.general.runtimeConfig).checkAllServed() }
+        attempt(.apiServer) { _ = try program.flags.network.clusterEgress() }
         serve.flags.featureGates = ""
-        serve.flags.runtimeConfig = ""
-        serve.flags.installer.egressSelectorConfigFile = nil
+        serve.flags.general.runtimeConfig = ""
+        serve.flags.network.egressSelectorConfigFile = nil
         // Exists, so that no directory is created.
         serve.dataDir = "/"
         attempt(.apiServer) { _ = try Settings(serve) }

@@ -20,7 +20,8 @@ struct MigrateCommand: ParsableCommand {
 
                 This reads the etcd in kube-apiserver's manifest. On other machines, specify etcd or a snapshot:
 
-                    martlet migrate check --etcd-snapshot backup.db --encryption-provider-config keys.yaml
+                    martlet migrate check --etcd-snapshot backup.db \\
+                        --encryption-provider-config keys.yaml
 
                 The exit status is 1 if something would fail or restart.
                 """)
@@ -53,7 +54,8 @@ struct MigrateCommand: ParsableCommand {
             let isNamed: Bool = etcd != nil || etcdSnapshot != nil
             let flags: EtcdFlags = isNamed ? etcdFlags : server?.etcd ?? etcdFlags
             do {
-                let file = try EncryptionFile(path: encryptionProviderConfig ?? server?.encryptionProviderConfig)
+                let file = try EncryptionFile(
+                    path: encryptionProviderConfig ?? server?.storage.encryptionProviderConfig)
                 let prefix: String = server?.etcd.etcdPrefix ?? flags.etcdPrefix
                 var check = ObjectCheck(EtcdObjects(prefix: prefix, encryption: try await file?.startedEncryption()))
                 if let etcdSnapshot {

@@ -10,7 +10,8 @@ struct DrainCommand: AsyncParsableCommand {
         commandName: "drain", abstract: "Drain nodes of any Kubernetes cluster without downtime.",
         discussion: """
             Cordons the nodes, and starts the replacement of each Deployment's pod before that pod leaves. Then evicts \
-            the other pods within their disruption budgets. Needs only a kubeconfig, and takes the flags of kubectl drain.
+            the other pods within their disruption budgets. Needs only a kubeconfig, and takes the flags of \
+            kubectl drain.
 
                 martlet drain node-1 --ignore-daemonsets --dry-run
                 martlet drain node-1 node-2 --ignore-daemonsets --delete-emptydir-data

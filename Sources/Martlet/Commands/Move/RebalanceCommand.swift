@@ -9,8 +9,8 @@ struct RebalanceCommand: AsyncParsableCommand {
         commandName: "rebalance",
         abstract: "Move the pods of any Kubernetes cluster onto fewer nodes without downtime.",
         discussion: """
-            Executes the plan that martlet scheduler advise shows. By default, the nodes that stay in use keep room for \
-            the pods of any one of them. Needs only a kubeconfig, and does not remove the freed nodes.
+            Executes the plan that martlet scheduler advise shows. By default, the nodes that stay in use keep room \
+            for the pods of any one of them. Needs only a kubeconfig, and does not remove the freed nodes.
 
                 martlet rebalance --dry-run
                 martlet rebalance --node-selector pool=general --headroom-percent 10

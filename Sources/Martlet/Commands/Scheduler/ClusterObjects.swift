@@ -16,8 +16,8 @@ import Wire
 /// The objects that scheduling depends on, from files or from an API server.
 struct ClusterObjects {
     /// Writes all that is read of a cluster.
-    static let dumpCommand =
-        "kubectl get nodes,namespaces,pods,deploy,rs,sts,hpa,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
+    static let dumpCommand = "kubectl get \(dumpResources) -A -o json"
+    static let dumpResources = "nodes,ns,pods,deploy,rs,sts,hpa,svc,pdb,pv,pvc,sc,csinodes"
 
     /// The files or the server.
     let source: String

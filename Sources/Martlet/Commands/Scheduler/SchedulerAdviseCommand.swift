@@ -24,7 +24,8 @@ extension SchedulerCommand {
 
                 Without access to the cluster, use a dump:
 
-                    \(ClusterObjects.dumpCommand) > cluster.json
+                    kubectl get \(ClusterObjects.dumpResources) \\
+                        -A -o json > cluster.json
                     martlet scheduler advise --from cluster.json
                 """)
         private static let shippedStrategies = ["bin-packing", "spread", "affinity"]

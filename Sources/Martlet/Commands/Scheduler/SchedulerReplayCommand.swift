@@ -14,11 +14,12 @@ extension SchedulerCommand {
         static let configuration = CommandConfiguration(
             abstract: "Schedule the pods of a snapshot or a dump again with other strategies, and compare the results.",
             discussion: """
-                Does not need a server, and changes nothing. All pods are scheduled again, in order of priority, except
-                static pods and those of DaemonSets and other schedulers.
+                Does not need a server, and changes nothing. All pods are scheduled again, in order of priority, \
+                except static pods and those of DaemonSets and other schedulers.
 
                     martlet store snapshot monday.snap
-                    martlet scheduler replay --from monday.snap --strategy bin-packing --strategy spread
+                    martlet scheduler replay --from monday.snap \\
+                        --strategy bin-packing --strategy spread
                 """)
         @Option(help: "Snapshot, data directory of a stopped member, or any dump that advise reads. May be repeated.")
         var from: [String]

@@ -12,8 +12,8 @@ extension SchedulerCommand {
         static let configuration = CommandConfiguration(
             abstract: "Test a strategy's library on generated clusters, and compare its placements with Martlet's.",
             discussion: """
-                Does not need a server. The library must have the name libmartlet-ID.so. The test fails if the strategy \
-                crashes, returns errors, places no pod, or decides differently in a second run.
+                Does not need a server. The library must have the name libmartlet-ID.so. The test fails if the \
+                strategy crashes, returns errors, places no pod, or decides differently in a second run.
 
                     martlet scheduler test plugins/libmartlet-most-cpu.so
                 """)

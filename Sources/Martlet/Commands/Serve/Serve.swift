@@ -13,14 +13,15 @@ import Synchronization
 struct Serve: AsyncParsableCommand, ServingCommand {
     static let configuration = CommandConfiguration(
         abstract: "Run the control plane: API server, store, controllers and scheduler.",
+        usage: "martlet serve <options>",
         discussion: """
-            The first start creates a CA, certificates and admin.kubeconfig in the data directory. When the API
+            The first start creates a CA, certificates and admin.kubeconfig in the data directory. When the API \
             server is ready, it prints one line to standard output:
 
                 ready https://127.0.0.1:6443 kubeconfig=DIR/admin.kubeconfig after 0.084 s
 
-            Replaced certificates are reloaded within a minute, or at once on SIGHUP. Exit status: 0 after SIGTERM
-            or SIGINT, 64 for invalid flags, 65 for damaged data, 69 if the cluster rejects this member, 74 for a
+            Replaced certificates are reloaded within a minute, or at once on SIGHUP. Exit status: 0 after SIGTERM \
+            or SIGINT, 64 for invalid flags, 65 for damaged data, 69 if the cluster rejects this member, 74 for a \
             disk error, 75 if the data directory is in use, or an address or a key file is not available yet.
             """)
 
@@ -45,7 +46,8 @@ struct Serve: AsyncParsableCommand, ServingCommand {
     var joinToken: String?
     @Option(
         help: ArgumentHelp(
-            "Milliseconds without a heartbeat before members elect a leader. Default: 480.", valueName: "ms"))
+            "Milliseconds without a heartbeat before members elect a leader. Default: 480.", valueName: "ms",
+            visibility: .advanced))
     var electionTimeout: Int?
     @OptionGroup var snapshots: SnapshotFlags
     @OptionGroup var flags: ServerFlags

@@ -21,9 +21,9 @@ extension StoreCommand {
                     martlet store dump backup.snap --prefix /registry/default/core/configmaps/
                     martlet store dump martlet-data --values --json | jq .object.metadata.name
 
-                --values prints Kubernetes objects as JSON, and other values as base64. The
-                output includes Secrets. For values that the server has encrypted, the name of
-                the encryption key is printed instead, unless --encryption-provider-config has
+                --values prints Kubernetes objects as JSON, and other values as base64. The \
+                output includes Secrets. For values that the server has encrypted, the name of \
+                the encryption key is printed instead, unless --encryption-provider-config has \
                 that key. --log prints the records of the log, for debugging.
                 """)
         @Argument(help: "Snapshot file, or data directory of a stopped member.")

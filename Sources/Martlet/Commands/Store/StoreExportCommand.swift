@@ -21,7 +21,7 @@ extension StoreCommand {
 
                 If an object cannot be decrypted or decoded, nothing is written.
 
-                Running clients miss changes unless etcd's revision is above the store's. The command
+                Running clients miss changes unless etcd's revision is above the store's. The command \
                 raises it by up to 200,000. If that is not enough, it prints the commands that do.
                 """)
         @Argument(help: "Snapshot file, or data directory of a stopped member.") var path: String

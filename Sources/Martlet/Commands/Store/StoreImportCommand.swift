@@ -23,9 +23,9 @@ extension StoreCommand {
 
                     martlet store import --etcd-snapshot backup.db
 
-                Then start the store with martlet serve. Objects keep their resourceVersions. New revisions
-                are much higher, since clients may have seen later ones, so watchers must relist.
-                Objects of kinds that Martlet does not know are reported, and kept for martlet store
+                Then start the store with martlet serve. Objects keep their resourceVersions. New revisions \
+                are much higher, since clients may have seen later ones, so watchers must relist. \
+                Objects of kinds that Martlet does not know are reported, and kept for martlet store \
                 export. If an object cannot be decrypted or decoded, no store is created.
                 """)
         @Option(help: "Comma-separated etcd URLs.") var etcd: String?

@@ -18,15 +18,15 @@ extension StoreCommand {
                     martlet store restore backup.snap --data-dir martlet-data
                     martlet serve --data-dir martlet-data
 
-                For several members, start this one with --name and --peer-listen instead of
+                For several members, start this one with --name and --peer-listen instead of \
                 --initial-cluster. Then add the others with empty data directories:
 
                     martlet store member add n2
 
-                Messages from members of the old cluster are rejected. New revisions are much
-                higher than the snapshot's, since clients may have seen later ones, and earlier
-                ones cannot be read: watchers must relist. Copy the old pki/ into the data
-                directory before the first start. Otherwise a new CA is created, and the
+                Messages from members of the old cluster are rejected. New revisions are much \
+                higher than the snapshot's, since clients may have seen later ones, and earlier \
+                ones cannot be read: watchers must relist. Copy the old pki/ into the data \
+                directory before the first start. Otherwise a new CA is created, and the \
                 certificates and tokens of the old cluster are no longer valid.
                 """)
         @Argument(help: "Snapshot file, compressed or not; - for standard input.") var file: String
@@ -113,18 +113,18 @@ extension StoreCommand {
         static let configuration = CommandConfiguration(
             abstract: "Make a stopped member the only member, after a permanent loss of quorum.",
             discussion: """
-                The member keeps its log and becomes the only member of a new cluster. The
-                command first reports what may be lost. New revisions are much higher than
-                before, since clients may have seen revisions that are lost, and earlier ones
+                The member keeps its log and becomes the only member of a new cluster. The \
+                command first reports what may be lost. New revisions are much higher than \
+                before, since clients may have seen revisions that are lost, and earlier ones \
                 cannot be read: watchers must relist.
 
                     martlet store recover --data-dir martlet-data
                     martlet serve --data-dir martlet-data --name n1 --peer-listen 10.0.0.1:6480
                     martlet store member add n2     # and start n2 with an empty data directory
 
-                If several members are left, run martlet store verify for each, and recover the
-                one whose last entry has the highest term, and of those the one with the highest
-                last index. Do not start the others with their old data: the recovered member
+                If several members are left, run martlet store verify for each, and recover the \
+                one whose last entry has the highest term, and of those the one with the highest \
+                last index. Do not start the others with their old data: the recovered member \
                 rejects their messages, but two of three could continue as the old cluster.
                 """)
         @Option(help: "Data directory of the member, which must be stopped.")

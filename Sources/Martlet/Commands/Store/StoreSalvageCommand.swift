@@ -14,26 +14,26 @@ extension StoreCommand {
             commandName: "salvage",
             abstract: "Create a new log from the readable parts of a single member's damaged log.",
             discussion: """
-                Use this command if the server does not start because its log is damaged, no
-                other member has the log, and no snapshot is recent enough. The command lists
-                the keys that are lost, as far as they can be determined, and asks for
+                Use this command if the server does not start because its log is damaged, no \
+                other member has the log, and no snapshot is recent enough. The command lists \
+                the keys that are lost, as far as they can be determined, and asks for \
                 confirmation before it changes anything:
 
                     martlet store salvage --data-dir martlet-data
                     martlet serve --data-dir martlet-data
 
-                Every record with a valid checksum is kept, and a single flipped bit is
-                corrected. An object whose newest version is damaged returns to its newest
-                readable version. Deleted objects stay deleted. Damage in outdated data has no
-                effect. New revisions are much higher than before, and earlier ones cannot be
+                Every record with a valid checksum is kept, and a single flipped bit is \
+                corrected. An object whose newest version is damaged returns to its newest \
+                readable version. Deleted objects stay deleted. Damage in outdated data has no \
+                effect. New revisions are much higher than before, and earlier ones cannot be \
                 read: watchers must relist.
 
-                No file is deleted. The old log is moved to log/before-salvage-N in the data
-                directory, which verify, dump and salvage can read. The new log is checked
+                No file is deleted. The old log is moved to log/before-salvage-N in the data \
+                directory, which verify, dump and salvage can read. The new log is checked \
                 before it replaces the old one in a single step. The disk needs space for both.
 
-                In a cluster of three or more members, a single damaged member rejoins when it
-                is started. If a majority is damaged, salvage one member and let the others
+                In a cluster of three or more members, a single damaged member rejoins when it \
+                is started. If a majority is damaged, salvage one member and let the others \
                 join it.
                 """)
         @Option(help: "Data directory of the member, which must be stopped.")

@@ -12,15 +12,15 @@ extension StoreCommand {
         static let configuration = CommandConfiguration(
             abstract: "Back up a running cluster to a snapshot file.",
             discussion: """
-                The snapshot has everything that was committed when the command began. Any
-                member can provide it, and continues to serve requests. The file is created, or
+                The snapshot has everything that was committed when the command began. Any \
+                member can provide it, and continues to serve requests. The file is created, or \
                 replaced, when the snapshot is complete and has been verified.
 
                     martlet store snapshot /backups/monday.snap.gz
                     martlet store snapshot - | ssh vault "cat > monday.snap"
 
-                The snapshot contains all objects, including Secrets: protect it accordingly.
-                It does not contain the cluster's keys and certificates: also back up pki/ of a
+                The snapshot contains all objects, including Secrets: protect it accordingly. \
+                It does not contain the cluster's keys and certificates: also back up pki/ of a \
                 data directory. For regular backups, see --snapshot-interval of martlet serve.
                 """)
         @Argument(help: "Snapshot file, compressed if it ends with .gz; a named pipe; or - for standard output.")
@@ -86,7 +86,7 @@ extension StoreCommand {
         static let configuration = CommandConfiguration(
             abstract: "Check a snapshot or the store of a stopped member for damage.",
             discussion: """
-                Prints a summary of the contents, and the keys that they need. If there is
+                Prints a summary of the contents, and the keys that they need. If there is \
                 damage, prints file, offset and reason, and exits with status 1.
 
                     martlet store verify /backups/monday.snap

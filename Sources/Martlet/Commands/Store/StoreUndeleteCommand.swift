@@ -19,9 +19,9 @@ extension StoreCommand {
                     martlet store undelete --from backup.snap -n shop   # the whole namespace
                     martlet store undelete --from backup.snap crd/widgets.example.com
 
-                Existing objects are never changed, so you can repeat the command. Revoked
-                tokens stay invalid. Pods, nodes and the data of deleted volumes do not come
-                back. Requires the role cluster-admin. Exits with status 1 if an object fails,
+                Existing objects are never changed, so you can repeat the command. Revoked \
+                tokens stay invalid. Pods, nodes and the data of deleted volumes do not come \
+                back. Requires the role cluster-admin. Exits with status 1 if an object fails, \
                 or if a named object cannot come back.
                 """)
         @Option(help: ArgumentHelp("Snapshot file, or data directory of a stopped member.", valueName: "snapshot"))

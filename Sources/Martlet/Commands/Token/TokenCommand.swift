@@ -13,7 +13,7 @@ struct TokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "token", abstract: "Manage the bootstrap tokens with which nodes join the cluster.",
         discussion: """
-            A bootstrap token lets a machine request a node certificate. To print the command to run on
+            A bootstrap token lets a machine request a node certificate. To print the command to run on \
             the new node:
 
                 martlet token create --print-join-command
