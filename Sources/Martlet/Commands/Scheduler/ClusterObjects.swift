@@ -16,8 +16,8 @@ import Wire
 /// The objects that scheduling depends on, from files or from an API server.
 struct ClusterObjects {
     /// Writes all that is read of a cluster.
-    static let dumpCommand =
-        "kubectl get nodes,namespaces,pods,deploy,rs,sts,hpa,services,pdb,pv,pvc,storageclasses,csinodes -A -o json"
+    static let dumpCommand = "kubectl get \(dumpResources) -A -o json"
+    static let dumpResources = "nodes,ns,pods,deploy,rs,sts,hpa,svc,pdb,pv,pvc,sc,csinodes"
 
     /// The files or the server.
     let source: String
@@ -58,10 +58,10 @@ struct ClusterObjects {
         }
         let listing: ClusterListing
         do throws(APIError) {
-            listing = try await ClusterListing(from: client) { StatusLine.show("Listing \($0): \($1)") }
+            listing = try await ClusterListing(from: client) { Progress.show("Listing \($0): \($1)") }
         } catch {
             await client.shutdown()
-            StatusLine.clear()
+            Progress.clear()
             let remedy: String = error.code == 403 ? "; use a kubeconfig that may list nodes and all pods" : ""
             throw StoreCommandError(description: "\(source): \(error.message)\(remedy)")
         }
@@ -87,11 +87,11 @@ struct ClusterObjects {
     // MARK: Dumps
 
     private static func read(_ path: String, with files: inout ObjectFiles, into dump: inout ClusterDump) throws {
-        defer { StatusLine.clear() }
+        defer { Progress.clear() }
         do {
             for file in try files.files(at: [path], entering: { directory, _ in !isDataDirectory(directory) }) {
                 try files.forEachContent(of: file) { file, bytes in
-                    StatusLine.show("Reading \(file.name)")
+                    Progress.show("Reading \(file.name)")
                     return try dump.add(bytes, of: file)
                 }
             }
