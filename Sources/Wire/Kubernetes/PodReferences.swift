@@ -52,8 +52,8 @@ public struct PodReferences {
     }
 
     /// A field that names a secret or a config map, or contains such fields.
-    private struct Route {
-        enum Target {
+    private struct Route: Sendable {
+        enum Target: Sendable {
             case secret
             case configMap
             case inside([Route])
