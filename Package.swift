@@ -308,7 +308,7 @@ targets += group(
     [
         module("SchedulerEngine", uses: "ByteText Crashes CSchedulerABI"),
         cModule("CSandbox", [.define("_GNU_SOURCE")]),
-        module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
+        module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI Posix SchedulerEngine Threads"),
         module(
             "Scheduler",
             uses: """

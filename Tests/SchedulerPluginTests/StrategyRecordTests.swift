@@ -69,6 +69,5 @@ import Testing
         ends.inUse = Set((0..<1000).map { String(repeating: "\($0 % 10)", count: 60) + "\($0)" })
         ends.start(atSeconds: 8)
         #expect(ends.ends.count == UncleanExits.librariesMax)
-        #expect(ends.text.utf8.count <= UncleanExits.textBytesMax)
     }
 }

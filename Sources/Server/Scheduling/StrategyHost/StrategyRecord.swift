@@ -1,4 +1,4 @@
-internal import Glibc
+internal import Posix
 internal import Synchronization
 
 /// Records in a file which strategies are in use, until the process stops cleanly.
@@ -17,9 +17,9 @@ public final class StrategyRecord: Sendable {
     public init(path: String, nowSeconds: Int64, report: @escaping @Sendable (String) -> Void) {
         (self.path, self.report) = (path, report)
         var ends = UncleanExits()
-        do throws(FileFailure) { ends = UncleanExits(try Self.read(path)) } catch {
-            report(error.description)
-        }
+        do throws(FileError) {
+            if Files.exists(path) { ends = UncleanExits(String(decoding: try Files.read(path), as: UTF8.self)) }
+        } catch { report(error.description) }
         ends.start(atSeconds: nowSeconds)
         state = Mutex(ends)
     }
@@ -51,54 +51,10 @@ public final class StrategyRecord: Sendable {
         }
     }
 
-    // MARK: The file
-
-    private struct FileFailure: Error {
-        let description: String
-
-        /// - Precondition: `errno` contains the error.
-        init(_ operation: String, _ path: String) {
-            description = "cannot \(operation) \(path): \(PluginFile.describe(errno))"
-        }
-    }
-
-    private static func read(_ path: String) throws(FileFailure) -> String {
-        let file = unsafe open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else {
-            if errno == ENOENT { return "" }
-            throw FileFailure("read", path)
-        }
-        defer { close(file) }
-        var bytes = [UInt8](repeating: 0, count: UncleanExits.textBytesMax)
-        let count = unsafe bytes.withUnsafeMutableBytes {
-            unsafe Glibc.read(file, $0.baseAddress, $0.count)
-        }
-        guard count >= 0 else { throw FileFailure("read", path) }
-        return String(decoding: bytes[..<count], as: UTF8.self)
-    }
-
+    /// Does not sync the file, because it must survive a crash of the process, but not of the machine.
     private func write(_ ends: UncleanExits) {
-        do throws(FileFailure) { try Self.write(ends.text, to: path) } catch {
+        do throws(FileError) { try Files.write(Array(ends.text.utf8), to: path, sync: .skipped) } catch {
             report(error.description)
         }
-    }
-
-    /// Replaces the file atomically. Does not sync it, because it must survive a crash of the process, but not
-    /// of the machine.
-    private static func write(_ text: String, to path: String) throws(FileFailure) {
-        let temporary = path + ".new"
-        let file = unsafe open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
-        guard file >= 0 else { throw FileFailure("write", temporary) }
-        let bytes = Array(text.utf8)
-        let count = unsafe bytes.withUnsafeBytes {
-            unsafe Glibc.write(file, $0.baseAddress, $0.count)
-        }
-        guard count == bytes.count else {
-            let failure = FileFailure("write", temporary)
-            close(file)
-            throw failure
-        }
-        close(file)
-        guard unsafe rename(temporary, path) == 0 else { throw FileFailure("write", path) }
     }
 }

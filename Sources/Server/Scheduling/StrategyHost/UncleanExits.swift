@@ -9,8 +9,6 @@ struct UncleanExits: Equatable, Sendable {
     static let endsMax = 2
     /// Largest number of libraries whose exits are stored.
     static let librariesMax = 64
-    /// Upper bound for the length of ``text``: two lines of at most 100 bytes for each library.
-    static let textBytesMax = 2 * 100 * (librariesMax + 2)
 
     /// SHA-256 of the libraries in use.
     var inUse: Set<String> = []
