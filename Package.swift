@@ -196,8 +196,7 @@ targets += group(
                 """,
             lifetimes),
         module("GRPC", uses: "ByteText Encodings Transport"),
-        module(
-            "Posix", uses: "ByteText Crashes CSignalStacks Logging Store StoreCore Transport Wire", onCallersExecutor),
+        module("Posix", uses: "ByteText Crashes CSignalStacks Logging Wire", onCallersExecutor),
         module("WebSockets", uses: "Encodings PKI"),
     ])
 
@@ -209,7 +208,8 @@ targets += group(
         module(
             "APIClient",
             uses: """
-                APIErrors ByteText Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring Timeouts Wire
+                APIErrors ByteText Caching Crashes DequeModule Encodings HeapModule Kubernetes Logging Monitoring
+                Timeouts Wire
                 """),
         module(
             "KubeClient", uses: "APIClient APIErrors ArgumentParser ByteText Encodings Posix Timeouts Transport Wire"),
@@ -261,7 +261,7 @@ targets += group(
         module("Discovery", uses: "BuildInfo Encodings Kubernetes PKI Wire"),
         module("PodSecurity", uses: "APIErrors ByteText Kubernetes Wire"),
         module("Tables", uses: "APIErrors Kubernetes Wire"),
-        module("Validation", uses: "APIErrors ByteText CEL Kubernetes RegularExpressions Wire"),
+        module("Validation", uses: "APIErrors ByteText Caching CEL Kubernetes RegularExpressions Wire"),
         module(
             "Registry",
             uses: """
@@ -307,9 +307,9 @@ targets += group(
 targets += group(
     "Sources/Server/Scheduling",
     [
-        module("SchedulerEngine", uses: "ByteText Crashes CSchedulerABI"),
+        module("SchedulerEngine", uses: "ByteText Caching Crashes CSchedulerABI"),
         cModule("CSandbox", [.define("_GNU_SOURCE")]),
-        module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
+        module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI Posix SchedulerEngine Threads"),
         module(
             "Scheduler",
             uses: """
@@ -535,7 +535,7 @@ targets += group(
         tests("PKI", uses: "Encodings PKI"),
         tests("Peers", uses: "ClosedPorts Joining NIOCore NIOPosix Peers PKI Transport"),
         tests("PodSecurity", uses: "CaseFiles Kubernetes PodSecurity Wire", data: ["Cases"]),
-        tests("Posix", uses: "Posix Store StoreCore TemporaryFiles"),
+        tests("Posix", uses: "Posix TemporaryFiles"),
         tests("Raft", uses: "CaseFiles Raft RaftChecks SeededRandomness", data: ["Cases"]),
         tests("RegularExpressions", uses: "RegularExpressions"),
         tests("Replica", uses: "Raft Replica StoreCore"),

@@ -24,7 +24,8 @@ extension SchedulerCommand {
 
                 Without access to the cluster, use a dump:
 
-                    \(ClusterObjects.dumpCommand) > cluster.json
+                    kubectl get \(ClusterObjects.dumpResources) \\
+                        -A -o json > cluster.json
                     martlet scheduler advise --from cluster.json
                 """)
         private static let shippedStrategies = ["bin-packing", "spread", "affinity"]
@@ -66,7 +67,7 @@ extension SchedulerCommand {
 
         func run() async throws {
             var read = from.isEmpty ? try await ClusterObjects(of: cluster.load()) : try ClusterObjects(from: from)
-            defer { StatusLine.clear() }
+            defer { Progress.clear() }
             try read.checkNotEmpty()
             read.objects = read.objects.map(adopted)
             let stored = StoredCluster(
@@ -78,7 +79,7 @@ extension SchedulerCommand {
                 lines = try explanation(of: pod, in: stored, read.source)
             } else {
                 let simulator: StoredCluster.Simulator = stored.simulator(pricing: try prices.pricing())
-                StatusLine.show("Planning")
+                Progress.show("Planning")
                 var advice = Advice(
                     of: read, try await forecasts(simulator), stored, simulator,
                     expectsPrices: prices.isSet)
@@ -89,7 +90,7 @@ extension SchedulerCommand {
                 }
                 lines = json ? [advice.json] : AdviceText(advice, listsAll: moves).lines
             }
-            StatusLine.clear()
+            Progress.clear()
             var output = LineOutput()
             // A dump may have any characters in its names.
             for line in lines { try output.line(line) }

@@ -19,9 +19,9 @@ extension StoreCommand {
                     martlet store undelete --from backup.snap -n shop   # the whole namespace
                     martlet store undelete --from backup.snap crd/widgets.example.com
 
-                Existing objects are never changed, so you can repeat the command. Revoked
-                tokens stay invalid. Pods, nodes and the data of deleted volumes do not come
-                back. Requires the role cluster-admin. Exits with status 1 if an object fails,
+                Existing objects are never changed, so you can repeat the command. Revoked \
+                tokens stay invalid. Pods, nodes and the data of deleted volumes do not come \
+                back. Requires the role cluster-admin. Exits with status 1 if an object fails, \
                 or if a named object cannot come back.
                 """)
         @Option(help: ArgumentHelp("Snapshot file, or data directory of a stopped member.", valueName: "snapshot"))
@@ -58,12 +58,9 @@ extension StoreCommand {
 
         private func execute(_ planned: Undelete) async throws {
             var undelete = planned
-            let progress = Progress(interval: Self.progressInterval)
-            let quietEnd = ContinuousClock.now + Self.progressInterval
+            let progress = Progress(after: Self.progressInterval, interval: Self.progressInterval)
             do {
-                try await undelete.run { left in
-                    if ContinuousClock.now > quietEnd { progress.report("\(left) objects left") }
-                }
+                try await undelete.run { left in progress.report("\(left) objects left") }
             } catch {
                 try show(undelete.outcomes)
                 throw BackupError("\(error). Run the command again to continue")
