@@ -34,7 +34,8 @@ def test_all_requests_of_the_production_mix_succeed(tmp_path):
 
 @pytest.mark.release
 def test_similar_pods_and_jobs_follow_recipes_with_the_production_settings(tmp_path):
-    figures = python("recipes.py", "--martlet", (BIN / "martlet").absolute(), "--work", tmp_path, "--rounds=1", "--json")
+    figures = python("recipes.py", "--martlet", (BIN / "martlet").absolute(), "--work", tmp_path, "--rounds=1",
+                     "--json")
     assert [title for title, row in figures.items() if row["share"] > 0.5] == ["create a pod", "create a Job"]
 
 

@@ -33,7 +33,8 @@ def writes(cluster: Cluster, number: int) -> dict[str, list[Request]]:
     applications = [one for one in cluster.applications if len(one.pod_spec["containers"]) == 1]
     application = applications[number % len(applications)]
     suffixes = [f"r{number}-{replica}" for replica in range(REPLICAS)]
-    return {"create a pod": [create(cluster.replica_set_controller, application.pod(one), PROTOBUF) for one in suffixes],
+    controller = cluster.replica_set_controller
+    return {"create a pod": [create(controller, application.pod(one), PROTOBUF) for one in suffixes],
             "create a Job": [create(ADMIN, job(application, one), JSON) for one in suffixes]}
 
 
@@ -100,9 +101,10 @@ def main() -> None:
     if asked.json:
         print(json.dumps(figures))
         return
-    print("| CPU time, us | without recipes | with recipes | ratio | writes that followed one |\n|---|---:|---:|---:|---:|")
+    print("| CPU time, us | without recipes | with recipes | ratio | writes that followed one |")
+    print("|---|---:|---:|---:|---:|")
     for title, row in figures.items():
-        print(f"| {title} | {row['without_us']:,.0f} | {row['with_us']:,.0f} | {row['ratio']:.2f} | {row['share']:.0%} |")
+        print("| {} | {without_us:,.0f} | {with_us:,.0f} | {ratio:.2f} | {share:.0%} |".format(title, **row))
 
 
 if __name__ == "__main__":
