@@ -123,9 +123,11 @@ struct KubeadmConfigurationTests {
     }
 
     @Test(
-        "is stale with an address of no member, or another range",
+        "is stale with an address of no member, a name that the certificate lacks, or another range",
         arguments: [
             ("192.0.2.1", "10.244.0.0/16", ""), ("192.0.2.2", "10.244.0.0/16", ""), ("api.test", "10.244.0.0/16", ""),
+            ("api.test.", "10.244.0.0/16", ""), ("old.test", "10.244.0.0/16", "controlPlaneEndpoint server"),
+            ("192.0.2.1", "10.52.0.0/16", "podSubnet clusterCIDR"),
             ("[2001:db8::1]", "10.244.0.0/16", "controlPlaneEndpoint server"),
             ("127.0.0.1", nil, "controlPlaneEndpoint podSubnet server clusterCIDR"),
         ] as [(String, String?, String)])
@@ -134,8 +136,35 @@ struct KubeadmConfigurationTests {
             server: "https://\(host):6443", version: "v1.36.0", services: .standard, pods: pods)
         let maps = written.objects.compactMap { CoreV1.ConfigMap($0.object) }
             .filter { KubeadmConfiguration.checkedNames.contains($0.metadata.name) }
-        let current = Self.configuration("192.0.2.1", others: ["192.0.2.2"])
+        var current = Self.configuration("192.0.2.1", others: ["192.0.2.2"])
+        current.isServerName = { $0 == "api.test" }
         #expect(maps.flatMap(current.staleSettings).map(\.field).joined(separator: " ") == fields)
+    }
+
+    @Test(
+        "is stale with a DNS address that no Service has",
+        arguments: [
+            ("10.0.0.10", false), ("10.0.0.53", false), ("169.254.20.10", false), ("10.0.0.11", true),
+            ("10.97.0.10", true),
+        ])
+    func staleDNS(address: String, isStale: Bool) async throws {
+        let api = FakeAPI(time: ManualTime())
+        let map = CoreV1.ConfigMap {
+            $0.metadata.namespace = "kube-system"
+            $0.metadata.name = "kubelet-config"
+            $0.data = ["kubelet": "clusterDNS: [\(address)]"]
+        }
+        _ = try await api.create(map)
+        #expect(try await KubeadmConfiguration.staleDNS(api) == nil)
+        let service = CoreV1.Service {
+            $0.metadata.namespace = "kube-system"
+            $0.metadata.name = "kube-dns"
+            $0.spec.clusterIPs = ["10.0.0.10"]
+        }
+        _ = try await api.create(service)
+        let other = NetworkingV1.IPAddress { $0.metadata.name = "10.0.0.53" }
+        _ = try await api.create(other)
+        #expect(try await KubeadmConfiguration.staleDNS(api)?.value == (isStale ? address : nil))
     }
 
     @Test("is open to new nodes, and to nodes for their upgrade")

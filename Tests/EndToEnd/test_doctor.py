@@ -88,6 +88,32 @@ def test_settings_for_nodes_follow_the_flags_and_are_reported_once_edited(tmp_pa
     eventually(lambda: not said(doctor(plane.kubeconfig), "network"))
 
 
+def test_a_name_that_the_certificate_lacks_and_overlapping_ranges_are_reported(tmp_path):
+    maps = "/api/v1/namespaces/kube-system/configmaps"
+    plane = ControlPlane(tmp_path, API_ONLY)
+    plane.flags = (
+        API_ONLY,
+        "--control-plane-endpoint=api.test",
+        "--apiserver-cert-extra-sans=*.alias.test",
+        "--allocate-node-cidrs",
+        "--cluster-cidr=198.19.0.0/16",
+        "--service-cluster-ip-range=198.19.0.0/20",
+    )
+    plane.start()
+    eventually(lambda: plane.get(f"{maps}/kube-proxy")["data"] and plane.get(f"{maps}/kubeadm-config")["data"])
+    for name, key, host in [
+        ("kubeadm-config", "ClusterConfiguration", "valid.alias.test"),
+        ("kube-proxy", "kubeconfig.conf", "old.test"),
+    ]:
+        found = plane.get(f"{maps}/{name}")
+        found["data"][key] = found["data"][key].replace("api.test", host)
+        assert ask(connect(plane), "PUT", f"{maps}/{name}", found)[0] == 200
+    eventually(lambda: "kube-system/kube-proxy is https://old.test:" in said(doctor(plane.kubeconfig), "network"))
+    network = said(doctor(plane.kubeconfig), "network")
+    assert "the pod CIDR 198.19.0.0/16 overlaps the Service CIDR 198.19.0.0/20" in network
+    assert "alias.test" not in network
+
+
 def test_a_new_cluster_avoids_the_machines_network_and_a_later_overlap_is_reported(tmp_path):
     if subprocess.run(["unshare", "--net", "--pid", "--fork", "true"], check=False).returncode:
         skip_on_this_machine("gives the tests no network namespace")

@@ -6,6 +6,7 @@ import Joining
 import KubeClient
 import Kubernetes
 import Logging
+import PKI
 import Posix
 import Transport
 import Wire
@@ -18,6 +19,8 @@ struct APIListener: Sendable {
     let kubeconfig: AdminKubeconfig?
     private let renewal: CertificateRenewal
     private let tls: TLSConfiguration
+    /// Nil if the operator provides serving certificates, whose names can change while the server runs.
+    private let ownCertificate: Certificate?
 
     /// Listens, and writes the kubeconfig.
     init(
@@ -28,6 +31,9 @@ struct APIListener: Sendable {
             identity: identity, files: settings.certificates, policy: settings.tlsPolicy, time: time,
             logger: Logger(label: "certificates"), monitor: monitor)
         tls = try renewal.configuration()
+        let given = try settings.certificates.read()
+        ownCertificate =
+            try given.serving == nil && given.named.isEmpty ? Certificate(pem: tls.certificateChainPEM) : nil
         let port = settings.port == 0 ? Restart.earlierPort ?? 0 : settings.port
         http = try HTTPServer(
             ServerConfiguration(
@@ -85,6 +91,10 @@ struct APIListener: Sendable {
         publication.hostsOfAll = backend.apiServerHosts
         publication.hasEndpoints = settings.maintainsEndpoints
         publication.isServing = isServing
+        // Other members have names of their own.
+        if let certificate = ownCertificate, !publication.hasOthers {
+            publication.isServerName = { certificate.isValid(forServer: $0) }
+        }
         // Only the endpoints have the address of such a server. Its certificate and its nodes do without.
         if settings.endpoint != nil, settings.advertisedHost == nil, !settings.cluster.opensPeerPort {
             publication.currentAddress = { [address] in Self.reachable(address) }

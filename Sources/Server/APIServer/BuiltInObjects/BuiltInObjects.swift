@@ -222,6 +222,8 @@ public struct BuiltInObjects: Sendable {
         public var hostsOfAll: (@Sendable () -> [String])?
         /// Returns the present ``address`` of a server that may get another one while it runs.
         public var currentAddress: (@Sendable () -> APIAddress?)?
+        /// Whether nodes can verify the server under a DNS name. True if that is not known.
+        public var isServerName: @Sendable (String) -> Bool = { _ in true }
 
         public init(
             range: ServiceRange, port: Int, address: APIAddress?, nodeURL: String, endpointURL: String?, hasOthers: Bool
@@ -287,7 +289,7 @@ public struct BuiltInObjects: Sendable {
         let configuration = KubeadmConfiguration(
             server: publication.endpointURL ?? publication.address?.url ?? publication.nodeURL,
             otherServers: publication.endpointURL == nil ? others : [], version: version, services: publication.range,
-            pods: settings.podRange)
+            pods: settings.podRange, isServerName: publication.isServerName)
         var objects = configuration.objects
         // Without a CA of its own, the server does not know what its clients trust.
         if !settings.servingAuthority.isEmpty {
@@ -303,6 +305,7 @@ public struct BuiltInObjects: Sendable {
                 stale += configuration.staleSettings(in: map)
             } catch  where error.isNotFound || error.isUnreadableObject { continue }
         }
+        if let dns = try await KubeadmConfiguration.staleDNS(client) { stale.append(dns) }
         return stale
     }
 

@@ -24,6 +24,8 @@ struct KubeadmConfiguration: Sendable {
     let services: ServiceRange
     /// The range of pods; nil if nodes get no networks out of it.
     let pods: String?
+    /// Whether nodes can verify the server under a DNS name.
+    var isServerName: @Sendable (String) -> Bool = { _ in true }
 
     var objects: [BuiltInObject] {
         [

@@ -1,3 +1,5 @@
+import APIClient
+import APIErrors
 import Kubernetes
 import Wire
 
@@ -12,9 +14,11 @@ public struct StaleSetting: Hashable, Sendable {
 }
 
 extension KubeadmConfiguration {
-    /// The ConfigMaps that ``staleSettings(in:)`` checks. Kubelets may use another DNS address on purpose.
+    /// The ConfigMaps that ``staleSettings(in:)`` checks.
     static let checkedNames: [String] = ["kubeadm-config", "kube-proxy"]
     private static let shownBytesMax: Int = 256
+    /// The first 16 bits of 169.254.0.0/16.
+    private static let linkLocalPrefix: UInt32 = 0xA9FE
 
     func staleSettings(in map: CoreV1.ConfigMap) -> [StaleSetting] {
         let name = map.metadata.name
@@ -32,17 +36,43 @@ extension KubeadmConfiguration {
                 compare("podSubnet", cluster?.text(at: "networking", "podSubnet"), pods),
             ].compactMap { $0 }
         }
-        let url = Self.document(map.data["kubeconfig.conf"])?.text(at: "clusters", "cluster", "server") ?? ""
+        let kubeconfig = Self.document(map.data["kubeconfig.conf"])
+        let url = kubeconfig?.text(at: "clusters", "cluster", "server") ?? ""
+        let tlsName = kubeconfig?.text(at: "clusters", "cluster", "tls-server-name") ?? ""
         return [
-            compare("server", isStale(Self.authority(of: url)) ? url : nil, server),
+            compare("server", isStale(Self.authority(of: url), checksName: tlsName.isEmpty) ? url : nil, server),
             compare("clusterCIDR", Self.document(map.data["config.conf"])?.text(at: "clusterCIDR"), pods),
         ].compactMap { $0 }
     }
 
-    /// Whether `HOST:PORT` has an IP address of no member. A DNS name may be any alias of the server.
-    private func isStale(_ authority: String) -> Bool {
+    /// Returns the kubelets' `clusterDNS` if the cluster has the Service kube-dns, and no Service has that address.
+    ///
+    /// A cache on each node, such as NodeLocal DNSCache, has a link-local IPv4 address or any IPv6 address.
+    static func staleDNS(_ client: any APIClient) async throws(APIError) -> StaleSetting? {
+        let found: StaleSetting
+        do throws(APIError) {
+            let dns = try await client.get(CoreV1.Service.self, namespace: namespace, name: "kube-dns")
+            let map = try await client.get(CoreV1.ConfigMap.self, namespace: namespace, name: "kubelet-config")
+            guard let expected = dns.spec.clusterIPs.first,
+                case .map(let kubelet)? = document(map.data["kubelet"]),
+                case .list(let addresses)? = kubelet["clusterDNS"], case .string(let value)? = addresses.first,
+                value != expected, let number = IPAddress(value)?.ipv4, number >> 16 != linkLocalPrefix
+            else { return nil }
+            found = StaleSetting(configMap: "kubelet-config", field: "clusterDNS", value: value, expected: expected)
+        } catch  where error.isNotFound || error.isUnreadableObject { return nil }
+        do throws(APIError) {
+            _ = try await client.get(NetworkingV1.IPAddress.self, name: found.value)
+            return nil
+        } catch  where error.isNotFound || error.isUnreadableObject { return error.isNotFound ? found : nil }
+    }
+
+    /// Whether `HOST:PORT` has an IP address of no member, or a DNS name that the serving certificate lacks.
+    private func isStale(_ authority: String, checksName: Bool = true) -> Bool {
+        guard !([server] + otherServers).contains("https://\(authority)") else { return false }
         let host = authority[..<(authority.lastIndex(of: ":") ?? authority.endIndex)].filter { !"[]".contains($0) }
-        return IPAddress(String(host)) != nil && !([server] + otherServers).contains("https://\(authority)")
+        guard IPAddress(String(host)) == nil else { return true }
+        let name = host.prefix { $0 != "/" }.split(separator: ".").joined(separator: ".")
+        return checksName && !name.isEmpty && !isServerName(name)
     }
 
     /// Nil for a missing or malformed document, which kubeadm and kube-proxy report themselves.

@@ -9,7 +9,7 @@ import Synchronization
 /// Reports what would break the network of real nodes, in the log and as metrics for `martlet doctor`.
 final class NetworkMonitor: Sendable {
     private struct Overlap {
-        /// `Service` or `pod`.
+        /// `Service` or `pod`; `both` if `range` is the pod CIDR and `network` the Service CIDR.
         let kind: String
         let range: IPv4Range
         let network: IPv4Range
@@ -25,9 +25,11 @@ final class NetworkMonitor: Sendable {
         if let pods { watched.append(("pod", pods)) }
         ranges.withLock { [watched] in $0 = watched }
         for found in overlaps {
-            Logger(label: "serve").warning(
-                "the \(found.kind) CIDR \(found.range) overlaps this machine's network \(found.network): see martlet doctor"
-            )
+            let problem =
+                found.kind == "both"
+                ? "the pod CIDR \(found.range) overlaps the Service CIDR"
+                : "the \(found.kind) CIDR \(found.range) overlaps this machine's network"
+            Logger(label: "serve").warning("\(problem) \(found.network): see martlet doctor")
         }
     }
 
@@ -49,9 +51,13 @@ final class NetworkMonitor: Sendable {
         let watched = ranges.withLock { $0 }
         guard !watched.isEmpty else { return [] }
         let networks = MachineNetworks(routes: KernelRoute.read()).primary
-        return watched.compactMap { kind, range in
+        var found: [Overlap] = watched.compactMap { kind, range in
             networks.first(where: range.overlaps).map { Overlap(kind: kind, range: range, network: $0) }
         }
+        if watched.count == 2, watched[0].range.overlaps(watched[1].range) {
+            found.append(Overlap(kind: "both", range: watched[1].range, network: watched[0].range))
+        }
+        return found
     }
 
     var families: [MetricFamily] {
@@ -67,7 +73,8 @@ final class NetworkMonitor: Sendable {
         return [
             MetricFamily(
                 "martlet_network_overlap_info", .gauge,
-                "A Service or pod CIDR that overlaps the network of this machine's default route.", overlapping),
+                "A Service or pod CIDR that overlaps the other one, or the network of this machine's default route.",
+                overlapping),
             MetricFamily(
                 "martlet_stale_node_setting_info", .gauge,
                 "A field of an edited ConfigMap for kubeadm or kube-proxy that contradicts the leader's flags.",

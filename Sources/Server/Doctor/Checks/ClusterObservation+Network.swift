@@ -1,7 +1,7 @@
 import ByteText
 
 extension ClusterObservation {
-    /// Empty if no range overlaps a member's network, and the settings for nodes fit the flags.
+    /// Empty if no range overlaps the other one or a member's network, and the settings for nodes fit the flags.
     var networkFindings: [Finding] {
         measured.flatMap { member, metrics in
             metrics.all("martlet_network_overlap_info").map { overlap($0, at: member) }
@@ -10,11 +10,12 @@ extension ClusterObservation {
     }
 
     private func overlap(_ sample: MetricsPage.Sample, at member: String) -> Finding {
-        Finding(
-            .problem, at: member,
-            "the \(sample["kind"]) CIDR \(sample["cidr"]) overlaps the machine's network \(sample["network"])",
-            remedy: sample["kind"] == "pod"
-                ? "Change --cluster-cidr, then delete the nodes and join them again."
+        let kind = sample["kind"] == "both" ? "pod" : sample["kind"]
+        let other = sample["kind"] == "both" ? "the Service CIDR" : "the machine's network"
+        return Finding(
+            .problem, at: member, "the \(kind) CIDR \(sample["cidr"]) overlaps \(other) \(sample["network"])",
+            remedy: kind == "pod"
+                ? "Change --cluster-cidr, then delete the nodes and join them again (docs/nodes.md)."
                 : "Move the machines to another network, or create the cluster again with --service-cluster-ip-range.")
     }
 
