@@ -20,18 +20,24 @@ is_listening() { # port
 
 has_files() { [ -d "$1" ] && [ -n "$(find "$1/" ! -type d -print -quit)" ]; }
 
-# Prints the IPv4 networks that the machine has routes to, and its gateways. Tunnels have wider routes for all traffic.
+# Prints the IPv4 networks that any routing table has routes to, and the gateways. Tunnels have wider routes for all traffic.
 machine_networks() {
-    local address gateway mask bits
-    while read -r _ address gateway _ _ _ _ mask _; do
-        for ((bits = 0, mask = 16#$mask; mask > 0; mask >>= 1)); do bits=$((bits + (mask & 1))); done
-        [ "$bits" -lt 8 ] || echo "$(dotted "$address")/$bits"
-        [ "$gateway" = 00000000 ] || echo "$(dotted "$gateway")/32"
-    done < <(sed 1d /proc/net/route)
+    ip -4 route show table all | awk '{
+        for (at = 1; at <= NF; at++) {
+            if ($at !~ /^[0-9]+\./ || (at > 2 && $(at - 1) != "via")) continue
+            if (split($at, parts, "/") == 1) print $at "/32"
+            else if (parts[2] >= 8) print $at
+        }
+    }'
 }
 
-# The kernel prints addresses in hexadecimal, last byte first.
-dotted() { printf '%d.%d.%d.%d' "0x${1:6:2}" "0x${1:4:2}" "0x${1:2:2}" "0x${1:0:2}"; }
+# Whether the text is one IPv4 CIDR, written as the server prints it.
+is_range() { # text
+    local a b c d bits byte='(0|[1-9][0-9]{0,2})'
+    [[ $1 =~ ^($byte\.){3}$byte/([89]|[12][0-9]|30)$ ]] || return 1
+    IFS=./ read -r a b c d bits <<<"$1"
+    (((a | b | c | d) < 256 && (a << 24 | b << 16 | c << 8 | d) % (1 << (32 - bits)) == 0))
+}
 
 # Prints the first network that overlaps the IPv4 part of a list of ranges.
 overlap() { # ranges network...
@@ -56,6 +62,7 @@ check_system() {
     done
     grep -qw overlay /proc/filesystems || modprobe --dry-run overlay 2>/dev/null \
         || problem "the kernel has no overlay file system: install the distribution's kernel"
+    command -v ip >/dev/null || problem "the command ip is missing: install the package iproute2"
     awk '$8 == "00000000" { found = 1 } END { exit !found }' /proc/net/route \
         || problem "there is no default IPv4 route, which Services need: add one, even if it leads nowhere"
     ! systemctl is-active --quiet systemd-resolved || resolvers=/run/systemd/resolve/resolv.conf
@@ -70,9 +77,12 @@ check_other_clusters() {
     for unit in kubelet k3s k3s-agent k0scontroller k0sworker rke2-server rke2-agent snap.microk8s.daemon-kubelite; do
         ! has_unit "$unit.service" || problem "$unit.service belongs to another cluster: $remedy"
     done
-    for path in /etc/kubernetes /var/lib/kubelet; do
-        ! has_files "$path" || problem "$path has files of another cluster: $remedy"
+    for path in /etc/kubernetes/{*.conf,pki/ca.crt}; do
+        [ ! -e "$path" ] || problem "$path belongs to another cluster: $remedy"
     done
+    # A removal keeps the user's static pods.
+    [ -d "$kept" ] || for path in /etc/kubernetes/manifests/*; do problem "$path belongs to another cluster: $remedy"; done
+    ! has_files /var/lib/kubelet || problem "/var/lib/kubelet has files of another cluster: $remedy"
     for path in /etc/cni/net.d/*.{conf,conflist,json}; do
         [[ $path > $cni_file ]] || problem "$path configures another pod network: remove it"
     done
@@ -93,16 +103,78 @@ check_service() {
         *) problem "$config has \"$name: $value\": remove it, or join this machine by hand (docs/nodes.md)" ;;
         esac
     done
+    [ ${#problems[@]} != 0 ] || check_overridden_settings
+    for name in cluster-cidr service-cluster-ip-range; do
+        value=$(setting "$name")
+        # Existing data may have two Service CIDRs.
+        [[ -z $value || ($name = service-* && -e $kubeconfig) ]] || is_range "$value" \
+            || problem "$config has \"$name: $value\": martlet setup needs one IPv4 CIDR, such as 10.50.0.0/16"
+    done
+    check_kept_ranges
+}
+
+# The service's flags take precedence over these. The package's config.yaml has `listen: 127.0.0.1:6443`.
+check_overridden_settings() {
+    local name value
+    for name in listen control-plane-endpoint allocate-node-cidrs; do
+        value=$(setting "$name")
+        case $name=$value in
+        *= | listen=127.0.0.1:6443 | listen=0.0.0.0:6443 | "control-plane-endpoint=$endpoint" | allocate-node-cidrs=true) ;;
+        *) problem "$config has \"$name: $value\", which martlet setup overrides: remove it" ;;
+        esac
+    done
+}
+
+# A node keeps its pod CIDR, and a data directory its Service CIDR.
+check_kept_ranges() {
+    local asked own
+    asked=$(setting cluster-cidr)
+    own=$(recall "$kept/cluster-cidr")
+    [[ ! -e $changes/joined || ${asked:-$own} = "$own" ]] \
+        || problem "$config has \"cluster-cidr: $asked\", but the pods use $own: remove the setting, or apply it with" \
+            "martlet setup --remove and then martlet setup"
+    asked=$(setting service-cluster-ip-range)
+    own=$(recall "$kept/service-cluster-ip-range")
+    [[ ! -e $kubeconfig || -z $own || ${asked:-$own} = "$own" ]] \
+        || problem "$config has \"service-cluster-ip-range: $asked\", but the cluster keeps $own: remove the setting, or" \
+            "delete the cluster with martlet setup --remove --delete-data"
+}
+
+check_binary() { # name argument-that-prints-the-version...
+    local output
+    # bash would run any other file as a script.
+    if [[ ! -f $from/$1 || ! -x $from/$1 || $(head -c 4 "$from/$1" | tr -d '\0') != $'\x7fELF' ]]; then
+        problem "$from/$1 is missing or is not an executable binary: see docs/nodes.md"
+        return
+    fi
+    output=$("$from/$1" "${@:2}" 2>&1) || true
+    if [[ $output =~ v1\.([0-9]+)\. ]] && ((BASH_REMATCH[1] <= minor && BASH_REMATCH[1] >= minor - 3)); then return; fi
+    problem "$from/$1 must have a version from 1.$((minor - 3)) to 1.$minor, but prints: ${output:-nothing}"
+}
+
+check_images() {
+    local archive members index names='' version images image
+    for archive in "$from"/images/*.tar; do
+        if ! members=$(tar --list --file "$archive" 2>/dev/null | grep -E '^(\./)?(index|manifest)\.json$'); then
+            problem "$archive is truncated or is not an image archive: copy it again"
+            continue
+        fi
+        for index in $members; do names+=$(tar --extract --to-stdout --file "$archive" "$index"); done
+    done
+    version=$("$from/kubeadm" version -o short)
+    images=$("$from/kubeadm" config images list --kubernetes-version "${version%%[-+]*}" | grep -E '/(kube-proxy|coredns|pause):')
+    for image in $images $check_image; do
+        [[ $names = *"\"$image\""* ]] || problem "no archive $from/images/*.tar has the image $image: add it"
+    done
 }
 
 check_directory() {
-    local name version
-    for name in kubelet kubeadm kubectl; do
-        [ -x "$from/$name" ] || { problem "$from has no executable $name: see docs/nodes.md" && return; }
-    done
-    version=$("$from/kubelet" --version 2>&1) || true
-    if [[ $version =~ \ v1\.([0-9]+)\. ]] && ((BASH_REMATCH[1] <= minor && BASH_REMATCH[1] >= minor - 3)); then return; fi
-    problem "$from/kubelet must have a version from 1.$((minor - 3)) to 1.$minor, but prints: $version"
+    local known
+    check_binary kubelet --version
+    check_binary kubectl version --client
+    known=${#problems[@]}
+    check_binary kubeadm version -o short
+    [ ${#problems[@]} != "$known" ] || check_images
 }
 
 # Names all problems at once.
@@ -134,7 +206,7 @@ choose_range() { # setting other-range candidate...
     fail "this machine has routes into all of ${*:3}: set $1 in $config"
 }
 
-# Sets `node`, `pods`, `packages` and `services`, which is empty if the data directory has its own range.
+# Sets `node`, `pods`, `packages` and `services`, which is empty if the range of existing data is not known yet.
 choose_settings() {
     node=$(recall "$kept/node")
     node=${node:-$(uname -n | tr '[:upper:]' '[:lower:]')}
@@ -145,7 +217,8 @@ choose_settings() {
         services=$(choose_range service-cluster-ip-range "$(setting cluster-cidr)" "${service_candidates[@]}")
     fi
     pods=$(choose_range cluster-cidr "$services" "${pod_candidates[@]}")
-    [[ $pods =~ ^[0-9./]+$ ]] || fail "martlet setup makes an IPv4 network: leave one IPv4 range in cluster-cidr of $config"
+    [ -z "$(overlap "$pods" "$services")" ] \
+        || fail "the pod CIDR $pods overlaps the Service CIDR $services: change cluster-cidr in $config"
     packages=()
     command -v containerd >/dev/null || packages+=(containerd)
     command -v runc >/dev/null || packages+=(runc)

@@ -22,7 +22,6 @@ END
 record_start() {
     remember "$kept/node" "$node"
     put "$kept/cluster-cidr" <<<"$pods"
-    [ -z "$services" ] || remember "$kept/service-cluster-ip-range" "$services"
     remember "$changes/was-enabled" "$(systemctl is-enabled martlet 2>/dev/null || true)"
     remember "$changes/was-active" "$(systemctl is-active martlet || true)"
     remember "$changes/ip_forward" "$(cat /proc/sys/net/ipv4/ip_forward)"
@@ -48,9 +47,9 @@ download_binaries() { # directory
     local version name url curl=(curl --fail --silent --show-error --location --retry 3 --connect-timeout 30 --speed-time 60)
     version=$("${curl[@]}" "$mirror/release/stable-1.$minor.txt")
     [[ $version =~ ^v1\.$minor\.[0-9]+$ ]] || fail "$mirror names no version 1.$minor: pass --from"
-    say "downloading Kubernetes $version"
     mkdir -p "$1"
     for name in kubelet kubeadm kubectl; do
+        say "downloading $name $version"
         url=$mirror/release/$version/bin/linux/$(dpkg --print-architecture)/$name
         "${curl[@]}" --output "$1/$name" "$url"
         "${curl[@]}" --output "$1/sum" "$url.sha256"
@@ -107,16 +106,24 @@ start_server() {
     say "starting Martlet"
     provide_service
     [ -z "$services" ] || [ -n "$(setting service-cluster-ip-range)" ] || flags+=" --service-cluster-ip-range $services"
+    # The record belongs to the data.
+    [ -e "$kubeconfig" ] || rm -f "$kept/service-cluster-ip-range"
     put "$service_flags" <<END
 # martlet setup writes this file. Other settings belong in $config.
 [Service]
 ExecStart=
-ExecStart=$martlet serve --data-dir $data --config $config \\
-    --listen 0.0.0.0:6443 --control-plane-endpoint $endpoint $flags
+ExecStart=/bin/sh -c '/bin/bash $share/check-config && exec $martlet serve \\
+    --data-dir $data --config $config \\
+    --listen 0.0.0.0:6443 --control-plane-endpoint $endpoint $flags'
+SyslogIdentifier=martlet
 END
     start_service martlet
     cluster=$(kubectl get namespace kube-system -o jsonpath='{.metadata.uid}')
-    range=$(kubectl get servicecidr kubernetes -o jsonpath='{.spec.cidrs[*]}')
+    range=$(kubectl get servicecidr kubernetes -o jsonpath='{.spec.cidrs[*]}' | tr ' ' ,)
+    put "$kept/service-cluster-ip-range" <<<"$range"
+    check_kept_ranges
+    [ ${#problems[@]} = 0 ] || fail "${problems[@]}"
+    [ "$range" = "$services" ] || say "the existing data has the Service CIDR $range"
     mapfile -t networks < <(machine_networks)
     taken=$(overlap "$range" "$pods" "${networks[@]}")
     [ -z "$taken" ] || [ -e "$changes/addons" ] \
@@ -173,7 +180,9 @@ WantedBy=multi-user.target
 END
     start_service martlet-containerd
     [ -z "$from" ] || for archive in "$from"/images/*.tar; do
-        quietly ctr --address "$socket" --namespace k8s.io images import "$archive"
+        say "importing $archive"
+        quietly ctr --address "$socket" --namespace k8s.io images import "$archive" \
+            || fail "containerd cannot import $archive: replace it with an uncompressed OCI or Docker archive"
     done
 }
 
@@ -214,7 +223,8 @@ END
 [Unit]
 Description=The kubelet of martlet setup
 Wants=network-online.target martlet-containerd.service
-After=network-online.target martlet-containerd.service
+# Docker protects forwarding with a DROP policy only if it is the one that turns forwarding on.
+After=network-online.target martlet-containerd.service docker.service snap.docker.dockerd.service
 StartLimitIntervalSec=0
 
 [Service]
@@ -242,17 +252,40 @@ END
     cni_configuration true "$range" | put "$cni_file"
 }
 
-# A repeated run keeps the user's changes of kube-proxy and CoreDNS, unless kubeadm is another version.
+proxy_uid() { kubectl -n kube-system get "$1" kube-proxy --ignore-not-found -o jsonpath='{.metadata.uid}'; } # resource
+
+# A repeated run keeps the user's changes of kube-proxy and CoreDNS, unless kubeadm is another version or kube-proxy's
+# ConfigMap was deleted.
 install_addons() {
-    local in_container=false
-    [ "$(recall "$changes/addons")" != "$cluster $version $pods" ] || return 0
+    local in_container=false earlier
+    [ "$(recall "$changes/addons")" != "$cluster $version $pods $(proxy_uid configmap)" ] || return 0
+    earlier=$(proxy_uid daemonset)
     say "installing kube-proxy and CoreDNS"
     ! is_in_container || in_container=true
     addon_configuration "${version%%[-+]*}" "$in_container" >"$work/addons.yaml"
     printf '%s\n' '' --- 'apiVersion: kubeadm.k8s.io/v1beta4' 'kind: InitConfiguration' \
         "nodeRegistration: {name: \"$node\", criSocket: \"unix://$socket\"}" >>"$work/addons.yaml"
     quietly kubeadm init phase addon all --config "$work/addons.yaml" --kubeconfig "$kubeconfig"
-    put "$changes/addons" <<<"$cluster $version $pods"
+    [ -z "$earlier" ] || quietly kubectl -n kube-system rollout restart daemonset kube-proxy
+    put "$changes/addons" <<<"$cluster $version $pods $(proxy_uid configmap)"
+}
+
+# Prints what the check is waiting for.
+obstacles() {
+    local list
+    list=$(kubectl -n kube-system get pods --no-headers) || { echo "the server does not respond" && return; }
+    awk '$3 != "Running" && $3 != "Completed" { found = found (found ? ", " : "") $1 " is " $3 }
+        END { print found ? found : "the pods are running, so a firewall may drop their packets" }' <<<"$list"
+}
+
+await_check() { # pod
+    local start=$SECONDS
+    until kubectl -n kube-system wait "pod/$1" --for=jsonpath='{.status.phase}=Succeeded' --timeout=20s &>/dev/null; do
+        ((SECONDS - start < check_seconds)) || return 1
+        say "still waiting after $((SECONDS - start)) of $check_seconds s: $(obstacles)"
+        # kubectl fails at once if the server is down.
+        sleep 2
+    done
 }
 
 # A pod resolves the name of its own Service, and reaches itself through it.
@@ -280,8 +313,7 @@ spec:
 END
     quietly kubectl -n kube-system wait serviceaccount/default --for=create --timeout=120s
     quietly kubectl -n kube-system create -f "$work/check.yaml"
-    if ! quietly kubectl -n kube-system wait "pod/$name" --for=jsonpath='{.status.phase}=Succeeded' \
-        --timeout="${check_seconds}s"; then
+    if ! await_check "$name"; then
         kubectl -n kube-system get pods >&2
         kubectl get events --all-namespaces --field-selector type=Warning | tail -n 10 >&2
         fail "the pod kube-system/$name has not reached its Service: see its log, and journalctl -u kubelet"

@@ -30,7 +30,10 @@ remove_containers() {
     if has_unit martlet-containerd.service; then
         # This also removes the pods' links and rules. What follows suffices if containerd does not work.
         systemctl start martlet-containerd || true
-        quietly kubeadm reset phase cleanup-node --cri-socket "unix://$socket" || say "ending the containers by force"
+        # kubeadm would also delete the user's static pods and keys, so it sees an empty /etc/kubernetes.
+        mkdir -p /etc/kubernetes
+        quietly unshare --mount sh -c 'mount -t tmpfs tmpfs /etc/kubernetes && exec "$@"' sh \
+            "$binaries/kubeadm" reset phase cleanup-node --cri-socket "unix://$socket" || say "ending the containers by force"
         quietly systemctl disable --now martlet-containerd
         # Each of these fails if no process is left.
         systemctl kill --signal KILL martlet-containerd 2>/dev/null || true
@@ -60,7 +63,12 @@ remove_rules() { # iptables or ip6tables
             /^:(KUBE|MARTLET)-/ { own[substr($1, 2)] }
             /name: \\"martlet\\"/ && target() ~ /^CNI-(DN-)?[0-9a-f]+$/ { own[target()] }
             $1 == "-A" { rules[++count] = $0 }
+            $1 == "-A" && $2 == "CNI-HOSTPORT-DNAT" { ports[target()] }
+            /^:CNI-HOSTPORT-/ { shared[substr($1, 2)] }
             END {
+                # Podman shares these chains. The plugin creates them again for its next host port.
+                for (chain in ports) if (!(chain in own)) is_used = 1
+                if (!is_used) for (chain in shared) own[chain]
                 print "*" table
                 for (at = 1; at <= count; at++) {
                     $0 = rules[at]
@@ -102,8 +110,12 @@ remove_files() {
         [ "$(readlink "$link")" != "$(cat "$record")" ] || rm "$link"
     done
     rm -f "$cni_file" "$units"/{kubelet,martlet-containerd}.service /var/lib/cni/results/martlet-*
-    rm -rf "$binaries" "$settings" "$runtime" "$state/downloads"
-    for directory in "$state/containerd" /etc/kubernetes /var/lib/kubelet /var/log/{pods,containers}; do
+    # The user may have files next to these.
+    rm -f "$settings"/{containerd.toml,kubelet.conf.d/10-setup.conf} \
+        /etc/kubernetes/{kubelet.conf,bootstrap-kubelet.conf,pki/ca.crt,manifests/.kubelet-keep}
+    remove_if_empty "$settings"{/kubelet.conf.d,} /etc/kubernetes{/pki,/manifests,}
+    rm -rf "$binaries" "$runtime" "$state/downloads"
+    for directory in "$state/containerd" /var/lib/kubelet /var/log/{pods,containers}; do
         empty_directory "$directory"
         remove_if_empty "$directory"
     done
