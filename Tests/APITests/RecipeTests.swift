@@ -40,7 +40,7 @@ struct RecipeTests {
             try await limitPods(to: 25, in: world)
             try await world.policy(
                 "validating", "p", #""validations":[{"expression":"object.metadata.labels.app != 'c'"}]"#,
-                operations: #"["*"]"#, resources: #","resources":["pods"]"#)
+                operations: #"["CREATE"]"#, resources: #","resources":["pods"]"#)
         }
         var writes = SimilarWrites(random: SeededRandom(seed: seed))
         var statuses: Set<Int> = []
