@@ -1,3 +1,4 @@
+import ByteText
 import Glibc
 
 /// The file system at `/proc`.
