@@ -271,8 +271,11 @@ def test_retry(bulk, stub):
 
 @pytest.mark.parametrize("similar", [0, 10])
 def test_a_retry_finds_its_object_when_an_earlier_name_has_become_free(bulk, stub, similar):
+    account = f"taken-{similar}"
+    assert stub.Write(batch(bulk, [created(bulk, "ServiceAccount", account)])).outcomes[0].code == 201
+
     def create(name, request_id=""):
-        spec = {"containers": [{"name": "c", "image": "i"}]}
+        spec = {"serviceAccountName": account, "containers": [{"name": "c", "image": "i"}]}
         operation = created(bulk, "Pod", name, 0, request_id, {"generateName": f"taken-{similar}-"}, spec=spec)
         return stub.Write(batch(bulk, [operation])).outcomes[0].name
 
