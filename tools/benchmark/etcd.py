@@ -82,7 +82,7 @@ class Notices:
 
     def __init__(self):
         # Linux's abstract names need no file.
-        self.name = f"martlet-bench-{os.getpid()}"
+        self.name = f"martlet-bench-{os.getpid()}-{id(self)}"
         self.path = "@" + self.name
 
     def __enter__(self):
