@@ -69,6 +69,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         subject = self.connection.getpeercert()["subject"]
         return {key: value for part in subject for key, value in part}["commonName"]
 
+    def send_response(self, code, message=None):
+        super().send_response(code, message)
+        if code != 101 and not self.server.keeps_connections:
+            self.send_header("connection", "close")
+
     def text(self, status, text):
         self.send_response(status)
         self.send_header("content-length", str(len(text)))
@@ -203,6 +208,7 @@ class Kubelet(http.server.ThreadingHTTPServer):
         self.dropped = threading.Event()
         self.endless_bytes = 0
         self.speaks_websocket = True
+        self.keeps_connections = True
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(certificate, key)
         context.load_verify_locations(client_ca)

@@ -56,14 +56,17 @@ def socket_count(plane):
 
 
 def test_logs_and_commands_go_through_the_proxy(proxy, plane, kubelet, pod):
+    # The server may connect for the node's metrics at any time, and would keep that connection.
+    kubelet.keeps_connections = False
     assert pod("logs", "web").stdout == "first\n"
-    before, descriptors = set(proxy.open), socket_count(plane)
+    eventually(lambda: not proxy.open)
+    descriptors = socket_count(plane)
     proxy.ports.clear()
     text = "to and fro\n" * 20_000
     for _ in range(3):
         assert pod("exec", "-i", "web", "--", "cat", stdin=text).stdout == text
     assert proxy.ports.count(kubelet.server_port) >= 3
-    eventually(lambda: proxy.open <= before and socket_count(plane) <= descriptors)
+    eventually(lambda: not proxy.open and socket_count(plane) <= descriptors)
     proxy.refuses = True
     refused = pod("exec", "web", "--", "echo")
     proxy.refuses = False
