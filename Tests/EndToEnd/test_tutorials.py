@@ -56,8 +56,10 @@ def test_the_examples_of_the_readme(tmp_path):
         book.run()
         shown = book.blocks[0].splitlines()[1]
         assert terminal.run(f"({book.take()}) || echo $?") == f"{shown}\n1\n"
-        preview_and_swap = book.take()
-        eventually(lambda: re.search(r"would free \d+ of 12 nodes", terminal.run(preview_and_swap)))
+        # The demo waits only for the shop. An early swap would pack the other pods, and leave nodes unused for good.
+        preview, swap = book.take().splitlines()
+        eventually(lambda: re.search(r"would free \d+ of 12 nodes", terminal.run(preview)))
+        terminal.run(swap)
         shown = book.blocks[0].splitlines()[-1]
         assert shown in terminal.run(f"exec 2>&1\n{book.take()}")
 
