@@ -28,6 +28,7 @@ struct FollowerProgress: Sendable {
     /// Ticks until a probe without a response may be repeated, and the delay after the next repetition.
     private var ticksUntilRepetition = 0
     private var repetitionDelay = 1
+    private var isCheckedInThisTick: Bool = false
 
     init(next: LogIndex) { self.next = next }
 
@@ -35,6 +36,14 @@ struct FollowerProgress: Sendable {
         ticksSilent += 1
         latency.tick()
         ticksUntilRepetition = max(0, ticksUntilRepetition - 1)
+        isCheckedInThisTick = false
+    }
+
+    /// Returns whether to ask if entries or their acknowledgements were lost. Once per tick is enough, however many
+    /// heartbeats the reads cause.
+    mutating func beginCheckForLoss() -> Bool {
+        defer { isCheckedInThisTick = true }
+        return !isCheckedInThisTick || phase != .replicate
     }
 
     /// Takes a probe without a response to be lost, with exponential backoff.

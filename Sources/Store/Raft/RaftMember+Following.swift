@@ -20,8 +20,10 @@ extension RaftMember {
         }
         if known < entries.count { replaceTail(from: index.next, by: entries[known...], &actions) }
         let through = previous.index.advanced(by: entries.count)
+        // News of a commit needs no response. A leader that misses one asks again, and has no such news then.
+        let isOnlyCommit = entries.isEmpty && min(committed, through) > self.committed
         commit(through: min(committed, through), &actions)
-        sendAfterWrite(.accepted(through: through), to: leader, &actions)
+        if !isOnlyCommit { sendAfterWrite(.accepted(through: through), to: leader, &actions) }
     }
 
     private mutating func replaceTail(

@@ -201,7 +201,8 @@ extension RaftMember {
         leadership.followers[position].round = max(leadership.followers[position].round, round)
         leadership.followers[position].repeatProbe(delayTicksMax: configuration.electionTicks)
         if leadership.followers[position].matched < log.lastIndex {
-            replicate(to: position, sendsEmpty: true, &actions)
+            let sendsEmpty = leadership.followers[position].beginCheckForLoss()
+            replicate(to: position, sendsEmpty: sendsEmpty, &actions)
         }
         confirmReads(&actions)
     }

@@ -50,7 +50,11 @@ extension RaftMember {
 
     mutating func answerRead(_ ticket: ReadTicket, from asker: MemberID, _ actions: inout RaftActions) {
         let read = LeaderReads.Read(asker: asker, ticket: ticket)
-        if isLeader { enter(read, &actions) } else { answer(read, nil, &actions) }
+        guard isLeader else { return answer(read, nil, &actions) }
+        // The request shows what a heartbeat would: that its sender was in this term after the read began.
+        let isProven = membership.hasQuorum { $0 == id || $0 == asker }
+        guard isProven, committed >= leadership.firstIndex else { return enter(read, &actions) }
+        answer(read, committed, &actions)
     }
 
     private mutating func enter(_ read: LeaderReads.Read, _ actions: inout RaftActions) {

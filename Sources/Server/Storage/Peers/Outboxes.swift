@@ -46,6 +46,8 @@ final class Outboxes: Sendable {
 
     private let limits: PeerLimits
     private let state = Mutex(State())
+    /// Has a lock of its own, since the woken thread takes the other one at once.
+    private let mayWake: Mutex<Bool> = Mutex(true)
 
     init(limits: PeerLimits) { self.limits = limits }
 
@@ -54,37 +56,41 @@ final class Outboxes: Sendable {
     /// - Parameter wake: Wakes the network's thread. Called only when needed, and never after ``close()`` has
     ///   returned.
     func enqueue(_ frame: [UInt8], to member: UInt64, at address: String, wake: () -> Void) {
-        state.withLock { state in
+        change(wake) { state in
             let known = state.outboxes[member]?.route.address
             guard !state.isClosed, (1...limits.frameBytesMax).contains(frame.count),
                 known != nil || state.hasCapacity(for: address, membersMax: limits.membersMax)
             else {
                 state.counts.framesDropped += 1
-                return
+                return false
             }
             if known != address { state.route(member, to: address) }
             if state.outboxes[member]?.queue.enqueue(frame, limits: limits) != true {
                 state.counts.framesDropped += 1
             }
-            wakeOnce(&state, wake)
+            return true
         }
     }
 
     func remove(_ member: UInt64, wake: () -> Void) {
-        state.withLock { state in
+        change(wake) { state in
             guard var outbox = state.outboxes.removeValue(forKey: member), !state.isClosed else {
-                return
+                return false
             }
             state.counts.framesDropped += outbox.queue.removeAll()
             state.hasChanged = true
-            wakeOnce(&state, wake)
+            return true
         }
     }
 
-    private func wakeOnce(_ state: inout State, _ wake: () -> Void) {
-        guard !state.isWoken else { return }
-        state.isWoken = true
-        wake()
+    /// - Parameter body: Returns whether the network's thread has something to do.
+    private func change(_ wake: () -> Void, _ body: (inout State) -> Bool) {
+        let mustWake = state.withLock { state in
+            guard body(&state), !state.isWoken else { return false }
+            state.isWoken = true
+            return true
+        }
+        if mustWake { mayWake.withLock { if $0 { wake() } } }
     }
 
     var connected: [UInt64] { state.withLock { $0.connected.sorted() } }
@@ -93,6 +99,7 @@ final class Outboxes: Sendable {
     /// Drops all frames from now on.
     func close() {
         state.withLock { $0.isClosed = true }
+        mayWake.withLock { $0 = false }
     }
 
     // MARK: The network's thread
