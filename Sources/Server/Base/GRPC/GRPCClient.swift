@@ -50,6 +50,16 @@ public final class GRPCClient: Sendable {
     public func call(
         _ method: String, _ message: [UInt8], metadata: HTTPHeaders = [:], timeout: Duration? = nil
     ) async throws(GRPCStatus) -> [UInt8] {
+        try await client.onConnectionThread { () -> Result<[UInt8], GRPCStatus> in
+            do throws(GRPCStatus) { return .success(try await exchange(method, message, metadata, timeout)) } catch {
+                return .failure(error)
+            }
+        }.get()
+    }
+
+    private func exchange(
+        _ method: String, _ message: [UInt8], _ metadata: HTTPHeaders, _ timeout: Duration?
+    ) async throws(GRPCStatus) -> [UInt8] {
         let call = try await begin(method, metadata: metadata, timeout: timeout)
         await call.finish(with: message)
         let response = Mutex<[UInt8]?>(nil)

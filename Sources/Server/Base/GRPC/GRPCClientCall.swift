@@ -7,6 +7,7 @@ public import Transport
 public final class GRPCClientCall: Sendable {
     private let call: HTTP2Call
     private let splitter: Mutex<MessageSplitter>
+    private let hasHead: Atomic<Bool> = Atomic(false)
     /// The connection and its thread, if no other call uses them.
     private let own: (client: HTTP2Client, loops: HTTPClientLoops)?
 
@@ -80,8 +81,11 @@ public final class GRPCClientCall: Sendable {
 
     private func nextBytes() async throws(GRPCStatus) -> [UInt8]? {
         do throws(HTTPClientError) {
-            let head = try await call.head()
-            guard head.status == 200 else { throw HTTPClientError.malformedResponse("HTTP status \(head.status)") }
+            if !hasHead.load(ordering: .relaxed) {
+                let status = try await call.head().status
+                guard status == 200 else { throw HTTPClientError.malformedResponse("HTTP status \(status)") }
+                hasHead.store(true, ordering: .relaxed)
+            }
             return try await call.next()
         } catch { throw GRPCStatus(error) }
     }

@@ -80,6 +80,11 @@ public final class HTTP2Client: Sendable {
         return HTTP2Call(connection, stream)
     }
 
+    /// Runs `work` on the connection's thread, so that its calls of this client need not switch threads. It must not block.
+    public func onConnectionThread<Value: Sendable>(_ work: @Sendable () async -> Value) async -> Value {
+        await connection.onLoop { _ in await work() }
+    }
+
     /// Whether requests can be sent.
     public var isOpen: Bool { get async { await connection.onLoop { $0.failure == nil } } }
 
