@@ -216,6 +216,16 @@ struct HTTP2ConnectionTests {
         #expect(harness.isIdle && !harness.isFinished)
     }
 
+    @Test("A request that ends after its response gets one more frame, for which curl waits")
+    func endedLate() throws {
+        let harness = DriverHarness(.http2) { _ in .text("no") }
+        harness.receive(Self.preface + Self.request(1, "POST", isLast: false))
+        #expect(data(try frames(harness), 1) == Array("no".utf8))
+        harness.receive(Frame(.data, 1, flags: 1, [1]).bytes)
+        #expect(try frames(harness).map(\.bytes) == [Frame(.ping, 0, [UInt8](repeating: 0, count: 8)).bytes])
+        #expect(harness.isIdle && !harness.isFinished)
+    }
+
     @Test("A header of a megabyte is read, and an answer's that is too large is shortened")
     func largeHeaders() throws {
         let harness = DriverHarness(.http2) { request in

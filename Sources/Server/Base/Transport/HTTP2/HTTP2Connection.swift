@@ -202,8 +202,11 @@ extension HTTP2Connection: HTTP2Session.Delegate {
     }
 
     func bodyEnded(_ id: Int32) {
-        streams[id]?.isRequestEnded = true
-        streams[id]?.incoming?.finish()
+        guard let stream = streams[id] else { return }
+        stream.isRequestEnded = true
+        stream.incoming?.finish()
+        // If the response has ended first, curl 7.88 notices the end of the stream only when another frame arrives.
+        if stream.restDeadline != nil { session.ping() }
     }
 
     /// Reads the rest of a request after its response for a limited time. RFC 9113, 8.1 allows an immediate

@@ -165,6 +165,8 @@ internal import CNghttp2
         unsafe nghttp2_submit_rst_stream(raw, noFlags, stream, code.rawValue)
     }
 
+    func ping() { unsafe nghttp2_submit_ping(raw, noFlags, nil) }
+
     /// Refuses new streams and completes the existing ones. With an error code, ends the connection.
     func goAway(_ code: ErrorCode) {
         if code == .none {
