@@ -17,6 +17,7 @@ extension Registry {
         var operation = operation
         operation.write.uid = identity.uid
         operation.write.nameSeed = identity.seed
+        if operation.write.isFirstAttempt { return try await write(wanted, over: nil, operation) }
         let names: [String] =
             wanted.needsName
             ? RepeatedCreate.names(prefix: wanted.metadata.generateName, seed: identity.seed) : [wanted.metadata.name]

@@ -20,6 +20,8 @@ public struct ObjectRequest: Sendable {
     public var body: [UInt8] = []
     /// Identifies a create that the client may repeat; empty if it will not.
     public var requestID = ""
+    /// Whether no earlier request can have had this ID, so that there is no object to look for.
+    public var isFirstAttempt: Bool = false
     /// The object of a create that undeletes it, in place of `body`.
     var undeleted: Message?
     /// Shared by the requests of a stream.
@@ -169,6 +171,7 @@ extension APIServer {
             warnings = operation.warnings
             operation.webhookTime = arrival.waiting
             operation.write.requestID = request.requestID
+            operation.write.isFirstAttempt = request.isFirstAttempt
             operation.write.requiresKind = false
             operation.write.hidesRemoval = false
             operation.write.wantsJSON = record?.hasResponseObject == true

@@ -143,6 +143,7 @@ struct BatchRunner: Sendable {
         tasks.addTask {
             var operation: PlannedOperation = operation
             operation.limitRepetitions(toUID: server.uid(of:))
+            operation.request.isFirstAttempt = !operation.repetition.isRepeatableByClient
             var outcome: BulkOutcome
             while true {
                 outcome = await attempt(operation.request) { BulkOutcome(id: id, $0, view, encoding) }
@@ -153,6 +154,7 @@ struct BatchRunner: Sendable {
                 }
                 // The client has abandoned the call.
                 do { try await Task.sleep(for: pause) } catch { return }
+                operation.request.isFirstAttempt = false
                 if operation.repetition.mayHaveTakenEffect, let body = operation.repeatedBody {
                     operation.request.body = body
                 }

@@ -28,7 +28,7 @@ struct Repetition: Sendable {
 
     private let repeatability: Repeatability
     /// False if the service has added the request ID or the UID that makes the operation repeatable.
-    private let isRepeatableByClient: Bool
+    let isRepeatableByClient: Bool
     /// Whether the operation has several writes, of which an interruption can leave some done.
     private let hasSeveralWrites: Bool
     private let isDryRun: Bool

@@ -104,6 +104,8 @@ public struct WriteParameters: Sendable {
     var (namedFieldManager, namedFieldValidation) = ("", "")
     /// Identifies a create that the client may repeat; empty if it will not.
     package var requestID = ""
+    /// Whether no earlier request can have had this ID, so that there is no object to look for.
+    package var isFirstAttempt: Bool = false
     /// The uid of the object to create; nil for a random one.
     var uid: String?
     /// The bits from which the names for `generateName` follow; nil for random names.

@@ -33,9 +33,9 @@ extension Registry {
         choices.add(to: &variables)
         let bytes: [UInt8] = recipe.stored.filled(with: variables)
         let name: String = bytes.metadataText(Self.nameField)
-        let hasID: Bool = !operation.write.requestID.isEmpty
-        if hasID, try find(operation, name: name) != nil { return nil }
-        if hasID, recipe.steps.generatesName, let seed = choices.randoms.last {
+        let mayBeRepeated: Bool = !operation.write.requestID.isEmpty && !operation.write.isFirstAttempt
+        if mayBeRepeated, try find(operation, name: name) != nil { return nil }
+        if mayBeRepeated, recipe.steps.generatesName, let seed = choices.randoms.last {
             let names: [String] = RepeatedCreate.names(prefix: bytes.metadataText(Self.prefixField), seed: seed)
             if try created(choices.uid, among: Array(names.dropFirst()), operation) != nil { return nil }
         }
@@ -50,7 +50,7 @@ extension Registry {
         let result: ObjectStorage.WriteResult
         do throws(StoreError) { result = try await put(object, at: key, with: companions, for: operation) } catch {
             guard case .conflict = error else { throw APIError(store: error) }
-            guard !recipe.steps.generatesName, !hasID else { return nil }
+            guard !recipe.steps.generatesName, !mayBeRepeated else { return nil }
             throw try alreadyExists(operation, name)
         }
         switch result {
