@@ -238,6 +238,32 @@ struct ServerTests {
         await client.shutdown()
     }
 
+    @Test("A cancellation does not reach the next request on the same connection")
+    func cancelledLate() async throws {
+        let server = try TestServer.make { _ in .text("x") }
+        let client = try TestServer.client(of: try await server.start())
+        let request = HTTPClientRequest(.post, "/")
+        let first = try await client.send(request)
+        try await wait(while: { client.idleConnectionCount == 0 })
+        try await withThrowingTaskGroup { group in
+            group.cancelAll()
+            group.addTask { try await first.body.collect(upTo: 1) }
+            #expect(try await group.next() == Array("x".utf8))
+        }
+        #expect(client.idleConnectionCount == 1)
+        for round in 0..<100 {
+            let cancelled = Task { try await client.send(request).body.collect(upTo: 1) }
+            try await Task.sleep(for: .microseconds(10 * round))
+            cancelled.cancel()
+            #expect(try await client.send(request).body.collect(upTo: 1) == Array("x".utf8))
+            _ = await cancelled.result
+        }
+        client.retire()
+        #expect(try await client.send(request).body.collect(upTo: 1) == Array("x".utf8))
+        await client.shutdown()
+        await server.shutdown(grace: .seconds(60))
+    }
+
     @Test("Connections beyond the limit are refused, with a notice, until another one ends")
     func connectionsMax() async throws {
         var configuration = ServerConfiguration(port: 0, tls: try TestIdentity.server(), threadCount: 1)

@@ -16,6 +16,11 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         case connect
     }
 
+    /// A caller can be cancelled after its response has ended, when the connection already serves another one.
+    private final class Request: Sendable {
+        let isCancelled: Atomic<Bool> = Atomic(false)
+    }
+
     private typealias HeadWaiter = CheckedContinuation<
         Result<HTTPClientResponse, HTTPClientError>, Never
     >
@@ -30,6 +35,7 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     private var pending: [UInt8] = []
     private var handshakeWaiter: HandshakeWaiter?
     private var headWaiter: HeadWaiter?
+    private var request: Request?
     private var incoming: IncomingBody?
     private var isKeepAlive = true
     private var isReadingPaused = false
@@ -75,19 +81,27 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
     func send(
         _ bytes: [UInt8], kind: RequestKind, timeout: Duration?, upload: (@Sendable () -> Void)? = nil
     ) async throws(HTTPClientError) -> HTTPClientResponse {
+        let request = Request()
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { (waiter: HeadWaiter) in
                 onLoop {
                     (self.isUploading, self.kind) = (upload != nil || kind == .upgrade || kind == .connect, kind)
+                    self.request = request
+                    self.failIfCancelled()
                     self.begin(bytes, waiter)
                     if let timeout { self.limit(to: timeout) }
                     upload?()
                 }
             }
         } onCancel: {
-            cancel()
+            request.isCancelled.store(true, ordering: .releasing)
+            if !isGone.load(ordering: .acquiring) { onLoop { self.failIfCancelled() } }
         }
         return try result.get()
+    }
+
+    private func failIfCancelled() {
+        if let request, request.isCancelled.load(ordering: .acquiring) { fail(.cancelled) }
     }
 
     /// Sends a part of a request's body. Returns when the system has accepted it.
@@ -285,6 +299,7 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         guard let body = incoming else { return }
         deadline.take()?.cancel()
         incoming = nil
+        request = nil
         // First, so that the caller's next request finds the connection in the pool.
         let isKept = isKeepAlive && !isUploading && pending.isEmpty && client.keep(self)
         body.finish()

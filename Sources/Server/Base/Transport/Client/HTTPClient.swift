@@ -106,6 +106,7 @@ public final class HTTPClient: Sendable {
     public func retire() {
         let idle = pool.withLockedValue { pool in
             pool.isRetired = true
+            defer { pool.idle = [] }
             return pool.idle
         }
         for connection in idle { connection.cancel() }

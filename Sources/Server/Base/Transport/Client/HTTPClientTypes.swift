@@ -116,7 +116,7 @@ public final class HTTPClientBody: Sendable {
     }
 
     /// Returns the bytes received since the last call, and waits if there are none; nil at the end. Cancelling
-    /// the task closes the connection.
+    /// the task closes the connection, unless the body has arrived.
     public func next() async throws(RequestBodyError) -> [UInt8]? {
         try await cancellable { () async throws(RequestBodyError) in
             try await self.incoming.next()
@@ -133,7 +133,7 @@ public final class HTTPClientBody: Sendable {
                 return .failure(error)
             }
         } onCancel: {
-            connection.cancel()
+            connection.release(incoming)
         }
         return try result.get()
     }
