@@ -464,6 +464,27 @@ def test_a_first_connection_that_is_closed_is_retried(server, tmp_path):
         balancer.shutdown()
 
 
+def test_a_server_that_dies_during_the_first_call_is_awaited(server, tmp_path, monkeypatch):
+    listener = socket.create_server(("127.0.0.1", 0))
+    config = save(tmp_path, kubeconfig_with_port(server, listener.getsockname()[1]))
+
+    def forward_half():
+        with listener:
+            caller, _ = listener.accept()
+        with caller, socket.create_connection(server.address.split(":")) as member:
+            count = 0
+            while count < 100_000 and (data := (source := select.select([caller, member], [], [])[0][0]).recv(4096)):
+                (member if source is caller else caller).sendall(data)
+                count += len(data)
+
+    threading.Thread(target=forward_half, daemon=True).start()
+    has_time = [True, True, False]
+    monkeypatch.setattr(Backoff, "wait", lambda *_, **__: has_time.pop(0))
+    with Client(config) as client, pytest.raises(BulkError, match="Connection refused"):
+        client.create([{**config_map(), "data": {"a": "x" * 200_000}}])
+    assert has_time == []
+
+
 @pytest.fixture
 def no_retries(monkeypatch):
     monkeypatch.setattr(Backoff, "wait", lambda *_, **__: pytest.fail("the call is retried"))

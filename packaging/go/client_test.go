@@ -7,6 +7,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -65,6 +66,29 @@ func TestAFirstConnectionIsRetriedIfItIsClosedButNotIfItIsRefused(t *testing.T) 
 	config, count = dialing(failed.Addr().String())
 	expectError(t, writeWith(config, bulk.Options{}, create("")), "connection refused")
 	expect(t, count.Load(), 1)
+}
+
+func TestAServerThatDiesDuringTheFirstCallIsAwaited(t *testing.T) {
+	dying := httptest.NewTLSServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		panic(http.ErrAbortHandler)
+	}))
+	defer dying.Close()
+	var count atomic.Int32
+	config := server.config()
+	config.Insecure = true
+	config.CAData = nil
+	config.CAFile = ""
+	config.Dial = func(_ context.Context, network, address string) (net.Conn, error) {
+		switch count.Add(1) {
+		case 1:
+			address = dying.Listener.Addr().String()
+		case 2:
+			return nil, &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
+		}
+		return net.Dial(network, address)
+	}
+	expect(t, writeWith(config, bulk.Options{}, create("")), nil)
+	expect(t, count.Load(), 3)
 }
 
 func TestImpersonationApplies(t *testing.T) {

@@ -32,8 +32,8 @@ const (
 type connection struct {
 	client *http.Client
 	server *url.URL
-	// Until the server has responded once, a failure may mean a wrong address or CA.
-	hasResponded atomic.Bool
+	// Until a call has reached the server, a failure may mean a wrong address or CA.
+	wasReached atomic.Bool
 }
 
 func connect(config *rest.Config) (*connection, error) {
@@ -74,7 +74,7 @@ func (c *connection) open(ctx context.Context, method string, message proto.Mess
 	if method == "Follow" {
 		client.Timeout = 0
 	}
-	response, err := do(&client, request)
+	response, err := c.do(&client, request)
 	if err != nil {
 		return nil, &CallError{Unavailable, err}
 	}
@@ -82,7 +82,7 @@ func (c *connection) open(ctx context.Context, method string, message proto.Mess
 		response.Body.Close()
 		return nil, notGRPC(response)
 	}
-	c.hasResponded.Store(true)
+	c.wasReached.Store(true)
 	return &stream{response}, nil
 }
 
@@ -91,12 +91,15 @@ type handshakeError struct{ error }
 
 func (e handshakeError) Unwrap() error { return e.error }
 
-func do(client *http.Client, request *http.Request) (*http.Response, error) {
+func (c *connection) do(client *http.Client, request *http.Request) (*http.Response, error) {
 	var hasTriedTLS, hasConnection atomic.Bool
 	response, err := client.Do(request.WithContext(httptrace.WithClientTrace(request.Context(), &httptrace.ClientTrace{
 		TLSHandshakeDone: func(tls.ConnectionState, error) { hasTriedTLS.Store(true) },
 		GotConn:          func(httptrace.GotConnInfo) { hasConnection.Store(true) },
 	})))
+	if err != nil && hasConnection.Load() && !isMisconfiguration(err) {
+		c.wasReached.Store(true)
+	}
 	if err != nil && hasTriedTLS.Load() && !hasConnection.Load() {
 		return nil, handshakeError{err}
 	}

@@ -16,7 +16,7 @@ import (
 const (
 	firstPause = 50 * time.Millisecond
 	pauseMax   = 2 * time.Second
-	// How long a call is repeated if the server has never responded. Enough for a load balancer to notice a failed member.
+	// How long a call is repeated if none has reached the server. Enough for a load balancer to notice a failed member.
 	firstContactMax = 15 * time.Second
 )
 
@@ -37,7 +37,7 @@ func (r *retries) wait(ctx context.Context, atLeast time.Duration) bool {
 		r.pause = firstPause
 	}
 	limit := r.client.options.RetryFor
-	if !r.client.connection.hasResponded.Load() {
+	if !r.client.connection.wasReached.Load() {
 		limit = min(limit, firstContactMax)
 	}
 	pause := max(atLeast, r.pause-rand.N(r.pause/2))
@@ -62,7 +62,7 @@ func (r *retries) recoverFrom(ctx context.Context, err error) error {
 			return nil
 		}
 	}
-	if CodeOf(err) == Unavailable && (connection.hasResponded.Load() || !isMisconfiguration(err)) && r.wait(ctx, 0) {
+	if CodeOf(err) == Unavailable && (connection.wasReached.Load() || !isMisconfiguration(err)) && r.wait(ctx, 0) {
 		return nil
 	}
 	return cmp.Or(ctx.Err(), err)

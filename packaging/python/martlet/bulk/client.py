@@ -159,7 +159,7 @@ class Client:
             resource_version = ""
             try:
                 for result in self._connection.stub.Read(request, metadata=self._connection.metadata):
-                    self._connection.has_responded = True
+                    self._connection.was_reached = True
                     objects += [json.loads(found.object) for found in result.objects]
                     resource_version = result.resource_version
                 return Snapshot(objects, resource_version)
@@ -188,14 +188,14 @@ class Client:
                 metadata=self._connection.metadata, timeout=None if end is None else end - began)
             try:
                 for result in call:
-                    self._connection.has_responded = True
+                    self._connection.was_reached = True
                     backoff.reset()
                     yield from follower.events(result)
             except grpc.RpcError as error:
                 if end is not None and (error.code() == grpc.StatusCode.DEADLINE_EXCEEDED or time.monotonic() >= end):
                     raise TimeoutError(f"stopped following after {timeout} seconds") from None
                 if time.monotonic() - began > _CONNECTED_SECONDS:
-                    self._connection.has_responded = True
+                    self._connection.was_reached = True
                     backoff.reset()
                 if error.code() == grpc.StatusCode.OUT_OF_RANGE and follower.resource_version:
                     follower.resource_version = ""

@@ -25,7 +25,7 @@ _OPTIONS: list[tuple[str, int | str]] = [
     ("grpc.http2.ping_timeout_ms", 15_000),
     ("grpc.http2.max_pings_without_data", 0),
 ]
-#: How long a call is repeated if the server has never responded. Enough for a load balancer to notice a failed member.
+#: How long a call is repeated if none has reached the server. Enough for a load balancer to notice a failed member.
 _FIRST_CONTACT_SECONDS = 15
 #: gRPC's words for a wrong address or an untrusted certificate. It has no codes for them.
 _MISCONFIGURATION = re.compile("connect to remote host|connection refused|resolution failed|errors resolving|"
@@ -62,8 +62,8 @@ class Connection:
     def __init__(self, config: Kubeconfig) -> None:
         self._config = config
         self._address, self._options = _destination(config.cluster)
-        #: Until the server has responded once, a failure may mean a wrong address or CA.
-        self.has_responded = False
+        #: Until a call has reached the server, a failure may mean a wrong address or CA.
+        self.was_reached = False
         #: Keeps threads from running a credential plugin at the same time.
         self._reopening = threading.Lock()
         self._channel = self._open()
@@ -96,9 +96,11 @@ class Connection:
         raise BulkError(f"{self._address}: {status.name}: {error.details()}{advice}", status.name) from None
 
     def _wait(self, error: grpc.RpcError, backoff: Backoff) -> bool:
-        if self.has_responded:
-            return backoff.wait()
         is_misconfigured = _MISCONFIGURATION.search(error.details() or "")
+        if may_have_arrived(error) and not is_misconfigured:
+            self.was_reached = True
+        if self.was_reached:
+            return backoff.wait()
         return not is_misconfigured and backoff.wait(within_seconds=_FIRST_CONTACT_SECONDS)
 
     def _reopen(self) -> None:
@@ -117,6 +119,11 @@ class Connection:
         self.metadata = metadata
         self._stub = BulkStub(channel)
         return channel
+
+
+def may_have_arrived(error: grpc.RpcError) -> bool:
+    is_unsent = (error.details() or "").startswith("failed to connect to all addresses")
+    return error.code() == grpc.StatusCode.UNAVAILABLE and not is_unsent
 
 
 def _destination(cluster: Section) -> tuple[str, list[tuple[str, int | str]]]:

@@ -10,7 +10,7 @@ import grpc
 
 import martlet.bulk.v1.bulk_pb2 as pb
 from martlet.bulk.batches import Entry
-from martlet.bulk.connection import Backoff, Connection
+from martlet.bulk.connection import Backoff, Connection, may_have_arrived
 from martlet.bulk.errors import BulkError
 from martlet.bulk.operations import Outcome, decode
 
@@ -68,7 +68,7 @@ class Sender:
             try:
                 result = self._call(pending)
             except grpc.RpcError as error:
-                if _may_have_arrived(error) and not self._settings.dry_run:
+                if may_have_arrived(error) and not self._settings.dry_run:
                     for one in pending:
                         one.may_have_taken_effect = True
                         one.latest = _unknown(one.message.id, error.details() or "the connection was lost")
@@ -76,7 +76,7 @@ class Sender:
                 # Even an empty batch is sent, so that no other batch takes this place before the server is back.
                 self._connection.recover(error, backoff)
                 continue
-            self._connection.has_responded = True
+            self._connection.was_reached = True
             pending, delay = self._record(result, pending, sent_at)
             if not pending or not backoff.wait(delay):
                 break
@@ -149,11 +149,6 @@ class Sender:
         if is_gone and attempted.message.HasField("delete") and not self._settings.atomic:
             return Outcome(outcome.index, 200)
         return _unknown(outcome.index, outcome.message)
-
-
-def _may_have_arrived(error: grpc.RpcError) -> bool:
-    is_unsent = (error.details() or "").startswith("failed to connect to all addresses")
-    return error.code() == grpc.StatusCode.UNAVAILABLE and not is_unsent
 
 
 def _failed_dependency(index: int) -> Outcome:
