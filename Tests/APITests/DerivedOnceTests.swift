@@ -188,6 +188,32 @@ struct DerivedOnceTests {
         func isMissing(in stored: RawSpan, of key: RawSpan) -> Bool { false }
     }
 
+    @Test("a protobuf list of selected Secrets takes its length from their summaries")
+    func secretSizes() async throws {
+        let encryption = Inverting()
+        var options = StoreOptions()
+        options.encryption = encryption
+        let world = try await World(options: options)
+        while world.server.registry.hub.readability.startCheckedAt == nil { await Task.yield() }
+        for number in 0..<12 {
+            let data = String(repeating: "x", count: number == 10 ? 1 : 100_000)
+            try await world.must(
+                .post(secrets, #"{"metadata":{"name":"s\#(10 + number)"},"stringData":{"k":"\#(data)"}}"#))
+        }
+        let all = Call.get(secrets).with("accept", "application/vnd.kubernetes.protobuf")
+        var selected = all
+        selected.target += "?fieldSelector=type%3DOpaque"
+        for value in ["short", "a longer one"] {
+            try await world.must(.merge(secrets + "/s21", #"{"stringData":{"l":"\#(value)"}}"#))
+            let expected = try await world.must(all).bytes
+            #expect(try await world.must(selected).bytes == expected)
+            let before = encryption.count.load(ordering: .relaxed)
+            #expect(try await world.must(selected).bytes == expected)
+            // The small one has no summary.
+            #expect(encryption.count.load(ordering: .relaxed) == before + 13)
+        }
+    }
+
     @Test("a Secret is decrypted once for lists that do not show its data, which no summary has")
     func secretSummaries() async throws {
         let encryption = Inverting()

@@ -108,7 +108,7 @@ public struct ListResult: Sendable {
                     switch filter.verdict(on: key, revision, storedBytes: storedBytes, needsContent: false) {
                     case nil: return nil
                     case .unselected: return count(key, isSelected: false)
-                    case .summary: return count(key, isSelected: true)
+                    case .summary, .sized: return count(key, isSelected: true)
                     }
                 }
                 let hasMore = try source.page(of: next, at: revision, limit: page, previewing: preview) {
@@ -146,12 +146,18 @@ public struct ListResult: Sendable {
         var revision: Revision { list.revision }
 
         /// Calls `body` with the bytes of each object in the next page, in key order. Returns false at the end.
+        ///
+        /// - Parameter skips: Gets an object's size in a protobuf list if that is known without reading the object.
         package mutating func next(
-            _ visit: (RawSpan, Revision) throws(APIError) -> Void
+            unless skips: (_ itemBytes: Int) -> Bool, _ visit: (RawSpan, Revision) throws(APIError) -> Void
         ) throws(APIError) -> Bool {
             guard let page = rest else { return false }
-            rest = try list.visitPage(page, limit: &limit, needsConversion: needsConversion, visit)
+            rest = try list.visitPage(page, limit: &limit, needsConversion: needsConversion, unless: skips, visit)
             return true
+        }
+
+        package mutating func next(_ visit: (RawSpan, Revision) throws(APIError) -> Void) throws(APIError) -> Bool {
+            try next(unless: { _ in false }, visit)
         }
 
         /// Returns the objects of the next page, which may be empty; nil at the end.
@@ -196,7 +202,7 @@ public struct ListResult: Sendable {
 
     /// Returns the range after the page, nil at the end.
     fileprivate func visitPage(
-        _ page: KeyRange, limit: inout Int, needsConversion: Bool,
+        _ page: KeyRange, limit: inout Int, needsConversion: Bool, unless skips: (Int) -> Bool,
         _ visit: (RawSpan, Revision) throws(APIError) -> Void
     ) throws(APIError) -> KeyRange? {
         var lastKey: [UInt8] = []
@@ -219,6 +225,7 @@ public struct ListResult: Sendable {
                 switch filter.verdict(on: key, revision, storedBytes: storedBytes, needsContent: needsContent) {
                 case nil: return nil
                 case .unselected: return count(key, bytes: 0)
+                case .sized(let itemBytes): return skips(itemBytes) ? count(key, bytes: 0) : nil
                 case .summary(let summary):
                     // The array outlives the span, which ends with this statement.
                     do throws(APIError) { try visit(unsafe summary.span.bytes, revision) } catch {

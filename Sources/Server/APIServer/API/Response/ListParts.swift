@@ -83,12 +83,17 @@ struct ProtobufListParts: ListParts {
         var count: Int = 0
         var pages: ListResult.Pages = pages
         let isMetadata: Bool = metaVersion != nil
-        while try pages.next({ (object, revision) throws(APIError) in
+        func addKnown(_ itemBytes: Int) -> Bool {
+            if !isMetadata { count += itemBytes }
+            return !isMetadata
+        }
+        func add(_ object: RawSpan, _ revision: Revision) throws(APIError) {
             let bytes = object.extracting(first: try Self.sentCount(of: object, list.type, isMetadata: isMetadata))
             do throws(ProtobufError) {
                 count += try ByteWriter.listItemSize(bytes, resourceVersion: revision.number)
             } catch { throw .damaged(list.type, error) }
-        }) {}
+        }
+        while try pages.next(unless: addKnown, add) {}
         return count
     }
 }

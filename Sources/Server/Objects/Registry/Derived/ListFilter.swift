@@ -9,6 +9,8 @@ struct ListFilter: Sendable {
         case unselected
         /// It is selected, and the list needs no more than these bytes.
         case summary([UInt8])
+        /// It is selected, and takes so many bytes in a protobuf list.
+        case sized(Int)
     }
 
     private enum Method {
@@ -48,15 +50,15 @@ struct ListFilter: Sendable {
         }
     }
 
-    /// Returns nil if the version has to be read.
+    /// Returns nil if nothing is known about the version.
     func verdict(on key: RawSpan, _ revision: Revision, storedBytes: Int, needsContent: Bool) -> Verdict? {
         guard isSummarized(byteCount: storedBytes) else { return nil }
         switch method {
         case .reading: return nil
         case .secrets(let cache):
-            guard let bytes = cache.value(at: key.array, revision)?.bytes else { return nil }
+            guard let summary = cache.value(at: key.array, revision), let bytes = summary.bytes else { return nil }
             guard bytes.withRawSpan({ selection.matches($0, type: type) }) else { return .unselected }
-            return needsContent ? nil : .summary(bytes)
+            return needsContent ? summary.itemBytes.map(Verdict.sized) : .summary(bytes)
         case .fields(let cache, let variant):
             guard let values = cache.value(at: key.array, revision, variant: variant) else { return nil }
             return selection.matches(fieldValues: values) ? nil : .unselected
@@ -73,7 +75,7 @@ struct ListFilter: Sendable {
         case .reading: break
         case .secrets(let cache):
             guard cache.value(at: key, revision) == nil else { break }
-            let summary = SecretSummary(of: value)
+            let summary = SecretSummary(of: value, revision)
             cache.insert(summary, at: key, revision, bytes: summary.bytes?.capacity ?? 0)
         case .fields(let cache, let variant):
             guard selection.labels.matches(object: value) else { return false }

@@ -1,4 +1,5 @@
 import Kubernetes
+import StoreCore
 import Wire
 
 /// A Secret without the values of its data. It is enough for selectors, lists of metadata and tables.
@@ -8,8 +9,13 @@ struct SecretSummary: Sendable {
 
     /// The encoded Secret, whose metadata has the stored bytes; nil if it may not be kept.
     let bytes: [UInt8]?
+    /// The size of the whole Secret in a protobuf list; nil if it cannot be encoded, which that list reports.
+    let itemBytes: Int?
 
-    init(of stored: RawSpan) { bytes = try? Self.bytes(of: stored) }
+    init(of stored: RawSpan, _ revision: Revision) {
+        bytes = try? Self.bytes(of: stored)
+        itemBytes = try? ByteWriter.listItemSize(stored, resourceVersion: revision.number)
+    }
 
     private static func bytes(of stored: RawSpan) throws(ProtobufError) -> [UInt8]? {
         var secret = CoreV1.Secret(unchecked: try ObjectCodec.message(stored, as: CoreV1.Secret.messageType))
