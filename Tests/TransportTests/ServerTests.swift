@@ -245,7 +245,7 @@ struct ServerTests {
         let request = HTTPClientRequest(.post, "/")
         let first = try await client.send(request)
         try await wait(while: { client.idleConnectionCount == 0 })
-        try await withThrowingTaskGroup { group in
+        try await withThrowingTaskGroup(of: [UInt8].self) { group in
             group.cancelAll()
             group.addTask { try await first.body.collect(upTo: 1) }
             #expect(try await group.next() == Array("x".utf8))
