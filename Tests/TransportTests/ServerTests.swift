@@ -248,7 +248,8 @@ struct ServerTests {
         try await withThrowingTaskGroup(of: [UInt8].self) { group in
             group.cancelAll()
             group.addTask { try await first.body.collect(upTo: 1) }
-            #expect(try await group.next() == Array("x".utf8))
+            let body = try await group.next()
+            #expect(body == Array("x".utf8))
         }
         #expect(client.idleConnectionCount == 1)
         for round in 0..<100 {
