@@ -27,7 +27,8 @@ REQUESTS = {
     "update a custom object's status": (r"PUT .*/databases/", 1),
 }
 #: Cold caches and periodic work only add instructions, so the least of several short samples counts.
-SAMPLES = 10
+#: The first eight pods have no recipe yet.
+SAMPLES = 20
 
 
 def take_count(server: CountedServer) -> int:
