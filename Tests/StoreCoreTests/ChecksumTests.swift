@@ -18,6 +18,15 @@ struct ChecksumTests {
         #expect(crc32cByTable(bytes.raw) == expected)
     }
 
+    @Test(arguments: [3071, 3072, 3073, 6143, 6144, 6151, 100_003])
+    func isTheSameInLanes(count: Int) {
+        let bytes = (0..<count + 8).map { UInt8(truncatingIfNeeded: ($0 * $0) >> 7) }
+        for start in 0..<8 {
+            let part = bytes.raw.extracting(start..<start + count)
+            #expect(crc32c(part, from: 9) == crc32cByTable(part, from: 9))
+        }
+    }
+
     @Test func isTheSameByInstructionAndByTableAndInParts() {
         let bytes = (0..<1000).map { UInt8(truncatingIfNeeded: $0 &* 37) }
         for count in 1..<100 {
