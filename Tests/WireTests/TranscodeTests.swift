@@ -125,6 +125,24 @@ struct TranscodeTests {
         #expect(ObjectCodec.encode(list.object, .protobuf) == writer.array())
     }
 
+    @Test("as events whose size is known in part", arguments: [0, 1, 125, 126, 127, 128, 16_381, 16_383, 16_384])
+    func eventSizes(count: Int) {
+        let object = (0..<count).map { UInt8(truncatingIfNeeded: $0) }
+        var expected = ByteWriter()
+        expected.appendField(1, "ADDED")
+        let (outer, inner) = (expected.beginField(2), expected.beginField(1))
+        expected.append(object)
+        expected.endField(inner)
+        expected.endField(outer)
+        let event = expected.array()
+        for bytesMin in [0, count / 2, count] {
+            var writer = ByteWriter()
+            WatchFrames.appendProtobuf(.added, bytesMin: bytesMin, into: &writer) { $0.append(object) }
+            let frame = writer.array()
+            #expect(Array(frame[4...]) == event)
+        }
+    }
+
     @Test("as events of a watch")
     func events() throws {
         let bytes = ObjectCodec.bytes(try decode(#"{"metadata":{"name":"a"}}"#))

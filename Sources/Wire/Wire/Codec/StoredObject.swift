@@ -81,9 +81,9 @@ extension ByteWriter {
     public mutating func appendEnveloped(
         _ bytes: RawSpan, apiVersion: String, kind: String, resourceVersion: Int64
     ) throws(ProtobufError) {
-        let start = beginEnvelope(apiVersion: apiVersion, kind: kind)
-        try appendObject(bytes, resourceVersion: resourceVersion)
-        endEnvelope(start)
+        try appendEnvelope(apiVersion: apiVersion, kind: kind, bytesMin: bytes.byteCount) {
+            (writer) throws(ProtobufError) in try writer.appendObject(bytes, resourceVersion: resourceVersion)
+        }
     }
 }
 

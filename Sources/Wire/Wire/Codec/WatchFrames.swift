@@ -25,19 +25,19 @@ public enum WatchFrames {
 
     /// Writes a protobuf frame: a length of four bytes, big-endian, and a WatchEvent.
     ///
-    /// - Parameter object: Writes the object in its envelope.
+    /// - Parameters:
+    ///   - bytesMin: A lower bound of the object's size. A close one saves copies.
+    ///   - object: Writes the object in its envelope.
     public static func appendProtobuf<Failure>(
-        _ type: EventType, into writer: inout ByteWriter,
+        _ type: EventType, bytesMin: Int = 0, into writer: inout ByteWriter,
         object: (inout ByteWriter) throws(Failure) -> Void
     ) throws(Failure) {
         let start = writer.count
         for _ in 0..<4 { writer.append(UInt8(0)) }
         writer.appendField(1, type.rawValue)
-        let raw = writer.beginField(2)
-        let bytes = writer.beginField(1)
-        try object(&writer)
-        writer.endField(bytes)
-        writer.endField(raw)
+        try writer.appendField(2, bytesMin: bytesMin) { (writer) throws(Failure) in
+            try writer.appendField(1, bytesMin: bytesMin, content: object)
+        }
         let length = writer.count - start - 4
         for index in 0..<4 {
             writer.set(UInt8(truncatingIfNeeded: length >> (24 - 8 * index)), at: start + index)

@@ -65,27 +65,16 @@ public struct Envelope: Equatable, Sendable {
 }
 
 extension ByteWriter {
-    /// Writes an envelope around what `body` writes.
-    mutating func appendEnvelope(
-        apiVersion: String, kind: String, body: (inout ByteWriter) -> Void
-    ) {
-        let start = beginEnvelope(apiVersion: apiVersion, kind: kind)
-        body(&self)
-        endEnvelope(start)
-    }
-
-    /// Begins an envelope; the object's bytes come next, then ``endEnvelope(_:)`` with the result.
-    public mutating func beginEnvelope(apiVersion: String, kind: String) -> Int {
+    /// Writes an envelope around what `body` writes, which is at least `bytesMin`.
+    mutating func appendEnvelope<Failure>(
+        apiVersion: String, kind: String, bytesMin: Int = 0, body: (inout ByteWriter) throws(Failure) -> Void
+    ) throws(Failure) {
         append(Envelope.magic)
         let typeMeta = beginField(1)
         appendField(1, apiVersion)
         appendField(2, kind)
         endField(typeMeta)
-        return beginField(2)
-    }
-
-    public mutating func endEnvelope(_ start: Int) {
-        endField(start)
+        try appendField(2, bytesMin: bytesMin, content: body)
         appendField(3, "")
         appendField(4, "")
     }

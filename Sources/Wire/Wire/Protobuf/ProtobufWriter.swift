@@ -67,6 +67,24 @@ extension ByteWriter {
         }
         set(UInt8(truncatingIfNeeded: length), at: start + extra - 1)
     }
+
+    /// Writes a field in place. It is moved only if its length needs more bytes than `bytesMin` does.
+    mutating func appendField<Failure>(
+        _ number: Int, bytesMin: Int, content: (inout ByteWriter) throws(Failure) -> Void
+    ) throws(Failure) {
+        appendTag(number, WireType.lengthDelimited)
+        let lengthOffset = count
+        appendVarint(UInt64(bytesMin))
+        let start = count
+        try content(&self)
+        let length = count - start
+        let end = max(start, lengthOffset + varintSize(UInt64(length)))
+        if end > start { shift(from: start, by: end - start) }
+        for offset in lengthOffset..<end {
+            let bits = UInt8(truncatingIfNeeded: length >> (7 * (offset - lengthOffset)))
+            set(offset < end - 1 ? bits | 0x80 : bits, at: offset)
+        }
+    }
 }
 
 /// Bytes of a varint.

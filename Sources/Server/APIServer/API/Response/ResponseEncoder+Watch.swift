@@ -70,7 +70,8 @@ extension ResponseEncoder {
     ) throws(APIError) -> [UInt8] {
         var writer = ByteWriter(capacity: max(2048, 2 * storedBytes))
         if form.encoding == .protobuf {
-            try WatchFrames.appendProtobuf(type, into: &writer, object: body)
+            let bytesMin = form.shape == .object ? storedBytes : 0
+            try WatchFrames.appendProtobuf(type, bytesMin: bytesMin, into: &writer, object: body)
         } else {
             try WatchFrames.appendJSON(type, into: &writer, object: body)
         }
