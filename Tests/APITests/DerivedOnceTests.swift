@@ -188,7 +188,7 @@ struct DerivedOnceTests {
         func isMissing(in stored: RawSpan, of key: RawSpan) -> Bool { false }
     }
 
-    @Test("a protobuf list of selected Secrets takes its length from their summaries")
+    @Test("a protobuf list of Secrets takes its length from their summaries")
     func secretSizes() async throws {
         let encryption = Inverting()
         var options = StoreOptions()
@@ -206,11 +206,12 @@ struct DerivedOnceTests {
         for value in ["short", "a longer one"] {
             try await world.must(.merge(secrets + "/s21", #"{"stringData":{"l":"\#(value)"}}"#))
             let expected = try await world.must(all).bytes
-            #expect(try await world.must(selected).bytes == expected)
-            let before = encryption.count.load(ordering: .relaxed)
-            #expect(try await world.must(selected).bytes == expected)
-            // The small one has no summary.
-            #expect(encryption.count.load(ordering: .relaxed) == before + 13)
+            for call in [all, selected] {
+                let before = encryption.count.load(ordering: .relaxed)
+                #expect(try await world.must(call).bytes == expected)
+                // The small one has no summary.
+                #expect(encryption.count.load(ordering: .relaxed) == before + 13)
+            }
         }
     }
 

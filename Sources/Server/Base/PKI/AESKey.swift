@@ -22,28 +22,31 @@ public struct AESKey: Sendable, Hashable {
     public func sealed(_ plain: [UInt8], context: [UInt8]) -> [UInt8] {
         let nonce = SecureRandom.bytes(count: Self.nonceBytes)
         var tag = [UInt8](repeating: 0, count: Self.tagBytes)
-        guard let encrypted = run(.encryption, plain[...], nonce, context: context, tag: &tag) else {
+        guard let encrypted = unsafe run(.encryption, plain.span.bytes, nonce, context: context, tag: &tag) else {
             preconditionFailure("AES-GCM is not there")
         }
         return nonce + encrypted + tag
     }
 
     /// Decrypts the result of ``sealed(_:context:)``; nil if key, context or bytes are others.
-    public func opened(_ sealed: [UInt8], context: [UInt8]) -> [UInt8]? { opened(slice: sealed[...], context: context) }
+    public func opened(_ sealed: [UInt8], context: [UInt8]) -> [UInt8]? {
+        unsafe opened(span: sealed.span.bytes, context: context)
+    }
 
     /// As ``opened(_:context:)``, without a copy of the bytes.
-    public func opened(slice sealed: ArraySlice<UInt8>, context: [UInt8]) -> [UInt8]? {
-        guard sealed.count >= Self.nonceBytes + Self.tagBytes else { return nil }
-        var tag = Array(sealed.suffix(Self.tagBytes))
-        let encrypted = sealed.dropFirst(Self.nonceBytes).dropLast(Self.tagBytes)
-        return run(.decryption, encrypted, Array(sealed.prefix(Self.nonceBytes)), context: context, tag: &tag)
+    public func opened(span sealed: RawSpan, context: [UInt8]) -> [UInt8]? {
+        guard sealed.byteCount >= Self.nonceBytes + Self.tagBytes else { return nil }
+        let nonce = unsafe sealed.withUnsafeBytes { unsafe Array($0.prefix(Self.nonceBytes)) }
+        var tag = unsafe sealed.withUnsafeBytes { unsafe Array($0.suffix(Self.tagBytes)) }
+        let encrypted = sealed.extracting(Self.nonceBytes..<sealed.byteCount - Self.tagBytes)
+        return run(.decryption, encrypted, nonce, context: context, tag: &tag)
     }
 
     /// Encrypts with CBC, PKCS #7 padding and a random first block, which precedes the ciphertext.
     public func chained(_ plain: [UInt8]) -> [UInt8] {
         let vector = SecureRandom.bytes(count: Self.blockBytes)
         var noTag: [UInt8] = []
-        guard let encrypted = run(.encryption, plain[...], vector, context: nil, tag: &noTag) else {
+        guard let encrypted = unsafe run(.encryption, plain.span.bytes, vector, context: nil, tag: &noTag) else {
             preconditionFailure("AES-CBC is not there")
         }
         return vector + encrypted
@@ -53,16 +56,16 @@ public struct AESKey: Sendable, Hashable {
     public func unchained(_ chained: [UInt8]) -> [UInt8]? {
         guard chained.count >= 2 * Self.blockBytes, chained.count % Self.blockBytes == 0 else { return nil }
         var noTag: [UInt8] = []
-        return run(
-            .decryption, chained.dropFirst(Self.blockBytes), Array(chained.prefix(Self.blockBytes)),
-            context: nil, tag: &noTag)
+        return unsafe run(
+            .decryption, chained.span.bytes.extracting(droppingFirst: Self.blockBytes),
+            Array(chained.prefix(Self.blockBytes)), context: nil, tag: &noTag)
     }
 
     private enum Direction: Int32 { case decryption, encryption }
 
     /// Uses GCM if there is a context, else CBC. Returns nil if the tag or the padding is wrong.
     private func run(
-        _ direction: Direction, _ input: ArraySlice<UInt8>, _ vector: [UInt8], context: [UInt8]?, tag: inout [UInt8]
+        _ direction: Direction, _ input: RawSpan, _ vector: [UInt8], context: [UInt8]?, tag: inout [UInt8]
     ) -> [UInt8]? {
         guard let state = unsafe EVP_CIPHER_CTX_new() else { preconditionFailure("there is no memory for AES") }
         defer {
@@ -79,10 +82,14 @@ public struct AESKey: Sendable, Hashable {
             }
             guard unsafe EVP_CipherUpdate(state, nil, &count, context, Int32(context.count)) == 1 else { return nil }
         }
-        count = 0
-        var output = [UInt8](repeating: 0, count: input.count + Self.blockBytes)
-        let status = unsafe input.withUnsafeBufferPointer { input in
-            unsafe input.isEmpty ? 1 : EVP_CipherUpdate(state, &output, &count, input.baseAddress, Int32(input.count))
+        var status: Int32 = 1
+        var output = unsafe input.withUnsafeBytes { input in
+            unsafe [UInt8](unsafeUninitializedCapacity: input.count + Self.blockBytes) { output, written in
+                guard input.count > 0 else { return }
+                status = unsafe EVP_CipherUpdate(
+                    state, output.baseAddress, &count, input.baseAddress, Int32(input.count))
+                if status == 1 { written = Int(count) }
+            }
         }
         guard status == 1 else { return nil }
         var last = [UInt8](repeating: 0, count: Self.blockBytes)
@@ -92,7 +99,6 @@ public struct AESKey: Sendable, Hashable {
             let isRead = unsafe EVP_CIPHER_CTX_ctrl(state, EVP_CTRL_AEAD_GET_TAG, Int32(tag.count), &tag)
             guard isRead == 1 else { return nil }
         }
-        output.removeLast(output.count - Int(count))
         output += last.prefix(Int(lastCount))
         return output
     }

@@ -21,7 +21,7 @@ public struct ListResult: Sendable {
     /// The revision at which all pages are read.
     public let revision: Revision
     var selection: Selection { filter.selection }
-    private let filter: ListFilter
+    fileprivate var filter: ListFilter
     /// The token for the objects after the limit; nil if there are none.
     public let continueToken: String?
     /// The number of objects after the limit, if it is known.
@@ -134,7 +134,7 @@ public struct ListResult: Sendable {
 
     /// An iterator over the pages of a list.
     public struct Pages: Sendable {
-        fileprivate let list: ListResult
+        fileprivate var list: ListResult
         /// The range that is not read yet.
         fileprivate var rest: KeyRange?
         /// Whether the caller has objects converted by a webhook.
@@ -144,6 +144,13 @@ public struct ListResult: Sendable {
 
         /// The revision at which all pages are read.
         var revision: Revision { list.revision }
+
+        /// The same pages, for a reader that only adds up the objects' sizes.
+        package var forSizes: Pages {
+            var pages = self
+            pages.list.filter.needsSizes = true
+            return pages
+        }
 
         /// Calls `body` with the bytes of each object in the next page, in key order. Returns false at the end.
         ///

@@ -81,7 +81,7 @@ struct ProtobufListParts: ListParts {
     /// The encoded size of the items that are not in a part yet.
     private func bytesLeft() throws(APIError) -> Int {
         var count: Int = 0
-        var pages: ListResult.Pages = pages
+        var pages: ListResult.Pages = pages.forSizes
         let isMetadata: Bool = metaVersion != nil
         func addKnown(_ itemBytes: Int) -> Bool {
             if !isMetadata { count += itemBytes }

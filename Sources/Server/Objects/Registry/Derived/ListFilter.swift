@@ -20,6 +20,8 @@ struct ListFilter: Sendable {
     }
 
     let selection: Selection
+    /// Whether the reader adds up the sizes of the objects before it reads them.
+    var needsSizes: Bool = false
     private let type: MessageType
     private let method: Method
 
@@ -45,7 +47,7 @@ struct ListFilter: Sendable {
     func usesSummaries(needsContent: Bool) -> Bool {
         switch method {
         case .reading: false
-        case .secrets: !needsContent || !selection.isEverything && selection.onlyName == nil
+        case .secrets: !needsContent || (needsSizes || !selection.isEverything) && selection.onlyName == nil
         case .fields: true
         }
     }

@@ -61,8 +61,7 @@ public final class EncryptionAtRest: ValueEncryption {
             let isRefused = refusesPlainObjects.load(ordering: .relaxed) && !ciphers(of: key).readsPlainObjects
             return isRefused ? EncryptedValue.plain : nil
         }
-        let key = key.array
-        return decrypted(stored.array, of: key, storedAt: key)
+        return decrypted(stored, by: ciphers(of: key), path: key.array)
     }
 
     /// Encrypts a value for another store.
@@ -80,6 +79,10 @@ public final class EncryptionAtRest: ValueEncryption {
         guard stored.withRawSpan({ EncryptedValue.isEncrypted($0) }) else {
             return ciphers.readsPlainObjects ? nil : EncryptedValue.plain
         }
+        return stored.withRawSpan { decrypted($0, by: ciphers, path: path) }
+    }
+
+    private func decrypted(_ stored: RawSpan, by ciphers: CipherTable.Entry, path: [UInt8]) -> [UInt8]? {
         for cipher in ciphers.readers {
             if let value = cipher.decrypt(stored, path: path, keyServices) { return value }
         }

@@ -1,5 +1,6 @@
 import ByteText
 import PKI
+import Wire
 
 /// One key of a provider, or a service that has keys. Values are as Kubernetes writes them.
 struct ValueCipher: Sendable, Hashable {
@@ -72,19 +73,22 @@ struct ValueCipher: Sendable, Hashable {
     }
 
     /// Returns nil if the value is of another key.
-    func decrypt(_ stored: [UInt8], path: [UInt8], _ services: EncryptionAtRest.KeyServices) -> [UInt8]? {
-        guard stored.starts(with: prefix) else { return nil }
+    func decrypt(_ stored: RawSpan, path: [UInt8], _ services: EncryptionAtRest.KeyServices) -> [UInt8]? {
+        guard stored.extracting(first: prefix.count).array == prefix else { return nil }
+        let encrypted = stored.extracting(droppingFirst: prefix.count)
         switch key {
-        case .aesgcm(let key): return key.opened(slice: stored.dropFirst(prefix.count), context: path)
-        case .aescbc(let key): return key.unchained(encrypted(stored))
-        case .secretbox(let key): return key.opened(encrypted(stored))
-        case .service(let settings): return services(settings).decrypt(encrypted(stored), path: path)
+        case .aesgcm(let key): return key.opened(span: encrypted, context: path)
+        case .aescbc(let key): return key.unchained(encrypted.array)
+        case .secretbox(let key): return key.opened(encrypted.array)
+        case .service(let settings): return services(settings).decrypt(encrypted.array, path: path)
         }
     }
 
     /// Whether this cipher would encrypt the value with another key.
     func isOutdated(_ stored: [UInt8], path: [UInt8], _ services: EncryptionAtRest.KeyServices) -> Bool {
-        guard let service, stored.starts(with: prefix) else { return decrypt(stored, path: path, services) == nil }
+        guard let service, stored.starts(with: prefix) else {
+            return stored.withRawSpan { decrypt($0, path: path, services) } == nil
+        }
         return services(service).isOutdated(encrypted(stored))
     }
 
