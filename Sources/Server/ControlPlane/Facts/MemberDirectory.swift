@@ -124,9 +124,12 @@ final class MemberDirectory: OtherMembers {
                     await self.leaveLeadership()
                 }
             }
+            var wereAllRunning = false
             await repeating(every: Self.checkInterval) {
                 current()
                 let members: [KnownMember] = state.withLock { published($0) }
+                let areAllRunning = members.allSatisfy(\.isRunning)
+                if exchange(&wereAllRunning, with: areAllRunning), areAllRunning { return }
                 if let failure = await attempt({ try await records.prune(members) }) {
                     logger.debug("an outdated record of a member stays for now: \(failure)")
                 }
@@ -188,7 +191,10 @@ final class MemberDirectory: OtherMembers {
             state.observed.observe(found, uptime: time.uptime, nowSeconds: time.now.seconds)
         }
         let members = try records?.members(published(state)) ?? published(state)
-        state.comparison = MemberComparison(members)
+        let known = state.comparison.members
+        if members.count != known.count || !members.allSatisfy(known.contains) {
+            state.comparison = MemberComparison(members)
+        }
         guard let id = state.id else { return }
         let conflict = state.comparison.keyConflicts[id]
         guard state.agrees != (conflict == nil) else { return }

@@ -17,7 +17,7 @@ protocol MemberRecords: Sendable {
     /// Returns the cluster's members, given all that have a record.
     func members(_ published: [KnownMember]) throws -> [KnownMember]
 
-    /// Removes outdated records. Called about once per second.
+    /// Removes outdated records. Called about once per second while a member is not running, and once afterwards.
     func prune(_ published: [KnownMember]) async throws
 }
 

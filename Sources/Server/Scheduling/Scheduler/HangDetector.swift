@@ -26,9 +26,10 @@ struct HangDetector {
     /// Returns true when a call does not return, and false when the task is cancelled.
     static func detects(_ calls: StrategyCalls, _ time: any TimeSource) async -> Bool {
         var detector = HangDetector()
-        repeat {
+        while true {
             do { try await time.sleep(for: interval) } catch { return false }
-        } while !detector.check(at: calls.current, usage: calls.usage)
-        return true
+            let call = calls.current
+            if detector.check(at: call, usage: call == nil ? nil : calls.usage) { return true }
+        }
     }
 }

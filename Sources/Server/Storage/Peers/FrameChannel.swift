@@ -40,6 +40,8 @@ final class FrameChannel: ChannelInboundHandler, @unchecked Sendable {
     private var isClosing = false
     private let startsHandshake: Bool
     private var scratch: [UInt8] = []
+    /// The last buffer for outgoing records, which is used again.
+    private var spare: ByteBuffer?
     /// Address of the peer.
     private(set) var remoteAddress = "unknown"
     /// When data last arrived from the peer.
@@ -50,6 +52,7 @@ final class FrameChannel: ChannelInboundHandler, @unchecked Sendable {
         self.tls = tls
         self.startsHandshake = startsHandshake
         self.owner = owner
+        tls.keepBuffers()
     }
 
     var isWritable: Bool { !isClosing && context?.channel.isWritable ?? false }
@@ -61,13 +64,21 @@ final class FrameChannel: ChannelInboundHandler, @unchecked Sendable {
     /// ``Owner/canWrite(_:)``, before it returns.
     func write(plaintext: [UInt8]) {
         guard let context, !isClosing else { return }
-        var ciphertext = ByteBuffer()
+        var ciphertext = takeBuffer()
+        defer { spare = ciphertext }
         do throws(TLSError) {
             try tls.send(plaintext, output: &ciphertext)
             context.writeAndFlush(wrapOutboundOut(ciphertext), promise: nil)
         } catch {
             close(because: .tls(error))
         }
+    }
+
+    private func takeBuffer() -> ByteBuffer {
+        var buffer = spare.take() ?? ByteBuffer()
+        // One that still waits for the socket is left to it.
+        buffer.clear(minimumCapacity: 0)
+        return buffer
     }
 
     /// Sends one frame.
@@ -133,7 +144,8 @@ final class FrameChannel: ChannelInboundHandler, @unchecked Sendable {
     /// Frames are delivered after decryption, so that responses to them follow the handshake's own output.
     private func decrypt(_ buffer: ByteBuffer, _ frames: inout [[UInt8]]) -> End? {
         if scratch.isEmpty { scratch = [UInt8](repeating: 0, count: Self.recordBytesMax) }
-        var output = ByteBuffer()
+        var output = takeBuffer()
+        defer { spare = output }
         var tooLarge: FrameTooLarge?
         let failure = unsafe buffer.withUnsafeReadableBytes { bytes -> TLSError? in
             do throws(TLSError) {

@@ -43,7 +43,7 @@ public struct PeerLimits: Sendable {
     /// From the first packet until the peer is authenticated.
     public var connectTimeout = Duration.seconds(2)
     /// Longest time between two keepalives from each side of a connection.
-    public var signInterval = Duration.milliseconds(500)
+    public var signInterval = Duration.seconds(1)
     /// A connection that receives nothing for this long is closed.
     public var silenceMax = Duration.seconds(3)
     /// First delay between two attempts to connect. It doubles after each attempt.

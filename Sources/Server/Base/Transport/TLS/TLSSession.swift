@@ -63,6 +63,9 @@ import PKI
         }
     }
 
+    /// Keeps 34 KB while the connection is idle, instead of allocating a buffer for each record.
+    package func keepBuffers() { unsafe martlet_ssl_keep_buffers(raw) }
+
     /// The protocol negotiated by ALPN.
     package var negotiatedProtocol: String? {
         var name: UnsafePointer<UInt8>?
