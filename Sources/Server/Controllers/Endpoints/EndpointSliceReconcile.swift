@@ -55,8 +55,8 @@ extension ObservedService {
     /// The endpoints of an address family, grouped by port.
     private func groups(_ family: String) -> [EndpointGroup] {
         var groups: [EndpointGroup] = []
-        let pods = pods.compactMap(PodEndpoint.init)
-            .sorted { $0.pod.metadata.name < $1.pod.metadata.name }
+        let pods = pods.compactMap(PodEndpoint.init).map { (name: $0.pod.metadata.name, pod: $0) }
+            .sorted { $0.name < $1.name }.map(\.pod)
         var indexes: [[DiscoveryV1.EndpointPort]: Int] = [:]
         for pod in pods where Budget.spend() {
             guard let endpoint = endpoint(pod, family) else { continue }
@@ -108,10 +108,12 @@ extension ObservedService {
     /// Says for whom the endpoints are. Returns nil if the service does not ask for hints by the zones' CPUs.
     private func setHints(_ drafts: inout [SliceDraft]) -> ZoneHintsState? {
         if let zoneShares { return ZoneAssignment.assign(&drafts, zoneShares) }
+        let distribution = service.spec.trafficDistribution
         for draft in drafts.indices {
-            for index in drafts[draft].after.endpoints.indices {
-                drafts[draft].after.endpoints[index].setHints(for: service.spec.trafficDistribution)
-            }
+            // Each access to the field copies the whole list.
+            var endpoints = drafts[draft].after.endpoints
+            for index in endpoints.indices { endpoints[index].setHints(for: distribution) }
+            drafts[draft].after.endpoints = endpoints
         }
         return nil
     }

@@ -68,6 +68,7 @@ struct SliceSet: Sendable {
         var new = group.endpoints.filter { left.removeValue(forKey: EndpointIdentity($0)) != nil }[...]
         plan.deleted += drafts.filter { $0.after.endpoints.isEmpty }.compactMap(\.before)
         drafts.removeAll { $0.after.endpoints.isEmpty }
+        guard !new.isEmpty else { return plan.drafts += drafts }
         let changed = drafts.indices.filter { drafts[$0].isChanged }
         for index in changed.sorted(by: { drafts[$0].count > drafts[$1].count }) where !new.isEmpty {
             let room = max(0, endpointsMax - drafts[index].count)

@@ -101,23 +101,27 @@ struct ZoneAssignment {
     private mutating func assign(_ slices: inout [SliceDraft]) throws(Obstacle) {
         let changing = slices.indices.filter { slices[$0].isChanged || !keepHints(of: slices[$0].after) }
         for slice in changing {
-            for index in slices[slice].after.endpoints.indices {
-                slices[slice].after.endpoints[index].hints = nil
-                guard slices[slice].after.endpoints[index].isReady else { continue }
-                guard let zone = slices[slice].after.endpoints[index].zone else {
+            var endpoints = slices[slice].after.endpoints
+            defer { slices[slice].after.endpoints = endpoints }
+            for index in endpoints.indices {
+                endpoints[index].hints = nil
+                guard endpoints[index].isReady else { continue }
+                guard let zone = endpoints[index].zone else {
                     throw Obstacle(reason: "One or more endpoints do not have a zone specified")
                 }
                 counts[zone, default: 0] += 1
-                slices[slice].after.endpoints[index].setHint(zone: zone)
+                endpoints[index].setHint(zone: zone)
             }
         }
         var (giving, receiving) = transfers()
         for slice in changing {
-            for index in slices[slice].after.endpoints.indices {
-                guard let zone = slices[slice].after.endpoints[index].hints?.forZones.first?.name,
+            var endpoints = slices[slice].after.endpoints
+            defer { slices[slice].after.endpoints = endpoints }
+            for index in endpoints.indices {
+                guard let zone = endpoints[index].hints?.forZones.first?.name,
                     let count = giving[zone], let receiver = receiving.keys.min()
                 else { continue }
-                slices[slice].after.endpoints[index].setHint(zone: receiver)
+                endpoints[index].setHint(zone: receiver)
                 giving[zone] = count == 1 ? nil : count - 1
                 receiving[receiver] = receiving[receiver] == 1 ? nil : receiving[receiver, default: 1] - 1
             }
