@@ -86,12 +86,9 @@ public struct MartletNodes: AsyncParsableCommand {
         guard pods <= podsMax || podsMax == NodeTemplate.podsMax(nodeCount: 1) else {
             throw ValidationError("--pods: with \(count) nodes, each has addresses for \(podsMax) at most")
         }
-        let config: Kubeconfig
         let shared: HTTPAPIClient
-        let loops = HTTPClientLoops(threadCount: 1)
         do {
-            config = try await cluster.load()
-            shared = RESTClient(try ClusterConnection(config, userAgent: Self.userAgent, loops: loops))
+            shared = try await HTTPAPIClient(cluster.load(), userAgent: Self.userAgent)
         } catch {
             throw ValidationError(error is KubeconfigError ? "\(error)" : "--kubeconfig: \(error)")
         }
@@ -100,7 +97,7 @@ public struct MartletNodes: AsyncParsableCommand {
         }
         let clients: ClientFactory = { [likeKubelets] _ in
             guard likeKubelets else { return shared }
-            return RESTClient(MultiplexedConnection(config, userAgent: Self.userAgent, loops: loops))
+            return RESTClient(ClusterConnection(multiplexedLike: shared.transport))
         }
         let nodes = SimulatedNodes(
             count: count, shape: shape, clients: clients, watching: likeKubelets ? .likeKubelets : .together,

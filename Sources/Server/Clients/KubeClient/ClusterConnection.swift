@@ -3,16 +3,19 @@ public import Transport
 
 /// Sends requests to the server of a kubeconfig, as its user.
 public final class ClusterConnection: Sendable {
-    private struct Client {
-        let http: HTTPClient
+    /// The clients with one certificate, which are created when they are needed.
+    private struct Clients {
         /// Empty for the certificate that the kubeconfig was loaded with.
-        let certificatePEM: [UInt8]
+        var certificatePEM: [UInt8] = []
+        var pooled: HTTPClient?
+        var multiplexed: MultiplexedClient?
     }
 
     public let config: Kubeconfig
     private let configuration: HTTPClientConfiguration
     private let loops: HTTPClientLoops
-    private let client: Mutex<Client>
+    private let isMultiplexed: Bool
+    private let clients: Mutex<Clients>
 
     /// - Parameter loops: May be shared with other connections.
     /// - Throws: `TLSError` if the certificates or the key are invalid.
@@ -26,11 +29,24 @@ public final class ClusterConnection: Sendable {
         self.config = config
         self.configuration = configuration
         self.loops = loops
-        client = Mutex(Client(http: try HTTPClient(configuration, loops: loops), certificatePEM: []))
+        isMultiplexed = false
+        clients = Mutex(Clients(pooled: try HTTPClient(configuration, loops: loops)))
     }
 
-    /// Closes all connections and ends the event loops. Must be called once.
-    public func shutdown() async { await client.withLock { $0.http }.shutdown() }
+    /// Has the settings and event loops of `other`, but sends its requests over one HTTP/2 connection of its own, as
+    /// Kubernetes' clients do. Uploads still use HTTP/1.1.
+    public init(multiplexedLike other: ClusterConnection) {
+        config = other.config
+        configuration = other.configuration
+        loops = other.loops
+        isMultiplexed = true
+        clients = Mutex(Clients())
+    }
+
+    /// Closes all connections and ends the event loops. Must be called once for all that share them.
+    public func shutdown() async {
+        if let pooled = clients.withLock({ $0.pooled }) { await pooled.shutdown() } else { await loops.shutdown() }
+    }
 
     /// Sends a request, and sends it again if the response is 401 and there is a new credential.
     ///
@@ -40,21 +56,33 @@ public final class ClusterConnection: Sendable {
     ) async throws(HTTPClientError) -> HTTPClientResponse {
         try await config.send(request, mayRepeat: upload == nil, status: \HTTPClientResponse.status) {
             request, credential throws(HTTPClientError) in
-            let http: HTTPClient
-            do throws(TLSError) { http = try self.http(for: credential) } catch { throw .tls(error) }
-            guard let upload else { return try await http.send(request) }
-            return try await http.send(request, upload)
+            if isMultiplexed, upload == nil {
+                return try await client(\.multiplexed, for: credential, MultiplexedClient.init).send(request)
+            }
+            let pooled = try client(\.pooled, for: credential, HTTPClient.init(_:loops:))
+            guard let upload else { return try await pooled.send(request) }
+            return try await pooled.send(request, upload)
         }
     }
 
-    /// A new certificate needs new connections.
-    private func http(for credential: ClientCredential) throws(TLSError) -> HTTPClient {
-        try client.withLock { client throws(TLSError) in
-            guard client.certificatePEM != credential.certificatePEM else { return client.http }
-            let http = try HTTPClient(credential.certifying(configuration), loops: loops)
-            client.http.retire()
-            client = Client(http: http, certificatePEM: credential.certificatePEM)
-            return http
+    /// A new certificate needs new connections. The server closes an old multiplexed one when it is idle.
+    private func client<Client: Sendable>(
+        _ kind: any WritableKeyPath<Clients, Client?> & Sendable, for credential: ClientCredential,
+        _ make: (HTTPClientConfiguration, HTTPClientLoops) throws(TLSError) -> Client
+    ) throws(HTTPClientError) -> Client {
+        try clients.withLock { clients throws(HTTPClientError) in
+            let isCurrent = clients.certificatePEM == credential.certificatePEM
+            if isCurrent, let client = clients[keyPath: kind] { return client }
+            let client: Client
+            do throws(TLSError) { client = try make(credential.certifying(configuration), loops) } catch {
+                throw .tls(error)
+            }
+            if !isCurrent {
+                clients.pooled?.retire()
+                clients = Clients(certificatePEM: credential.certificatePEM)
+            }
+            clients[keyPath: kind] = client
+            return client
         }
     }
 }

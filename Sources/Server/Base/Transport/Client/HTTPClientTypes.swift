@@ -94,51 +94,6 @@ public struct HTTPClientResponse: Sendable {
     public let body: HTTPClientBody
 }
 
-/// A response's body. Releasing it before its end closes its connection.
-public final class HTTPClientBody: Sendable {
-    private let incoming: IncomingBody
-    private let connection: ClientConnection
-
-    init(_ incoming: IncomingBody, _ connection: ClientConnection) {
-        self.incoming = incoming
-        self.connection = connection
-    }
-
-    deinit { connection.release(incoming) }
-
-    /// Returns the whole body.
-    ///
-    /// - Throws: ``RequestBodyError``, as for a server's handler.
-    public func collect(upTo bytesMax: Int) async throws(RequestBodyError) -> [UInt8] {
-        try await cancellable { () async throws(RequestBodyError) in
-            try await self.incoming.collect(upTo: bytesMax)
-        }
-    }
-
-    /// Returns the bytes received since the last call, and waits if there are none; nil at the end. Cancelling
-    /// the task closes the connection, unless the body has arrived.
-    public func next() async throws(RequestBodyError) -> [UInt8]? {
-        try await cancellable { () async throws(RequestBodyError) in
-            try await self.incoming.next()
-        }
-    }
-
-    private func cancellable<Value: Sendable>(
-        _ work: @Sendable () async throws(RequestBodyError) -> Value
-    ) async throws(RequestBodyError) -> Value {
-        let result: Result<Value, RequestBodyError> = await withTaskCancellationHandler {
-            do throws(RequestBodyError) {
-                return .success(try await work())
-            } catch {
-                return .failure(error)
-            }
-        } onCancel: {
-            connection.release(incoming)
-        }
-        return try result.get()
-    }
-}
-
 public enum HTTPClientError: Error, Equatable, CustomStringConvertible {
     /// The connection could not be made. The text gives the reason.
     case unreachable(String)
