@@ -26,6 +26,7 @@ struct Components: Sendable {
     let measurements: Measurements
     let advisor: PlacementAdvisor
     let members: MemberDirectory
+    let crashGuard: CrashGuard
     let time: SystemTime
 
     var services: [Service] {
@@ -135,7 +136,7 @@ struct Components: Sendable {
         Scheduler(
             client: clients(.component("kube-scheduler")), time: time, configuration: settings.scheduler,
             placesGroups: settings.placesGangs, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
-            recordPath: settings.dataDirectory + "/strategies-in-use", members: { [members] in members.libraries() },
+            crashes: crashGuard, members: { [members] in members.libraries() },
             logger: Logger(label: "scheduler"), metrics: measurements.scheduler)
     }
 }

@@ -70,7 +70,8 @@ package struct ControlPlane {
             settings, tokenKeys, registry, backend, time, startup, forwarding: outgoing.forwarding(settings),
             advisor: advisor, measurements: measurements, members: members, snapshots: snapshots)
         let crashGuard = CrashGuard(
-            path: settings.dataDirectory + "/crashes", client: InProcessClient(server: server, as: .system), time: time)
+            path: settings.dataDirectory + "/crashes", earlierPath: settings.dataDirectory + "/strategies-in-use",
+            client: InProcessClient(server: server, as: .system), time: time)
         measurements.crashGuard.withLock { $0 = crashGuard }
 
         let bootstrap = try Bootstrap(server, settings, identity, outgoing, time) { [store = backend.store] in
@@ -96,7 +97,7 @@ package struct ControlPlane {
         let lease = memberLease(server, backend.store, holder: settings.name, at: publication.address, time)
         let components = Components(
             server: server, backend: backend, settings: settings, identity: identity, tokenKeys: tokenKeys,
-            measurements: measurements, advisor: advisor, members: members, time: time)
+            measurements: measurements, advisor: advisor, members: members, crashGuard: crashGuard, time: time)
         var services = [
             listener.renewing(rereads: rereads),
             Service(on: .everyMember) { await server.followRemoteAPIs() },

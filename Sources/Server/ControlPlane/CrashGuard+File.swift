@@ -7,14 +7,20 @@ import Wire
 extension CrashGuard {
     /// Reads the crashes in a file, logs them, and has further ones recorded there. Errors of the file are logged.
     ///
-    /// - Parameter client: Writes the events.
-    package convenience init(path: String, client: any APIClient, time: any TimeSource) {
+    /// - Parameters:
+    ///   - earlierPath: Where version 0.1 recorded strategies. That file is merged into the history.
+    ///   - client: Writes the events.
+    package convenience init(path: String, earlierPath: String, client: any APIClient, time: any TimeSource) {
         let logger = Logger(label: "crashes")
-        var history = CrashHistory()
-        do throws(FileError) {
-            let bytes: [UInt8] = try Files.exists(path) ? Files.read(path) : []
-            history = CrashHistory(String(decoding: bytes, as: UTF8.self), nowSeconds: time.now.seconds)
-        } catch { logger.warning("earlier crashes are not known: \(error)") }
+        func read(_ path: String) -> String? {
+            guard Files.exists(path) else { return nil }
+            do throws(FileError) { return String(decoding: try Files.read(path), as: UTF8.self) } catch {
+                logger.warning("earlier crashes are not known: \(error)")
+                return nil
+            }
+        }
+        let earlier = read(earlierPath)
+        var history = CrashHistory("\(read(path) ?? "")\n\(earlier ?? "")", nowSeconds: time.now.seconds)
         if history.damagedCount > 0 { logger.warning("\(path) has \(history.damagedCount) damaged lines") }
         for crash in history.crashes where !crash.isSuspicion {
             logger.warning("the process crashed at \(Timestamp(seconds: crash.seconds).rfc3339) in \(crash.activity)")
@@ -23,6 +29,7 @@ extension CrashGuard {
             try WorkFile.start(at: path + ".in-progress") { exit in
                 for line in exit.report { logger.warning("\(line)") }
                 for activity in exit.suspects { history.suspect(activity, seconds: time.now.seconds) }
+                history.libraries.recordExit(with: exit.libraries, seconds: time.now.seconds)
             }
         } catch { logger.warning("work in progress is not recorded, so a kill will leave no trace: \(error)") }
         let save: @Sendable (CrashHistory) -> Void = { history in
@@ -30,8 +37,11 @@ extension CrashGuard {
                 logger.warning("\(error)")
             }
         }
-        // Drops old lines, and one that was cut off, so that the next crash has a line of its own.
-        if Files.exists(path) || !history.crashes.isEmpty { save(history) }
+        do throws(FileError) {
+            // Drops old lines, and one that was cut off, so that the next crash has a line of its own.
+            if Files.exists(path) || !history.text.isEmpty { try Files.write(Array(history.text.utf8), to: path) }
+            if earlier != nil { try Files.remove(earlierPath) }
+        } catch { logger.warning("\(error)") }
         FatalSignals.recordCrashes(in: path)
         self.init(
             history, path: path,

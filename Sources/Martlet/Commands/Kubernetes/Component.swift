@@ -59,10 +59,12 @@ final class Component: Sendable {
 
     /// Does the work until the program is told to end.
     func run(
-        metrics: @escaping @Sendable () -> [MetricFamily], _ work: @escaping @Sendable () async -> Void
+        metrics: @escaping @Sendable () -> [MetricFamily], _ work: @escaping @Sendable (CrashGuard?) async -> Void
     ) async throws {
         let signals = Signals()
-        let crashGuard: CrashGuard? = flags.crashHistoryFile.map { CrashGuard(path: $0, client: client, time: time) }
+        let crashGuard: CrashGuard? = flags.crashHistoryFile.map {
+            CrashGuard(path: $0, earlierPath: "\($0).strategies-in-use", client: client, time: time)
+        }
         let certificates = CertificateMonitor(flags: Martlet.flags.withLock { $0 }, nowSeconds: time.now.seconds)
         let monitoring = Task { await certificates.run(time) }
         defer { monitoring.cancel() }
@@ -70,8 +72,8 @@ final class Component: Sendable {
             metrics() + leaderFamilies + certificates.families + (crashGuard?.families ?? [])
         }
         let working = Task {
-            guard let crashGuard else { return await lead(work) }
-            await crashGuard.protect { await lead(work) }
+            guard let crashGuard else { return await lead { await work(nil) } }
+            await crashGuard.protect { await lead { await work(crashGuard) } }
         }
         await signals.wait()
         working.cancel()

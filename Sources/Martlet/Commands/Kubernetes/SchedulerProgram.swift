@@ -40,11 +40,10 @@ struct SchedulerProgram: AsyncParsableCommand {
                 throw SettingError(
                     "--strategy", "names no library in \(plugins): install it there, or set --plugin-dir")
             }
-            let record = flags.crashHistoryFile.map { "\($0).strategies-in-use" }
-            try await component.run(metrics: { metrics.families }) {
+            try await component.run(metrics: { metrics.families }) { crashes in
                 await Scheduler(
                     client: component.client, time: component.time, configuration: configuration, placesGroups: false,
-                    pluginDirectory: plugins, worker: .martlet(), recordPath: record,
+                    pluginDirectory: plugins, worker: .martlet(), crashes: crashes,
                     logger: Logger(label: "scheduler"), metrics: metrics
                 ).run()
             }

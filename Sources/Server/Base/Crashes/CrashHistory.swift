@@ -40,17 +40,19 @@ package struct CrashHistory: Equatable, Sendable {
 
     /// Oldest first.
     package private(set) var crashes: [Crash] = []
+    package var libraries: LibraryExits = LibraryExits()
     /// The number of lines that were not understood.
     package private(set) var damagedCount: Int = 0
 
-    /// Parses the lines of ``Crash/line``.
+    /// Parses the lines of ``text``.
     package init(_ text: String = "", nowSeconds: Int64 = 0) {
-        let parsed: [Crash?] = text.split(separator: "\n").suffix(Self.crashesMax).map(Crash.init(line:))
+        let lines = libraries.read(text.split(separator: "\n"), nowSeconds: nowSeconds)
+        let parsed: [Crash?] = lines.suffix(Self.crashesMax).map(Crash.init(line:))
         damagedCount = parsed.count { $0 == nil }
         crashes = parsed.compactMap { $0 }.filter { $0.seconds > nowSeconds - Self.keptSeconds }
     }
 
-    package var text: String { crashes.map(\.line).joined() }
+    package var text: String { libraries.text + crashes.map(\.line).joined() }
 
     /// Returns the widest scope that is skipped and contains `activity`. A strategy's crashes do not count, since the
     /// scheduler replaces the strategy.

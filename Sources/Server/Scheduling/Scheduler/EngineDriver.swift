@@ -80,7 +80,7 @@ final class EngineDriver {
 
     private var engine: SchedulerEngine
     private let host: PluginHost
-    private let record: StrategyRecord?
+    private let crashes: CrashGuard?
     private let time: any TimeSource
     private let metrics: SchedulerMetrics
     /// The last request of the policy, to avoid loading the same strategies again.
@@ -108,10 +108,10 @@ final class EngineDriver {
 
     /// - Parameter calls: Shows other threads whether a call has not returned.
     init(
-        time: any TimeSource, profiles: [String: SchedulerProfile], placesGroups: Bool, record: StrategyRecord?,
+        time: any TimeSource, profiles: [String: SchedulerProfile], placesGroups: Bool, crashes: CrashGuard?,
         calls: StrategyCalls, metrics: SchedulerMetrics
     ) {
-        (self.time, self.record, self.metrics) = (time, record, metrics)
+        (self.time, self.crashes, self.metrics) = (time, crashes, metrics)
         host = PluginHost(
             calls: calls, clock: { time.uptime }, wallSeconds: { time.now.seconds })
         engine = SchedulerEngine(
@@ -264,7 +264,7 @@ extension EngineDriver {
             return nil
         }
         (reported, reportedAt) = (report, now)
-        record?.keep(only: host.librariesInProcess)
+        crashes?.setLibrariesInUse(host.librariesInProcess)
         return report
     }
 }

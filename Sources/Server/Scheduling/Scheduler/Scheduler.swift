@@ -1,7 +1,7 @@
-public import APIClient
-public import Logging
+package import APIClient
+package import Logging
 import SchedulerEngine
-public import StrategyHost
+package import StrategyHost
 import Wire
 
 /// The scheduler. Uses the API like any other client.
@@ -15,7 +15,7 @@ public final class Scheduler: Sendable {
     private let placesGroups: Bool
     private let plugins: PluginLoader
     private let members: MemberLibraries.Lister?
-    private let record: StrategyRecord?
+    private let crashes: CrashGuard?
     private let logger: Logger
     private let metrics: SchedulerMetrics
 
@@ -24,12 +24,11 @@ public final class Scheduler: Sendable {
     ///   - placesGroups: Whether the pods of a PodGroup are placed together. The API must have PodGroups.
     ///   - pluginDirectory: Directory of the strategies' libraries.
     ///   - worker: Runs strategies that did not come with Martlet; nil to run them in this process.
-    ///   - recordPath: File that records which strategies were in use when the process ended unexpectedly; nil
-    ///     for none.
+    ///   - crashes: Blocks strategies that were in use at unclean exits.
     ///   - members: For the policy's status; nil outside of a control plane.
-    public init(
+    package init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration = SchedulerConfiguration(),
-        placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil, recordPath: String? = nil,
+        placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil, crashes: CrashGuard? = nil,
         members: MemberLibraries.Lister? = nil, logger: Logger,
         metrics: SchedulerMetrics = SchedulerMetrics()
     ) {
@@ -40,11 +39,7 @@ public final class Scheduler: Sendable {
                 "settings of the scheduler without an effect here",
                 metadata: ["settings": "\(configuration.unusedSettings.joined(separator: ", "))"])
         }
-        record = recordPath.map { path in
-            StrategyRecord(path: path, nowSeconds: time.now.seconds) {
-                logger.warning("the strategies in use are not remembered: \($0)")
-            }
-        }
+        self.crashes = crashes
         self.members = members
         plugins = .martlet(directory: pluginDirectory, worker: worker)
         HostServices.shared.setLog { level, line, strategy in
@@ -58,10 +53,10 @@ public final class Scheduler: Sendable {
         repeat {
             let session = SchedulingSession(
                 client: client, time: time, configuration: configuration, placesGroups: placesGroups, plugins: plugins,
-                record: record, hung: hung, members: members, logger: logger, metrics: metrics)
+                crashes: crashes, hung: hung, members: members, logger: logger, metrics: metrics)
             hung = await session.run()
         } while hung != nil && !Task.isCancelled
-        record?.keep(only: [])
+        crashes?.setLibrariesInUse([])
     }
 }
 

@@ -33,7 +33,7 @@ final class SchedulingSession: Sendable {
     /// - Parameter hung: A strategy that did not return in an earlier session.
     init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration, placesGroups: Bool = false,
-        plugins: PluginLoader, record: StrategyRecord?, hung: EngineDriver.HungStrategy?,
+        plugins: PluginLoader, crashes: CrashGuard?, hung: EngineDriver.HungStrategy?,
         members: MemberLibraries.Lister? = nil, logger: Logger, metrics: SchedulerMetrics
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
@@ -47,7 +47,7 @@ final class SchedulingSession: Sendable {
             events: ProfileEvents(client: client, profiles: profiles.keys, time: time, logger: logger),
             extenders: Extenders(configuration.rules.extenders, client: client, time: time, logger: logger),
             time: time, logger: logger)
-        preparation = StrategyPreparation(plugins: plugins, record: record, time: time, hung: hung)
+        preparation = StrategyPreparation(plugins: plugins, crashes: crashes, time: time, hung: hung)
         rebalancer = RebalancingSession(
             link: rebalancing, strategies: SimulatedStrategies(plugins: plugins, time: time),
             rules: configuration.rules, writer: writer, metrics: metrics.rebalancing)
@@ -55,7 +55,7 @@ final class SchedulingSession: Sendable {
         self.calls = calls
         thread = WatchedThread {
             EngineDriver(
-                time: time, profiles: profiles, placesGroups: placesGroups, record: record, calls: calls,
+                time: time, profiles: profiles, placesGroups: placesGroups, crashes: crashes, calls: calls,
                 metrics: metrics)
         }
     }

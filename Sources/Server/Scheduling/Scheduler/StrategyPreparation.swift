@@ -38,7 +38,7 @@ struct StrategyPreparation: Sendable {
     }
 
     let plugins: PluginLoader
-    let record: StrategyRecord?
+    let crashes: CrashGuard?
     let time: any TimeSource
     /// A strategy that did not return in an earlier session.
     let hung: EngineDriver.HungStrategy?
@@ -59,10 +59,13 @@ struct StrategyPreparation: Sendable {
         let calls = StrategyCalls()
         let thread = WatchedThread { [plugins] in plugins }
         defer { thread.end() }
-        let result = await thread.perform { [record, time] plugins -> Result<any PluginStrategy, PluginRefusal> in
+        let result = await thread.perform { [crashes, time] plugins -> Result<any PluginStrategy, PluginRefusal> in
             defer { calls.end() }
             func prepare(_ sha256: String) throws(PluginRefusal) {
-                try record?.begin(id, sha256: sha256, role, isChosenAnew: request.isChosenAnew)
+                guard crashes?.beginUse(ofLibrary: sha256, isChosenAnew: request.isChosenAnew) != false else {
+                    throw PluginRefusal(
+                        id: id, "was in use when the server ended unexpectedly twice within ten minutes", role)
+                }
                 calls.begin(role)
             }
             do throws(PluginRefusal) {

@@ -33,7 +33,7 @@ extension PluginRefusal {
     }
 
     /// Adds the consequence of the problem and what the operator can do about it.
-    init(id: String, _ problem: String, _ role: StrategyCalls.Role) {
+    package init(id: String, _ problem: String, _ role: StrategyCalls.Role) {
         self.init(
             id: id,
             reason: "strategy \(id) \(problem), so \(role.consequence); "
