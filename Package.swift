@@ -57,7 +57,7 @@ let standalone: [LinkerSetting] = [
 let packages: [String: String] = [
     "ArgumentParser": "swift-argument-parser", "DequeModule": "swift-collections", "HeapModule": "swift-collections",
     "Logging": "swift-log", "NIOConcurrencyHelpers": "swift-nio", "NIOCore": "swift-nio", "NIOEmbedded": "swift-nio",
-    "NIOPosix": "swift-nio",
+    "NIOPosix": "swift-nio", "SystemPackage": "swift-system",
 ]
 
 /// - Parameter names: Of modules, separated by white space.
@@ -309,7 +309,7 @@ targets += group(
     [
         module("SchedulerEngine", uses: "ByteText Caching Crashes CSchedulerABI"),
         cModule("CSandbox", [.define("_GNU_SOURCE")]),
-        module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI Posix SchedulerEngine Threads"),
+        module("StrategyHost", uses: "ByteText Crashes CSandbox CSchedulerABI PKI SchedulerEngine Threads"),
         module(
             "Scheduler",
             uses: """
@@ -376,8 +376,8 @@ targets += group(
         module(
             "Repositories",
             uses: """
-                APIErrors ByteText CSandbox Encodings KubeClient Manifests OfflineValidation PKI Posix Timeouts
-                Transport Wire
+                APIErrors ByteText CSandbox Encodings KubeClient Manifests OfflineValidation PKI Posix SystemPackage
+                Timeouts Transport Wire
                 """),
         module(
             "WireProgram",
@@ -623,6 +623,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-collections", exact: "1.6.0"),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
+        .package(url: "https://github.com/apple/swift-system.git", exact: "1.8.1"),
         // SwiftNIO uses it, and allows any version.
         .package(url: "https://github.com/apple/swift-atomics.git", exact: "1.3.0"),
     ],

@@ -65,10 +65,10 @@ private final class Example {
 @Suite struct RepositoryTests {
     @Test(arguments: [
         ("a/../b", true), ("../cafe\u{301}/a", false), ("../caf\u{e9}s", false), ("a/../..", false), ("/a", false),
-        ("../\u{301}a", false),
+        ("../\u{301}a", false), ("a//b/", true), ("..\0/a", true), ("../caf\u{e9}\0", false), ("", true),
     ])
     func pathsAreInsideByTheirBytes(text: String, isInside: Bool) {
-        let root = Path(components: ["caf\u{e9}"])
+        let root = Path.root.appending("caf\u{e9}")
         #expect(root.contains(root.appending(text)) == isInside)
     }
 

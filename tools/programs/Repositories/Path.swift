@@ -1,26 +1,30 @@
 import Glibc
 import Posix
+import SystemPackage
 import Wire
 
-/// An absolute path without `.` and `..`.
+/// A `FilePath` that is absolute and has no `.` or `..`.
 struct Path: Hashable, Sendable, CustomStringConvertible {
-    private(set) var components: [String]
+    static let root: Path = Path(FilePath("/"))
 
-    init(components: some Sequence<String>) { self.components = Array(components) }
+    private let file: FilePath
+
+    private init(_ file: FilePath) { self.file = file }
 
     /// Follows symbolic links, so that each file has one path.
-    init(resolving text: String) { self = Path(components: []).appending(Files.absolute(Files.resolved(text))) }
+    init(resolving text: String) { self = Self.root.appending(Files.absolute(Files.resolved(text))) }
 
-    var description: String { "/" + components.joined(separator: "/") }
-    var name: String { components.last ?? "" }
-    var parent: Path { Path(components: components.dropLast()) }
+    var description: String { file.string }
+    var components: [String] { file.components.map(\.string) }
+    var name: String { file.lastComponent?.string ?? "" }
+    var parent: Path { Path(file.removingLastComponent()) }
     var resolved: Path { Path(resolving: description) }
     var isFile: Bool { Files.isFile(description) }
     var isDirectory: Bool { Files.isDirectory(description) }
     var exists: Bool { Files.exists(description) }
 
     /// This path, and then the directories above it.
-    var lineage: some Sequence<Path> { sequence(first: self) { $0.components.isEmpty ? nil : $0.parent } }
+    var lineage: some Sequence<Path> { sequence(first: self) { $0 == .root ? nil : $0.parent } }
     var gitRoot: Path? { lineage.first { $0.appending(".git").exists } }
     /// This path if it exists, or else the nearest directory above it that does.
     var nearestExisting: Path { lineage.first(where: \.exists) ?? self }
@@ -58,18 +62,16 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
 
     /// An absolute path replaces this one.
     func appending(_ text: String) -> Path {
-        var path: Path = text.hasPrefix("/") ? Path(components: []) : self
-        for part in text.split(separator: "/") where part != "." {
-            if part == ".." { _ = path.components.popLast() } else { path.components.append(String(part)) }
-        }
-        return path
+        // No file has a NUL in its name, and `FilePath` must not get one.
+        let valid = String(decoding: text.utf8.map { $0 == 0 ? 0xFF : $0 }, as: UTF8.self)
+        return Path(file.pushing(FilePath(valid)).lexicallyNormalized())
     }
 
     /// Whether `other` is this path or below it.
-    func contains(_ other: Path) -> Bool { other.components.starts(with: components) { $0 == $1 } }
+    func contains(_ other: Path) -> Bool { other.file.starts(with: file) }
 
     func commonAncestor(with other: Path) -> Path {
-        Path(components: zip(components, other.components).prefix { $0 == $1 }.map(\.0))
+        Path(FilePath(root: file.root, zip(file.components, other.file.components).prefix { $0 == $1 }.map(\.0)))
     }
 
     func relative(to base: Path) -> String {

@@ -31,7 +31,7 @@ struct SharedSetup {
 
     /// - Parameter named: The directories on the command line.
     init(_ units: [Unit], named: [Path]) {
-        let everywhere = Path(components: [])
+        let everywhere = Path.root
         let kinds: Set<String> = units.reduce(into: []) { $0.formUnion(Self.kinds(among: $1.manifests)) }
         for (index, unit) in units.enumerated() where unit.release == nil {
             let manifests: [Manifest] = unit.manifests

@@ -103,7 +103,7 @@ struct Renderer: Sendable {
     ///
     /// - Throws: ``ToolMessage``, which has the repository's paths.
     func run(_ words: [String], on stage: Stage) async throws -> [UInt8] {
-        let program: String = Path(components: []).appending(words[0]).name
+        let program: String = Path.root.appending(words[0]).name
         let log: Path = stage.root.appending("errors")
         let errors: Int32 = unsafe open(log.description, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o600)
         guard errors >= 0 else { throw FileError("write", log.description) }
@@ -121,7 +121,7 @@ struct Renderer: Sendable {
         guard result.status != 0 else { return result.output }
         let lines: [String] = try log.read().textLines.filter { !$0.isEmpty }.map { line in
             line.replacing(stage.mirror(of: Path(resolving: ".")).description + "/", with: "")
-                .replacing(stage.mirror(of: Path(components: [])).description, with: "")
+                .replacing(stage.mirror(of: Path.root).description, with: "")
         }
         let isKilled: Bool = result.status > 128
         let ending: [String] = isKilled || lines.isEmpty ? ["Error: exited with status \(result.status)"] : []

@@ -11,7 +11,7 @@ struct Stage {
     init(root: Path) { self.root = root }
 
     /// Returns the place of a file of the repository. Relative paths between files stay the same.
-    func mirror(of path: Path) -> Path { Path(components: root.components + ["files"] + path.components) }
+    func mirror(of path: Path) -> Path { root.appending("files\(path)") }
 
     mutating func add(_ content: ValueMap, at path: Path) { files[path] = Value.map(content).json }
 

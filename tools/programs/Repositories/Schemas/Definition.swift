@@ -49,7 +49,7 @@ final class Definition {
         ])
         manifest = Manifest(identity, json: content.json, source: "--schemas")
         key = object.definitionKey
-        file = Path(components: [])
+        file = Path.root
     }
 
     private static func plural(of word: String) -> String {

@@ -78,7 +78,7 @@ final class Definitions {
         var found: Definition?
         for source in sources {
             let candidates: [Definition] = source.definitions.filter { $0.key == types[0].definitionKey }
-            found = schemas.isEmpty ? Self.best(of: candidates, for: types, in: Path(components: [])) : nil
+            found = schemas.isEmpty ? Self.best(of: candidates, for: types, in: Path.root) : nil
             guard found == nil else { break }
             for type in types where schemas[type.version] == nil {
                 guard let (schema, place) = try await source.schema(of: type) else { continue }
