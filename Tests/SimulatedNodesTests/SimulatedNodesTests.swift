@@ -72,6 +72,21 @@ struct SimulatedNodesTests {
         }
     }
 
+    @Test("try again in each period of their lease, however long the server is down")
+    func outage() async throws {
+        for _ in 0..<30 { api.failNext("get", "nodes", with: .noResponse("connection refused")) }
+        try await running(1) {
+            // Time passes only while the node waits. An unlimited backoff would add up to hours.
+            #expect(
+                await eventually {
+                    if !api.all(CoreV1.Node.self).isEmpty { return true }
+                    if time.sleeperCount > 0 { time.advance(by: .seconds(10)) }
+                    return false
+                })
+            #expect(time.uptime < .seconds(1000))
+        }
+    }
+
     @Test("are ready again after a silence")
     func silence() async throws {
         try await running(1) {

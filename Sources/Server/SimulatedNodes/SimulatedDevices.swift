@@ -26,7 +26,7 @@ struct SimulatedDevices: Sendable {
         client: @escaping @Sendable (String) -> (any APIClient)?
     ) {
         self.nodes = nodes
-        work = Workers(time: time)
+        work = Workers(time: time, limits: .init(backoffMax: .seconds(30)))
         (self.client, self.failures, self.logger) = (client, failures, logger)
     }
 

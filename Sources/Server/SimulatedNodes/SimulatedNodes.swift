@@ -82,8 +82,9 @@ public final class SimulatedNodes: Sendable {
         devices = SimulatedDevices(nodes: nodes, time: time, failures: failures, logger: logger) { table[$0]?.client }
         examiner = PodExaminer(
             shape: shape, reader: reader ?? watcher, watcher: watcher, time: time, failures: failures, logger: logger)
-        podWork = Workers(time: time)
-        heartbeats = Workers(time: time)
+        // However long the server was down, a node must be heard within the grace period after its start.
+        heartbeats = Workers(time: time, limits: .init(backoffMax: shape.leasePeriod))
+        podWork = Workers(time: time, limits: .init(backoffMax: max(.seconds(10), shape.leasePeriod)))
     }
 
     /// Runs the nodes until the task is cancelled. They remain registered.
