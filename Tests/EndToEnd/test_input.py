@@ -299,3 +299,10 @@ def test_a_kustomization_is_rendered_or_rejected(tmp_path, plane):
     assert b"on the PATH" in run(*submit, tmp_path / "app", env={"PATH": str(tmp_path)}, status=66).stderr
     run(*submit, tmp_path / "app", env={"PATH": str(KUBECTLS["new"].parent)})
     assert plane.get("/apis/apps/v1/namespaces/default/deployments/blue-web")["spec"]["paused"]
+
+
+def test_a_name_that_is_not_utf_8_is_reported(tmp_path):
+    save(tmp_path, {"a.yaml": yaml.dump(NODE), "caf\udce9/b.yaml": yaml.dump(NODE)})
+    assert b"1 path whose name is not UTF-8" in run("martlet-wire", "encode", "-f", tmp_path).stderr
+    save(tmp_path / "caf\udce9.yaml", yaml.dump(NODE))
+    assert b"not UTF-8; rename it" in run("martlet-wire", "encode", "-f", tmp_path, status=66).stderr

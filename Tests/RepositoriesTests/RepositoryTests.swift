@@ -72,6 +72,11 @@ private final class Example {
         #expect(root.contains(root.appending(text)) == isInside)
     }
 
+    @Test func aLongMissingPathHasAnExistingDirectory() {
+        let missing = Path.root.appending("proc/" + String(repeating: "a/", count: 2_000))
+        #expect(missing.nearestExisting.description == "/proc")
+    }
+
     /// Each expected line `whole` or `changed PATH` is followed by its findings.
     @Test(arguments: try ["graph", "boundary", "noise", "placeholders"].flatMap { try Case.load($0) })
     func findings(_ given: Case) async throws {

@@ -27,7 +27,17 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     var lineage: some Sequence<Path> { sequence(first: self) { $0 == .root ? nil : $0.parent } }
     var gitRoot: Path? { lineage.first { $0.appending(".git").exists } }
     /// This path if it exists, or else the nearest directory above it that does.
-    var nearestExisting: Path { lineage.first(where: \.exists) ?? self }
+    var nearestExisting: Path {
+        if exists { return self }
+        // From the top, since the missing part can be of any length.
+        var found = Self.root
+        for component in file.components {
+            let next = Path(found.file.appending(component))
+            guard next.exists else { break }
+            found = next
+        }
+        return found
+    }
 
     /// The entries of a directory in order; none if it cannot be listed.
     var entries: [Path] { ((try? Files.names(in: description)) ?? []).sorted().map(appending) }
@@ -47,7 +57,8 @@ struct Path: Hashable, Sendable, CustomStringConvertible {
     var isInEmptySubmodule: Bool {
         let directory: Path = nearestExisting
         guard directory.isDirectory, directory.entries.isEmpty, let root = directory.gitRoot else { return false }
-        return root.appending(".gitmodules").mentions("= \(directory.relative(to: root))")
+        let modules = root.appending(".gitmodules")
+        return !modules.isLink && modules.mentions("= \(directory.relative(to: root))")
     }
 
     /// Whether git-crypt has not unlocked the file.

@@ -29,7 +29,8 @@ package struct Permissions: Sendable {
     func root(of path: Path) -> Path? { roots.first { $0.contains(path) } }
 
     func permitsReading(_ path: Path) -> Bool {
-        let real: Path = path.resolved
+        // The result must not tell whether a path behind a link exists.
+        let real: Path = path.nearestExisting.resolved
         // A CI system may keep its token in `.git/config`.
         return roots.contains { $0.contains(real) && !real.components[$0.components.count...].contains(".git") }
     }

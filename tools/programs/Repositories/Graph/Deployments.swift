@@ -37,26 +37,29 @@ struct Deployments {
             guard !answers.contains(false) else { continue }
             // If the URL does not tell, as when Flux's installation creates the source, most paths must be here.
             let paths: Set<Path> = Set(entries.map(path)).subtracting([root])
-            let isMostlyHere: Bool = !paths.isEmpty && 2 * paths.count(where: \.exists) >= paths.count
+            let isMostlyHere: Bool = !paths.isEmpty && 2 * paths.count(where: existsHere) >= paths.count
             if isMostlyHere || !answers.isEmpty && !answers.contains(nil) { own.insert(source) }
         }
     }
 
     /// Returns the paths that an object deploys from this repository, and those of others that exist here too.
     func paths(of manifest: Manifest) -> [Path] {
-        Self.entries(of: manifest).filter { own.contains($0.source) || path($0).exists }.map { path($0).resolved }
+        Self.entries(of: manifest).filter { own.contains($0.source) || existsHere(path($0)) }.map { path($0).resolved }
     }
 
     func findings(about manifest: Manifest) -> [Finding] {
         Self.entries(of: manifest).compactMap { entry in
             let path: Path = path(entry)
-            guard own.contains(entry.source), root.contains(path), !path.isDirectory, !path.isInEmptySubmodule,
+            guard own.contains(entry.source), root.contains(path.nearestExisting.resolved), !path.isDirectory,
+                !path.isInEmptySubmodule,
                 !(path.isFile && path.name.hasSuffix(".tgz"))
             else { return nil }
             let problem: String = path.exists ? "is not a directory" : "does not exist in this repository"
             return manifest.finding(.missingPath, .error, at: entry.field, "\(entry.field): \(entry.text) \(problem)")
         }
     }
+
+    private func existsHere(_ path: Path) -> Bool { path.exists && root.contains(path.resolved) }
 
     /// Flux reads an absolute path from the root of its source too.
     private func path(_ entry: Entry) -> Path { root.appending("./" + entry.text) }

@@ -48,7 +48,8 @@ struct SchemaSource {
     private mutating func readFiles(at location: String) throws -> Bool {
         var reader = ObjectFiles()
         var isCatalog = false
-        for file in try reader.files(at: [location], entering: { [self] directory, _ in permits(directory) })
+        for file in try reader.files(
+            at: [location], entering: { [self] directory, _ in permits(directory) }, following: permits)
         where permits(file.path) {
             let parts: [Substring] = file.path.dropFirst(location.count).split(separator: "/")
             let version: Substring? = parts.last?.split(separator: "_").dropFirst().last

@@ -23,17 +23,24 @@ struct Layout {
         var charts: [Chart] = []
         var directories: [Path] = []
         var outside: [String] = []
-        let found: [InputFile] = try reader.files(at: paths) { name, entries in
+        func permits(_ name: String) -> Bool {
             let directory = Path(resolving: name)
             guard !others.contains(directory) || names.directories.contains(directory) else { return false }
             guard permissions.permitsReading(directory) else {
                 outside.append(name)
                 return false
             }
+            return true
+        }
+        let found: [InputFile] = try reader.files(at: paths) { name, entries in
+            guard permits(name) else { return false }
+            let directory = Path(resolving: name)
             guard !charts.contains(where: { $0.owns(directory) }) else { return true }
             if entries.contains(Chart.fileName), let chart = Chart(in: directory, permissions) { charts.append(chart) }
             if entries.contains(where: Kustomization.fileNames.contains) { directories.append(directory) }
             return true
+        } following: {
+            permits($0)
         }
         self.charts = LocalCharts(all: charts, permissions: permissions)
         var files: [(input: InputFile, path: Path)] = []

@@ -42,7 +42,10 @@ struct GitIgnore {
             inner.index = GitIndex(ofWorkTree: directory)
             inner.add(".git/info/exclude", in: directory)
         }
-        if names.contains(".gitignore") { inner.add(".gitignore", in: directory) }
+        // Git does not follow a link either.
+        if names.contains(".gitignore"), (try? ObjectFiles.type(of: "\(directory)/.gitignore")) == S_IFREG {
+            inner.add(".gitignore", in: directory)
+        }
         return inner
     }
 

@@ -32,7 +32,8 @@ package struct InputError: Error, CustomStringConvertible {
     }
 
     init(_ error: FileError) {
-        description = "cannot read \(error.path): \(error.reason)"
+        let isMisnamed = error.path.hasReplacedBytes && !Files.exists(error.path)
+        description = "cannot read \(error.path): \(isMisnamed ? "its name is not UTF-8; rename it" : error.reason)"
         isUnreadable = true
     }
 }
@@ -40,7 +41,7 @@ package struct InputError: Error, CustomStringConvertible {
 /// Counts what was not read in directories and archives. A hidden or ignored directory counts once.
 package struct SkippedFiles: Sendable {
     package enum Reason: CaseIterable, Sendable {
-        case foreign, hidden, ignored, archive, brokenLink, linkToParent
+        case foreign, hidden, ignored, archive, brokenLink, linkToParent, invalidName
     }
 
     package var counts: [Reason: Int] = [:]
@@ -61,8 +62,14 @@ package struct SkippedFiles: Sendable {
             case .archive: "\(count) archive\(plural) (name one to read it)"
             case .brokenLink: "\(count) broken link\(plural)"
             case .linkToParent: "\(count) link\(plural) to a parent directory"
+            case .invalidName: "\(count) path\(plural) whose name is not UTF-8 (rename one to read it)"
             }
         }
         return parts.isEmpty ? nil : "skipped " + parts.joined(separator: ", ")
     }
+}
+
+extension String {
+    /// Whether a name seems to have been decoded from bytes that are not UTF-8.
+    var hasReplacedBytes: Bool { unicodeScalars.contains("\u{FFFD}") }
 }

@@ -25,8 +25,10 @@ extension ObjectFiles {
     }
 
     /// Returns the named files, and those that may have objects below the named directories. Each is returned once.
+    ///
+    /// - Parameter following: Decides whether to follow a link to a directory, before that is listed.
     package mutating func files(
-        at paths: [String], entering: DirectoryFilter = { _, _ in true }
+        at paths: [String], entering: DirectoryFilter = { _, _ in true }, following: (String) -> Bool = { _ in true }
     ) throws(InputError) -> [InputFile] {
         var walk = Walk()
         for path in paths {
@@ -38,6 +40,7 @@ extension ObjectFiles {
             walk.links = [path]
             while !walk.links.isEmpty {
                 let root = walk.links.removeFirst()
+                guard root == path || following(root) else { continue }
                 let real = Files.resolved(root)
                 try search(root, real, skipsIgnored ? GitIgnore(above: real) : nil, &walk, entering)
             }
@@ -72,7 +75,8 @@ extension ObjectFiles {
             } else if let type, type != S_IFREG, !Files.isFile(path) {
                 skipped.add(type == S_IFLNK ? .brokenLink : .foreign)
             } else if let reason = reasonToSkip(fileNamed: name) {
-                skipped.add(reason)
+                // It may be a directory.
+                skipped.add(type == nil && name.hasReplacedBytes ? .invalidName : reason)
             } else {
                 walk.add(InputFile(path, isNamed: false), as: "\(real)/\(name)")
             }
@@ -80,7 +84,7 @@ extension ObjectFiles {
     }
 
     /// Does not follow a link. Returns nil for a file that has gone, or whose name is not UTF-8.
-    private static func type(of path: String) throws(InputError) -> mode_t? {
+    static func type(of path: String) throws(InputError) -> mode_t? {
         var status = stat()
         guard unsafe lstat(path, &status) != 0 else { return status.st_mode & S_IFMT }
         let error = FileError("read", path)
