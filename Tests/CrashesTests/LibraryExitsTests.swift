@@ -29,7 +29,7 @@ struct LibraryExitsTests {
         #expect(wasKnown && later.text.isEmpty)
     }
 
-    @Test("keeps the exits that version 0.1 has recorded, among damaged lines")
+    @Test("keeps the exits that an earlier version has recorded, among damaged lines")
     func earlier() {
         let text = "in-use bb\nin-use cc\nended aa 5 6\nended bb 7\nended\nended dd x\nended ee \(Int64.min)\n"
         let history = CrashHistory(text, nowSeconds: 8)

@@ -44,7 +44,7 @@ def test_a_strategy_is_blocked_until_it_is_selected_again(tmp_path):
     assert start_with_spread(plane).stop() == 0
 
 
-def test_the_exits_that_version_0_1_has_recorded_count(tmp_path):
+def test_the_exits_that_an_earlier_version_has_recorded_count(tmp_path):
     plane = ControlPlane(tmp_path, "--disable=controllers")
     assert start_with_spread(plane).stop() == 0
     earlier = plane.data / "strategies-in-use"

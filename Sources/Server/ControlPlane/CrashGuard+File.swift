@@ -8,7 +8,7 @@ extension CrashGuard {
     /// Reads the crashes in a file, logs them, and has further ones recorded there. Errors of the file are logged.
     ///
     /// - Parameters:
-    ///   - earlierPath: Where version 0.1 recorded strategies. That file is merged into the history.
+    ///   - earlierPath: Where earlier versions recorded strategies. That file is merged into the history.
     ///   - client: Writes the events.
     package convenience init(path: String, earlierPath: String, client: any APIClient, time: any TimeSource) {
         let logger = Logger(label: "crashes")

@@ -16,7 +16,7 @@ package struct LibraryExits: Equatable, Sendable {
         starts.map { "ended \($0.key) \($0.value.map(String.init).joined(separator: " "))\n" }.sorted().joined()
     }
 
-    /// Reads the lines of ``text``, and returns the others. Version 0.1 also left `in-use SHA256` at an unclean exit.
+    /// Reads the lines of ``text``, and returns the others. Earlier versions left `in-use SHA256` at an exit.
     mutating func read(_ lines: [Substring], nowSeconds: Int64) -> [Substring] {
         var others: [Substring] = []
         var inUse: Set<String> = []
