@@ -37,7 +37,10 @@ def test_a_strategy_is_blocked_until_it_is_selected_again(tmp_path):
         start_with_spread(plane).kill()
     plane.start()
     eventually(lambda: active(plane) == "built-in")
-    assert "twice within ten minutes" in str(plane.get(POLICY)["status"]["conditions"])
+    assert (
+        "strategy spread was in use when the server ended unexpectedly twice within ten minutes, so the built-in "
+        "strategy has taken over; choose another strategy, or mend its library and choose it again"
+    ) in str(plane.get(POLICY)["status"]["conditions"])
     select(plane, "bin-packing")
     select(plane, "spread")
     plane.kill()
@@ -53,3 +56,14 @@ def test_the_exits_that_an_earlier_version_has_recorded_count(tmp_path):
     eventually(lambda: active(plane) == "built-in")
     assert not earlier.exists()
     assert f"ended {digest_of_spread()} " in (plane.data / "crashes").read_text()
+
+
+def test_a_history_that_cannot_be_written_is_reported_and_blocks_nothing(tmp_path):
+    plane = ControlPlane(tmp_path, "--disable=controllers")
+    assert start_with_spread(plane).stop() == 0
+    earlier = plane.data / "strategies-in-use"
+    earlier.write_text("ended aa 5 6\n")
+    (plane.data / "crashes.new").mkdir()
+    assert start_with_spread(plane).stop() == 0
+    assert "crashes.new" in (tmp_path / "stderr.txt").read_text()
+    assert earlier.exists()
