@@ -1,5 +1,6 @@
 """martlet-wire validate with directories: units, unknown values, settings and schemas."""
 
+import ctypes
 import json
 import os
 
@@ -275,6 +276,21 @@ def test_the_settings_cannot_reach_outside_the_repository(tmp_path):
     (repository.root / "app/.martlet.yaml").symlink_to(tmp_path / "settings.yaml")
     done = repository.run("app")
     assert done.returncode == 64 and "private" not in done.stderr
+
+
+def test_a_linked_directory_outside_the_repository_is_not_opened(tmp_path):
+    write(tmp_path, {"outside/a.yaml": service()})
+    files = {".martlet.yaml": "schemas: [crds]", "crds/boat.yaml": boat_definition(2), "app/a.yaml": service()}
+    repository = Repository(tmp_path, files)
+    for name in ("app", "crds"):
+        (repository.root / name / "door").symlink_to(tmp_path / "outside")
+    libc, in_open = ctypes.CDLL(None), 0x20
+    with open(libc.inotify_init1(os.O_NONBLOCK), "rb", buffering=0) as events:
+        assert libc.inotify_add_watch(events.fileno(), bytes(tmp_path / "outside"), in_open) >= 0
+        assert repository.findings("app") == ["app/door:1 not-rendered?"]
+        assert events.read() is None
+        assert repository.findings(tmp_path / "outside") == []
+        assert events.read()
 
 
 def test_a_cluster_supplies_definitions(tmp_path, plane):
