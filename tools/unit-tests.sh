@@ -5,11 +5,15 @@
 # A test that takes longer is considered to hang.
 test_seconds_max=900
 
-build_tests() {
-    copy_sources
+swift_build_tests() {
     # SwiftPM's own entry point needs an index to look for XCTest cases, of which there are none.
     [ -f XCTMain.swift ] || printf 'import Testing\nawait Testing.__swiftPMEntryPoint() as Never\n' >XCTMain.swift
     swift_build_debug --build-tests
+}
+
+build_tests() {
+    copy_sources
+    swift_build_tests
     [ -z "${MARTLET_TESTED_MODULE:-}" ] || return 0
     # The programs and strategies that end-to-end tests start.
     local libraries=(.build/debug/libmartlet-*.so)

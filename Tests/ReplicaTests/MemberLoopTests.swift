@@ -265,6 +265,30 @@ struct MemberLoopTests {
         #expect(files == ["3.log"], "each place is reported once")
     }
 
+    /// The former leader's log may lack what this member has acknowledged to the new one.
+    @Test(arguments: [false, true])
+    func installsOnlyTheSnapshotOfTheCurrentLeader(isReplaced: Bool) throws {
+        let part = SnapshotPart(sequence: 3, salt: 11, fileBytes: 4096, bytes: 100, checksum: 5)
+        var one = LoopOfOne()
+        one.receive(from: 2, term: 1, .heartbeat(committed: .zero, round: 0))
+        one.loop.fetchSnapshot(from: MemberID(2), complete: [part], one.member.replica)
+        if isReplaced { one.receive(from: 3, term: 2, .heartbeat(committed: .zero, round: 0)) }
+        one.receive(.snapshot(MemberFrame.Envelope(cluster: 1, from: MemberID(2), to: MemberID(1)), .parts([part])))
+        let steps = one.loop.removeActions().compactMap { if case .snapshot(let step) = $0 { step } else { nil } }
+        #expect(steps == (isReplaced ? [] : [.install([part])]))
+    }
+
+    @Test func stopsFetchingASnapshotInALaterTerm() throws {
+        var one = LoopOfOne()
+        one.receive(from: 2, term: 1, .heartbeat(committed: .zero, round: 0))
+        one.loop.fetchSnapshot(from: MemberID(2), complete: [], one.member.replica)
+        one.tick()
+        #expect(one.loop.isFetching)
+        one.receive(from: 3, term: 2, .heartbeat(committed: .zero, round: 0))
+        one.tick()
+        #expect(!one.loop.isFetching)
+    }
+
     @Test func knowsWhoseConnectionHasEnded() throws {
         var one = LoopOfOne()
         try one.member.lead()

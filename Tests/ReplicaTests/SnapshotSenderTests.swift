@@ -9,8 +9,8 @@ private struct OneSegment: MemberFiles {
     var bytes: [UInt8]
     let end: LogPosition
 
-    init() {
-        var batch = LogBatch(at: .origin, salt: Self.header.salt, term: Term(1))
+    init(term: Term = Term(1)) {
+        var batch = LogBatch(at: .origin, salt: Self.header.salt, term: term)
         for _ in 0..<3 {
             batch.begin(.noop)
             batch.commit()
@@ -57,6 +57,16 @@ struct SnapshotSenderTests {
         let log = OneSegment()
         let part = SnapshotPart(OneSegment.header, bytes: log.end.offset, checksum: 7)
         #expect(try log.answer(upTo: part.bytes, checksum: 7) == .gone(part))
+    }
+
+    /// Two leaders have gone on with one segment, each in its own way, and have written equally much.
+    @Test func offersAPartThatAnotherLeadersDoesNotReplace() throws {
+        let (former, current) = (OneSegment(term: Term(1)), OneSegment(term: Term(2)))
+        let fetched = try SnapshotSender.parts(former, writtenEnd: former.end, seals: [:])
+        let offered = try SnapshotSender.parts(current, writtenEnd: current.end, seals: [:])
+        var receiver = SnapshotReceiver(from: MemberID(2), term: Term(2), complete: Set(fetched))
+        let actions = receiver.receive(.parts(offered))
+        #expect(actions == [.discard(try #require(fetched.first)), .make(try #require(offered.first))])
     }
 
     @Test func findsDamageInWhatIsWritten() throws {
