@@ -38,6 +38,8 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+          # tools/check-instructions reads the history.
+          fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -48,7 +48,8 @@ def test_production_requests_cost_what_is_recorded(tmp_path):
     assert counted.keys() == recorded.keys()
     # A large gain must be recorded too, or it could be lost again unnoticed.
     changed = {title: count for title, count in counted.items() if not 0.75 < count / recorded[title] < 1.08}
-    assert not changed, f"if this is intended, write {changed} to instructions.json, which has {recorded}"
+    assert not changed, (f"if this is intended, write {changed} to instructions.json, which has {recorded}, "
+                         "and explain a rise with `Cause: ...` in the commit's message")
 
 
 def test_equal_pods_of_a_trace_are_packed_to_the_lower_bound(tmp_path):
