@@ -36,6 +36,12 @@ let faultInjection: [SwiftSetting] = [.define("FAULT_INJECTION", .when(configura
 /// Swift compiles whole modules, and is optimized always: a debug build would be 20 times larger.
 let embedded: [SwiftSetting] = [.enableExperimentalFeature("Embedded"), .unsafeFlags(["-wmo", "-O"])]
 
+/// The tools' builds leave debug information and LLVM's checks of the compiler out of the tests, which saves a tenth of
+/// their compile time. A failed test still names its line.
+let leanTests: [SwiftSetting] =
+    Context.environment["MARTLET_LEAN_TESTS"] == nil
+    ? [] : [.unsafeFlags(["-Xfrontend", "-gnone", "-Xfrontend", "-disable-llvm-verify"])]
+
 /// Links the programs and the tests, which every build does, in half the time.
 let quickLink: [LinkerSetting] = [.unsafeFlags(["-use-ld=lld"], .when(platforms: [.linux], configuration: .debug))]
 
@@ -80,7 +86,7 @@ func program(_ name: String, uses: String, _ settings: [SwiftSetting] = [], link
 /// - Parameter data: Subdirectories that are not compiled, such as `Cases` with example files.
 func tests(_ name: String, uses: String, data: [String] = []) -> Target {
     .testTarget(
-        name: name + "Tests", dependencies: dependencies(uses), exclude: data, swiftSettings: strict,
+        name: name + "Tests", dependencies: dependencies(uses), exclude: data, swiftSettings: strict + leanTests,
         linkerSettings: quickLink)
 }
 
@@ -526,7 +532,8 @@ targets += group(
             "Martlet",
             uses: """
                 API ArgumentParser Authentication Controllers ControlPlane Encodings Joining KubeClient Kubernetes
-                martlet PKI Registry Scheduler SchedulerEngine SimulatedNodes StrategyHost Wire WireProgram
+                martlet PKI Registry Scheduler SchedulerEngine SeededRandomness SimulatedNodes StrategyHost Wire
+                WireProgram
                 """),
         tests("Manifests", uses: "APIClient Kubernetes Manifests Wire"),
         tests("OfflineValidation", uses: "CaseFiles Manifests OfflineValidation", data: ["Cases"]),
@@ -540,7 +547,8 @@ targets += group(
         tests("RegularExpressions", uses: "RegularExpressions"),
         tests("Replica", uses: "Raft Replica StoreCore"),
         tests(
-            "Repositories", uses: "CaseFiles Manifests OfflineValidation Posix Repositories TemporaryFiles",
+            "Repositories",
+            uses: "CaseFiles Manifests OfflineValidation Posix Repositories SeededRandomness TemporaryFiles",
             data: ["Cases"]),
         tests("SchedulerEngine", uses: "CaseFiles SchedulerEngine SchedulerScript SeededRandomness", data: ["Cases"]),
         tests(

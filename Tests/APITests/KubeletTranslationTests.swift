@@ -43,14 +43,15 @@ struct KubeletTranslationTests {
 
     @Test("streams are opened in one go, with headers that need no dictionary")
     func opening() {
-        #expect(
-            SPDYFrames.opening(["error", "stdin"])
-                == [0x80, 3, 0, 1, 0, 0, 0, 49, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0x78, 1]
-                + [0, 27, 0, 0xE4, 0xFF, 0, 0, 0, 1, 0, 0, 0, 10] + Array("streamtype".utf8) + [0, 0, 0, 5]
-                + Array("error".utf8) + [0, 0, 0, 0xFF, 0xFF]
-                + [0x80, 3, 0, 1, 0, 0, 0, 47, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0]
-                + [0, 27, 0, 0xE4, 0xFF, 0, 0, 0, 1, 0, 0, 0, 10] + Array("streamtype".utf8) + [0, 0, 0, 5]
-                + Array("stdin".utf8) + [0, 0, 0, 0xFF, 0xFF])
+        let parts: [[UInt8]] = [
+            [0x80, 3, 0, 1, 0, 0, 0, 49, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0x78, 1],
+            [0, 27, 0, 0xE4, 0xFF, 0, 0, 0, 1, 0, 0, 0, 10], Array("streamtype".utf8), [0, 0, 0, 5],
+            Array("error".utf8), [0, 0, 0, 0xFF, 0xFF],
+            [0x80, 3, 0, 1, 0, 0, 0, 47, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0],
+            [0, 27, 0, 0xE4, 0xFF, 0, 0, 0, 1, 0, 0, 0, 10], Array("streamtype".utf8), [0, 0, 0, 5],
+            Array("stdin".utf8), [0, 0, 0, 0xFF, 0xFF],
+        ]
+        #expect(SPDYFrames.opening(["error", "stdin"]) == Array(parts.joined()))
     }
 
     @Test("a kubelet's frames are read in parts, however they arrive", arguments: [1, 3, 1000])

@@ -52,7 +52,7 @@ struct LabelIndexTests {
         }
     }
 
-    @Test("have what a search of all objects finds, in pages and at old revisions", arguments: [1, 2] as [UInt64])
+    @Test("have what a search of all objects finds, in pages and at old revisions", arguments: Seeds.of(1...2))
     func history(seed: UInt64) async throws {
         let world = try await World()
         try await world.storeConfigMaps(LabelIndexes.objectsMin)

@@ -30,7 +30,7 @@ struct NodeSelectionTests {
         #expect([200, 201, 404, 409].contains(answer.status))
     }
 
-    @Test("a list has the node's pods at any revision, also in pages", arguments: 1...3 as ClosedRange<UInt64>)
+    @Test("a list has the node's pods at any revision, also in pages", arguments: Seeds.of(1...3))
     func lists(seed: UInt64) async throws {
         let world = try await World()
         var random = SeededRandom(seed: seed)
@@ -73,7 +73,7 @@ struct NodeSelectionTests {
         }
     }
 
-    @Test("a live watch gets the same events as one from the log", arguments: 1...3 as ClosedRange<UInt64>)
+    @Test("a live watch gets the same events as one from the log", arguments: Seeds.of(1...3))
     func watches(seed: UInt64) async throws {
         let world = try await World()
         let client = InProcessClient(server: world.server, as: UserInfo(name: "admin", groups: ["system:masters"]))

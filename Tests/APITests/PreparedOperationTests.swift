@@ -9,7 +9,7 @@ import Wire
 
 @Suite("Requests of a stream that share a prepared operation")
 struct PreparedOperationTests {
-    @Test("have the results of unprepared ones", arguments: 1...3 as ClosedRange<UInt64>)
+    @Test("have the results of unprepared ones", arguments: Seeds.of(1...3))
     func sameResults(seed: UInt64) async throws {
         let worlds = [try await World(), try await World()]
         let prepared = [PreparedOperation(), nil]

@@ -14,7 +14,8 @@ import Wire
 /// A debug build runs each rule, warning and quota sum that a write skips, and traps if it reports anything.
 @Suite("Rules that a write skips")
 struct SkippedRuleTests {
-    private static let seeds = ProcessInfo.processInfo.environment["SKIPPED_RULE_SEEDS"].flatMap(UInt64.init) ?? 3
+    private static let seeds =
+        ProcessInfo.processInfo.environment["SKIPPED_RULE_SEEDS"].flatMap(UInt64.init) ?? (Seeds.areAll ? 3 : 1)
 
     private func world() async throws -> World {
         let world = try await World(recipeUse: .never)

@@ -101,7 +101,9 @@ struct NodeNetworkTests {
         #expect(network(pool.decide(node("b"))) == "10.244.0.0/24")
     }
 
-    @Test("a network exactly when one overlaps no other, while nodes of all sizes come and go", arguments: 0..<20)
+    @Test(
+        "a network exactly when one overlaps no other, while nodes of all sizes come and go",
+        arguments: Seeds.cases(0..<20))
     func churn(seed: Int) throws {
         var random = SeededRandom(seed: UInt64(seed))
         var pool = try pool("10.0.0.0/24", bits: 28)

@@ -17,7 +17,7 @@ struct MutationTests {
             .appendingPathComponent("Fuzzing/Seeds/\(target.rawValue)")
         let names = try FileManager.default.contentsOfDirectory(atPath: directory.path).sorted()
         try #require(!names.isEmpty)
-        let runs = try #require(Int(ProcessInfo.processInfo.environment["MARTLET_MUTATIONS"] ?? "300"))
+        let runs = try #require(Int(ProcessInfo.processInfo.environment["MARTLET_MUTATIONS"] ?? "\(Seeds.count(300))"))
         var random = SeededRandom(seed: 1)
         for name in names {
             let seed = [UInt8](try Data(contentsOf: directory.appendingPathComponent(name)))

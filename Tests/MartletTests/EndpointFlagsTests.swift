@@ -1,4 +1,3 @@
-import ArgumentParser
 @testable import ControlPlane
 import KubeClient
 import Kubernetes
@@ -8,7 +7,7 @@ import Testing
 
 @Suite("The address of a cluster for its nodes")
 struct EndpointFlagsTests {
-    private func settings(_ words: String...) throws -> Settings { try Settings(try Serve.parse(words)) }
+    private func settings(_ words: String...) throws -> Settings { try Settings(try Serve.parseQuickly(words)) }
 
     @Test(
         "has kubeadm's port unless it says another",

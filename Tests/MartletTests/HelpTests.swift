@@ -1,4 +1,5 @@
 import ArgumentParser
+import SeededRandomness
 import Testing
 
 @testable import martlet
@@ -41,7 +42,7 @@ struct HelpTests {
 
     @Test(
         "has every flag once with --help-all",
-        arguments: [("serve", "--etcd-servers", "--node-cpu"), ("dev", "--node-cpu", "--etcd-servers")])
+        arguments: Seeds.cases([("serve", "--etcd-servers", "--node-cpu"), ("dev", "--node-cpu", "--etcd-servers")]))
     func all(command: String, shown: String, omitted: String) {
         let common = Self.flags(in: page(command, "--help"))
         let all = Self.flags(in: page(command, "--help-all"))

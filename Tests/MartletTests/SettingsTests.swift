@@ -27,7 +27,7 @@ struct SettingsTests {
 
     /// Words that are valid are read without the program's other commands, which saves a debug build most of the time.
     private func command(_ words: [String]) throws -> Serve {
-        if let serve = try? Serve.parse(words), serve.flags.config == nil { return serve }
+        if let serve = try? Serve.parseQuickly(words), serve.flags.config == nil { return serve }
         return try #require(try Martlet.parsed(["serve"] + words) as? Serve)
     }
 

@@ -5,6 +5,6 @@ import Testing
 @testable import martlet
 
 @Test func membersCompareOnlyFlagsThatExist() throws {
-    let flags = FlagValues.all(of: try Serve.parse([]))
+    let flags = FlagValues.all(of: try Serve.parseQuickly([]))
     #expect(SharedSettings.names.filter { flags[$0] == nil } == [])
 }

@@ -2,6 +2,7 @@ import Foundation
 @testable import martlet
 import Scheduler
 import SchedulerEngine
+import SeededRandomness
 @testable import StrategyHost
 import Testing
 
@@ -63,7 +64,7 @@ struct StrategyWorkerTests {
 
     @Test(
         "decides and explains as in this process while nodes and pods come and go",
-        arguments: ["bin-packing", "affinity", "released-1-0", "released-1-1", "released-1-2"])
+        arguments: Seeds.cases(["bin-packing", "affinity", "released-1-0", "released-1-1", "released-1-2"]))
     func sameWithChanges(id: String) throws {
         defer { removeDirectory() }
         func play(_ strategy: any PluginStrategy) -> (steps: [SchedulingStep], parts: [[ScorePart]]?) {

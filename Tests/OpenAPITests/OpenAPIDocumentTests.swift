@@ -147,8 +147,10 @@ import Wire
         #expect(OpenAPIDocument.hash(of: Array("a".utf8)) == "AF63DC4C8601EC8C")
     }
 
+    private static let core = Result { try tree(.version3(path: "api/v1")) }
+
     private static func definition(_ name: String) throws -> Value {
-        try #require(try tree(.version3(path: "api/v1"))["components"]?["schemas"]?[name])
+        try #require(try core.get()["components"]?["schemas"]?[name])
     }
 
     private static func text(_ value: Value?) -> String {

@@ -27,7 +27,8 @@ struct PeerNetworkTests {
     func sizes() async throws {
         let (one, two) = try await pair()
         for count in [1, 100, 16_384, 300_000, 5_000_000] {
-            let frame = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 31 >> 3) }
+            var frame = (0..<min(count, 2_039)).map { UInt8(truncatingIfNeeded: $0 &* 31 >> 3) }
+            while frame.count < count { frame += frame.prefix(count - frame.count) }
             one.send(frame, to: two)
             #expect(try await two.frames.first() == frame)
         }

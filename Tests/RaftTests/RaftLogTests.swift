@@ -22,7 +22,7 @@ import Testing
         }
     }
 
-    @Test(arguments: 0..<40 as Range<UInt64>)
+    @Test(arguments: Seeds.of(0..<40))
     func isWhatWasAppendedAndNotTakenBack(seed: UInt64) {
         var generator = SeededRandom(seed: seed)
         let first = Membership(voters: [MemberID(1)])

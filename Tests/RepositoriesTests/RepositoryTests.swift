@@ -2,6 +2,7 @@ import CaseFiles
 import Manifests
 import OfflineValidation
 import Posix
+import SeededRandomness
 import TemporaryFiles
 import Testing
 
@@ -73,12 +74,12 @@ private final class Example {
     }
 
     @Test func aLongMissingPathHasAnExistingDirectory() {
-        let missing = Path.root.appending("proc/" + String(repeating: "a/", count: 2_000))
+        let missing = Path.root.appending("proc/" + String(repeating: "a/", count: Seeds.count(2_000)))
         #expect(missing.nearestExisting.description == "/proc")
     }
 
     /// Each expected line `whole` or `changed PATH` is followed by its findings.
-    @Test(arguments: try ["graph", "boundary", "noise", "placeholders"].flatMap { try Case.load($0) })
+    @Test(arguments: try ["graph", "boundary", "noise", "placeholders"].flatMap { Seeds.cases(try Case.load($0)) })
     func findings(_ given: Case) async throws {
         let example = try Example(given)
         defer { withExtendedLifetime(example) {} }

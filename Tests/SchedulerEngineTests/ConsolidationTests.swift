@@ -39,7 +39,7 @@ import Testing
     }
 
     @Test func staysWithinItsLimits() {
-        for seed in 1...20 as ClosedRange<UInt64> {
+        for seed in Seeds.of(1...20) {
             let cluster: ClusterContents = randomCluster(seed: seed)
             let limits = ConsolidationLimits(evictionsMax: Int(seed), evictionsPerNodeMax: 4)
             let plan: ConsolidationPlan = plan(for: cluster, limits, seed: seed)

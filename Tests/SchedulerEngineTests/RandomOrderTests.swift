@@ -5,7 +5,7 @@ import Testing
 @Suite struct EveryPod {
     /// Events, answers to bindings, and nodes that go and come back, in 100 random orders.
     @Test func isBoundOrQueuedInTheEnd() {
-        for seed in 1...100 as ClosedRange<UInt64> {
+        for seed in Seeds.of(1...100) {
             var cluster = RandomCluster(seed: seed)
             for _ in 0..<300 { cluster.step() }
             cluster.settle()

@@ -7,8 +7,8 @@ import Testing
 @Suite struct TheEngineAndTheReference {
     /// More can be compared by hand: SCHEDULER_SEEDS=10000.
     static let seeds: [UInt64] = {
-        let count = ProcessInfo.processInfo.environment["SCHEDULER_SEEDS"].flatMap(UInt64.init) ?? 200
-        return Array(1...count)
+        let count = ProcessInfo.processInfo.environment["SCHEDULER_SEEDS"].flatMap(UInt64.init)
+        return count.map { Array(1...$0) } ?? Seeds.of(1...200)
     }()
 
     @Test func agreeOnNodesAndScores() throws {
@@ -44,7 +44,7 @@ import Testing
 
     /// Their class gets a ranking of its own after some of them.
     @Test func agreeOnManyEqualPodsInARow() throws {
-        for seed in Seeds.of(Self.seeds.prefix(Self.seeds.count / 25)) {
+        for seed in Self.seeds.prefix(max(1, Self.seeds.count / 25)) {
             let situation = RandomSituation(seed: seed, nodesMin: 80)
             var reference = situation.reference
             var engine = SchedulerEngine(.init(seed: seed))

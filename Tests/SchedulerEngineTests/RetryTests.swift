@@ -7,7 +7,7 @@ import Testing
     @Test(arguments: Seeds.of(1...4))
     func areRetriedWheneverThatDecidesSomething(batch: UInt64) {
         var preemptions = 0
-        for seed in batch * 100..<batch * 100 + 40 {
+        for seed in Seeds.of(batch * 100..<batch * 100 + 40) {
             var cluster = FullCluster(seed: seed)
             for step in 0..<60 {
                 let event = cluster.change()
@@ -17,7 +17,7 @@ import Testing
                 if !late.isEmpty { return }
             }
         }
-        #expect(preemptions > 40)
+        #expect(preemptions > Seeds.count(40))
     }
 
     @Test func preemptBeforeLessImportantOnesAreBound() {

@@ -75,7 +75,7 @@ import Testing
     /// A later workload may open a node that an earlier one can share, so these plans have moves.
     @Test func aPlanRightAfterSchedulingUndoesNoChoiceOfTheStrategy() throws {
         var moves = 0
-        for seed in 1...60 as ClosedRange<UInt64> {
+        for seed in Seeds.of(1...60) {
             var random = SeededRandom(seed: seed)
             let rules: [Rule] = (0..<5).map { _ in random.pick(Rule.allCases) }
             let workloads: [String] = rules.enumerated().flatMap {
@@ -101,7 +101,7 @@ import Testing
                 }
             }
         }
-        #expect(moves > 20)
+        #expect(moves > (Seeds.areAll ? 20 : 0))
     }
 
     @Test func aNodeWithOnlyAStaticPodIsNotInUse() throws {

@@ -43,7 +43,7 @@ struct CrashPointTests {
         let begin = tape.syncs[0].end
         // Every sector, and every byte of the last batches.
         let cuts = Array(stride(from: 512, to: end, by: 512)) + Array((end - 400)..<end)
-        for cut in cuts where cut >= begin {
+        for (number, cut) in cuts.enumerated() where cut >= begin && number % Seeds.stride == 0 {
             let bytes = Array(tape.bytes[..<cut])
             let zeros = tape.bytes[cut...].prefix { $0 == 0 }.count
             // A batch of which only zeros are missing is whole when zeros follow.

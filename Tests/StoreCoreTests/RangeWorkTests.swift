@@ -1,4 +1,5 @@
 import LogTape
+import SeededRandomness
 import StoreCore
 import Testing
 
@@ -41,7 +42,7 @@ struct RangeWorkTests {
         #expect(steps < 4_000 / 50)
     }
 
-    @Test("count what a search finds, whatever was changed, deleted and given up", arguments: 1...20)
+    @Test("count what a search finds, whatever was changed, deleted and given up", arguments: Seeds.of(1...20))
     func counts(seed: UInt64) throws {
         var random = Bits(state: seed)
         var tape = LogTape()

@@ -20,7 +20,7 @@ struct WorldsOfReplicasTests {
         #expect(report.operations > 50)
     }
 
-    @Test(arguments: FullDiskRole.allCases, Seeds.of(1...3))
+    @Test(arguments: Seeds.cases(FullDiskRole.allCases), Seeds.of(1...3))
     func changesItsLeaderOnlyIfTheLeadersDiskIsFull(role: FullDiskRole, seed: UInt64) {
         var settings = SimulationSettings(members: 3)
         settings.makeFullDisk(of: role)
@@ -30,7 +30,7 @@ struct WorldsOfReplicasTests {
         #expect(report.faults[.diskFull] > 0)
     }
 
-    @Test(arguments: [3, 5], Seeds.of(1...2))
+    @Test(arguments: Seeds.cases([3, 5]), Seeds.of(1...2))
     func acceptsWritesAndElectsALeaderWhileAllDisksAreSlow(members: Int, seed: UInt64) {
         var settings = SimulationSettings(members: members)
         settings.makeSlowDisks()

@@ -46,13 +46,12 @@ struct WorldTests {
 
     @Test func letsEveryKindOfFaultStrike() {
         var faults = FaultCounts()
-        for seed in Seeds.of(100..<300)
-        where ReferenceMachine.tolerated.contains(where: { faults[$0] == 0 }) {
+        var silent: [String] { ReferenceMachine.tolerated.filter { faults[$0] == 0 }.map { "\($0)" }.sorted() }
+        let silentMax = Seeds.areAll ? 0 : ReferenceMachine.tolerated.count / 2 - 1
+        for seed in Seeds.of(100..<300) where silent.count > silentMax {
             faults.add(world(seed, settings: settings(3)).run().faults)
         }
-        let silent = ReferenceMachine.tolerated.filter { faults[$0] == 0 }
-        #expect(silent.count < ReferenceMachine.tolerated.count / 2)
-        if Seeds.areAll { #expect(silent.map(\.rawValue).sorted() == []) }
+        #expect(silent.count <= silentMax, "\(silent)")
     }
 }
 

@@ -1,3 +1,4 @@
+import SeededRandomness
 import Store
 import StoreCore
 import Testing
@@ -111,7 +112,7 @@ struct BackupTests {
         try await store.compact(at: store.revision)
         let bytes = try store.backup(takenAt: 0).collect()
         let header = try BackupHeader(in: bytes.raw).byteCount
-        for offset in bytes.indices {
+        for offset in stride(from: 0, to: bytes.count, by: Seeds.stride) {
             var flipped = bytes
             flipped[offset] ^= UInt8(1 << (offset % 8))
             let file = try scratch.write(flipped, to: "flipped")

@@ -1,4 +1,5 @@
 import CrashPoints
+import SeededRandomness
 import Testing
 
 #if canImport(Glibc)
@@ -32,7 +33,7 @@ struct CrashEnumerationTests {
         let isInstalled = trace.isInstalled
         #expect(isInstalled)
         var enumeration = CrashEnumeration(
-            trace.steps, try CrashedMember(trace, everyTogether: 10), every: Self.every / 10 + 1,
+            trace.steps, try CrashedMember(trace, everyTogether: 10), every: (Self.every / 10 + 1) * Seeds.stride,
             seed: 1)
         try await enumeration.run()
         let figures = enumeration.figures
@@ -41,7 +42,7 @@ struct CrashEnumerationTests {
     }
 
     /// Were the disk not asked to sync, or a folder, the same cuts would show it.
-    @Test(arguments: [CrashTrace.Omission.sync, .syncFolder])
+    @Test(arguments: Seeds.cases([CrashTrace.Omission.sync, .syncFolder]))
     func wouldBeFoundOutWithoutASync(omitted: CrashTrace.Omission) async throws {
         let trace = try await CrashTrace.record(operations: 60, seed: 3).without(omitted)
         var enumeration = CrashEnumeration(

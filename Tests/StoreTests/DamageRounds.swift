@@ -14,7 +14,7 @@ import Testing
 struct DamageRounds {
     /// Set MARTLET_DAMAGE_ROUNDS for more.
     static var rounds: Int {
-        guard let value = unsafe getenv("MARTLET_DAMAGE_ROUNDS") else { return Seeds.areAll ? 10 : 2 }
+        guard let value = unsafe getenv("MARTLET_DAMAGE_ROUNDS") else { return Seeds.areAll ? 10 : 1 }
         return unsafe Int(String(cString: value)) ?? 10
     }
 

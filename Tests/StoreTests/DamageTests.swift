@@ -1,3 +1,4 @@
+import SeededRandomness
 import Store
 import StoreCore
 import Testing
@@ -27,7 +28,7 @@ struct DamageTests {
         let cluster = try Cluster(3)
         try await fill(cluster)
         var kindsHit: Set<RecordKind> = []
-        for round in 0..<12 {
+        for round in 0..<Seeds.count(12) {
             try await cluster.becomeWhole()
             let place = round % 3
             let store = try #require(cluster.store(place))
@@ -51,7 +52,8 @@ struct DamageTests {
             #expect(try repaired.fingerprint() == leader.fingerprint())
             #expect(try cluster.scratches[place].names().contains("damaged-\(record.file)"))
         }
-        #expect(kindsHit.isSuperset(of: [.opening, .transaction, .vote, .noop, .seal]))
+        #expect(
+            Seeds.areAll ? kindsHit.isSuperset(of: [.opening, .transaction, .vote, .noop, .seal]) : kindsHit.count == 2)
     }
 
     @Test func aDamagedOrLostHeaderSegmentOrCheckpointIsNoMatterEither() async throws {
@@ -244,7 +246,7 @@ struct DamageTests {
         }
     }
 
-    @Test(arguments: [true, false])
+    @Test(arguments: Seeds.cases([true, false]))
     func aRunningMemberThatReadsDamageRejoins(leads: Bool) async throws {
         let cluster = try Cluster(3)
         try await fill(cluster)

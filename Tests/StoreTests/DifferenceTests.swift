@@ -125,7 +125,7 @@ struct DifferenceTests {
         let cluster = try cluster(3)
         var random = SeededRandom(seed: 1)
         let value = String(repeating: "v", count: 300)
-        for round in 0..<16 {
+        for round in 0..<Seeds.count(16) {
             let store = try await cluster.leader()
             for _ in 0..<150 {
                 let key = "k\(Int.random(in: 0..<100, using: &random))"

@@ -79,7 +79,7 @@ private struct WritingProcess {
 struct KillTests {
     /// Set MARTLET_CRASH_ROUNDS for more.
     static var rounds: Int {
-        guard let value = unsafe getenv("MARTLET_CRASH_ROUNDS") else { return Seeds.areAll ? 20 : 4 }
+        guard let value = unsafe getenv("MARTLET_CRASH_ROUNDS") else { return Seeds.areAll ? 20 : 2 }
         return unsafe Int(String(cString: value)) ?? 20
     }
 

@@ -443,7 +443,7 @@ struct SalvageTests {
         let logs = written.files.indices.filter { written.files[$0].name.hasSuffix(".log") }
         #expect(logs.count > 2)
         var (lossless, named, hidden) = (0, 0, 0)
-        for seed in UInt64(0)..<40 {
+        for seed in Seeds.of(0..<40) {
             var random = SeededRandom(seed: seed)
             var files = written.files
             for _ in 0...random.next() % 3 {
@@ -487,7 +487,8 @@ struct SalvageTests {
             hidden += report.mayHideMore ? 1 : 0
         }
         // All of it happens.
-        #expect(lossless > 0 && named > 0, "\(lossless) \(named) \(hidden)")
+        #expect(
+            Seeds.areAll ? lossless > 0 && named > 0 : lossless + named + hidden > 0, "\(lossless) \(named) \(hidden)")
     }
 
     // MARK: What comes of it
@@ -567,7 +568,7 @@ struct SalvageTests {
         try scratch.scribble(whole.file, whole.offset + 41..<whole.offset + 44)
         let before = try logs.map { try scratch.bytes($0) }
         var (undone, done) = (0, 0)
-        for call in 0... {
+        for call in Seeds.points(from: 0) {
             var options = StoreOptions()
             options.disk = CountingDisk(failingAt: call)
             do throws(LogProblem) {
@@ -587,7 +588,7 @@ struct SalvageTests {
                 try putBack(logs)
             }
         }
-        #expect(undone > 20 && done > logs.count)
+        #expect(undone > 20 / Seeds.stride && done > logs.count / Seeds.stride)
         let left = try contents()
         #expect(left.contains("z9=9") && left.contains("z5=5") && left.contains("k7=807"))
         #expect(try scratch.names().filter { $0.hasPrefix("salva") }.isEmpty)

@@ -1,4 +1,5 @@
 import Glibc
+import SeededRandomness
 import Testing
 
 /// A test case: the input and the expected output, from a file beside the tests.
@@ -69,5 +70,5 @@ struct Case: Sendable, CustomTestStringConvertible {
 /// inputs there are to be.
 func fuzzSeeds(inputsPerSeed: UInt64, inputs: UInt64) -> Range<UInt64> {
     let told = unsafe getenv("MARTLET_FUZZ_INPUTS").flatMap { unsafe UInt64(String(cString: $0)) }
-    return 0..<max(1, (told ?? inputs) / inputsPerSeed)
+    return 0..<max(1, (told ?? (Seeds.areAll ? inputs : inputs / 10)) / inputsPerSeed)
 }

@@ -50,7 +50,7 @@ struct SkeletonTests {
         var random = SeededRandom(seed: 1)
         let original = try encoded(json("a"), isJSON: isJSON)
         var compared = 0
-        for _ in 0..<5000 {
+        for _ in 0..<Seeds.count(5000) {
             var bytes = original
             let index = Int(random.next() % UInt64(bytes.count))
             switch random.next() % 3 {
@@ -65,7 +65,7 @@ struct SkeletonTests {
             #expect(objects[0] == objects[1], "\(bytes)")
             if objects[0] != nil { compared += 1 }
         }
-        #expect(compared > 200)
+        #expect(compared > Seeds.count(200))
     }
 
     @Test(

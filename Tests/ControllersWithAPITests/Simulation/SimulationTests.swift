@@ -13,7 +13,9 @@ import Wire
 /// order of the objects and the draws of the faults, but not the timing of the threads.
 @Suite("The simulation of all controllers", .serialized)
 struct SimulationTests {
-    @Test("finishes every story, destroys nothing in use, and leaves no work", arguments: Seeds.of(0..<20))
+    @Test(
+        "finishes every story, destroys nothing in use, and leaves no work",
+        arguments: Seeds.areAll ? Seeds.of(0..<20) : [0])
     func simulates(seed: UInt64) async throws {
         let simulation = try await Simulation(seed: seed)
         let unfinished = try await simulation.play()

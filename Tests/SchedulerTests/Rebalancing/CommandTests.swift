@@ -2,6 +2,7 @@ import APIClient
 import Kubernetes
 @testable import Scheduler
 import SchedulerEngine
+import SeededRandomness
 import Testing
 import Wire
 
@@ -21,7 +22,7 @@ struct CommandTests {
     @Test("end the moves of a run that was killed before or after any write", arguments: [["n0"], []], [false, true])
     func killed(nodes: [String], rollsOut: Bool) async throws {
         for seed in 1...max(1, RebalancingTests.seeds / 4) {
-            for point in 1... {
+            for point in Seeds.points(from: 1) {
                 let world = try await RebalancingWorld.even(seed: 100 * seed + UInt64(point), nodes: 2, workloads: 4)
                 world.crashPoint = point
                 world.startCommand(draining: nodes)
@@ -50,7 +51,7 @@ struct CommandTests {
 
     @Test("leave nothing behind when they are interrupted in any second", arguments: [["n0"], []])
     func interrupted(nodes: [String]) async throws {
-        for seconds in 1... {
+        for seconds in Seeds.points(from: 1) {
             let world = try await RebalancingWorld.even(seed: UInt64(seconds), nodes: 2, workloads: 4)
             let command: ModelCommand = world.startCommand(draining: nodes)
             if try await world.run(seconds: seconds, until: { _ in command.result != nil }) { break }

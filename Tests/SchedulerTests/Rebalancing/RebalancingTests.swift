@@ -10,7 +10,7 @@ import Wire
 @Suite("Rebalancing")
 struct RebalancingTests {
     static let seeds: UInt64 =
-        ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? (Seeds.areAll ? 12 : 2)
+        ProcessInfo.processInfo.environment["REBALANCE_SEEDS"].flatMap { UInt64($0) } ?? (Seeds.areAll ? 12 : 1)
 
     private func world(nodes: Int, workloads: Int, replicas: Int = 1, surges: Bool = true) async throws
         -> RebalancingWorld
@@ -68,7 +68,7 @@ struct RebalancingTests {
 
     @Test("finishes after a crash before or after any write", arguments: [true, false])
     func crashes(surges: Bool) async throws {
-        for point in 1... {
+        for point in Seeds.points(from: 1) {
             let world = try await world(nodes: 4, workloads: 2, replicas: 2, surges: surges)
             world.crashPoint = point
             world.rebalance()
@@ -82,7 +82,7 @@ struct RebalancingTests {
         "removes no pod too many if a scale-down comes before or after any write", arguments: [true, false],
         Seeds.cases([2, 3]))
     func scaleDowns(surges: Bool, replicas: Int) async throws {
-        for point in 1... {
+        for point in Seeds.points(from: 1) {
             let workloads = try (0..<2).map {
                 try ModelWorkload("w\($0)", replicas: replicas, cpu: "1", allowsSurge: surges)
             }

@@ -53,7 +53,8 @@ package final class Folder: Sendable {
             let descriptor = try disk.create("\(path)/\(name)", bytes: 0, isWritten: false)
             defer { close(descriptor) }
             // Zeros at the end need neither time nor space.
-            let used = (bytes.lastIndex { $0 != 0 } ?? -1) + 1
+            var used = bytes.count
+            while used >= 8, bytes.raw.integer(at: used - 8, as: UInt64.self) == 0 { used -= 8 }
             try disk.write(bytes.raw.extracting(0..<used), to: descriptor, at: 0)
             guard ftruncate(descriptor, off_t(bytes.count)) == 0 else {
                 throw .system(operation: "truncate", file: name, code: errno)

@@ -1,5 +1,6 @@
 import CaseFiles
 import Kubernetes
+import SeededRandomness
 import Testing
 import Wire
 
@@ -140,10 +141,12 @@ struct ObjectPatchTests {
         #expect(throws: PatchError.tooManyOperations(JSONPatch.operationsMax + 1)) {
             try patched(.json, #"[\#(many){"op":"test","path":"/x"}]"#, pod.tree)
         }
+        // A long text reaches the limit with fewer values.
+        let copied = String(repeating: "x", count: Seeds.areAll ? 1 : 100)
         let doublings = (0..<40).map { _ in #"{"op":"copy","from":"/data","path":"/data/-"}"# }
         #expect(throws: PatchError.self) {
             let text =
-                #"[{"op":"add","path":"/data","value":["x"]},"#
+                #"[{"op":"add","path":"/data","value":["\#(copied)"]},"#
                 + doublings.joined(separator: ",") + "]"
             return try patched(.json, text, CoreV1.ConfigMap().tree)
         }

@@ -60,7 +60,7 @@ struct PatchedFieldsTests {
         }
     }
 
-    @Test("has the same result on fields and on JSON, for any kind", arguments: UInt64(0)..<2)
+    @Test("has the same result on fields and on JSON, for any kind", arguments: Seeds.of(0..<2))
     func any(seed: UInt64) throws {
         var (direct, valid) = (0, 0)
         for (index, type) in (RandomObjectTests.kinds + [CustomObjectTests.widget]).enumerated() {
