@@ -122,6 +122,7 @@ swift_build_debug() { # argument...
     '') [ -s incremental ] || echo "$(($(nproc) >= 4))" >incremental ;;
     *) fail "MARTLET_INCREMENTAL must be 0 or 1" ;;
     esac
+    local -x MARTLET_LEAN_TESTS=1
     # Larger batches parse a module less often.
     if [ "$(<incremental)" = 1 ]; then swift_build -Xswiftc -driver-batch-size-limit -Xswiftc 100 "$@"
     else

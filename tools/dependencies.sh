@@ -125,8 +125,8 @@ need_python_packages() { # directory requirements [package...]
         printf '%s\n' "$pins" >"$venv/pins"
     fi
     ! grep -qsxF -e all -e "${wanted[*]:-all}" "$venv/installed" || return 0
-    if [ ${#wanted[@]} = 0 ]; then "${pip[@]}" install --no-deps -r "$2" && "${pip[@]}" check
-    else "${pip[@]}" install -c "$2" "${wanted[@]}"
+    if [ ${#wanted[@]} = 0 ]; then "${pip[@]}" install --no-compile --no-deps -r "$2" && "${pip[@]}" check
+    else "${pip[@]}" install --no-compile -c "$2" "${wanted[@]}"
     fi || fail "pip could not install the packages of $2: check your access to PyPI, and run this again"
     echo "${wanted[*]:-all}" >>"$venv/installed"
 }

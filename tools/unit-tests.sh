@@ -26,7 +26,7 @@ filter_test_output() {
     SECONDS=0
     while IFS= read -r line; do
         case $line in
-        *' Test run with '* | ✘*) clear_progress && printf '%s\n' "$line" ;;
+        ✘*) clear_progress && printf '%s\n' "$line" ;;
         '✔ Test '*) show_progress "$((++passed)) tests have passed" ;;
         esac
     done
@@ -38,15 +38,13 @@ count_unit_tests() { # outcome log
         END { print count + 0 }' "$2"
 }
 
-run_unit_tests() { # argument of swift test...
+run_unit_tests() { # --filter or --skip, with a regular expression...
     local log=$here/.build/unit-tests.log status=0 count
     # Sets and dictionaries have the same order in every run.
     local -x SWIFT_DETERMINISTIC_HASHING=1 NO_COLOR=1
     # These suites have no input without the recordings.
     [ -n "${MARTLET_SHARED:-}" ] || set -- "$@" --skip 'WireTests\.(RoundTripTests|TranscodeFixtureTests)'
-    # Otherwise thousands of tests begin at once, and hardly one ends before the last has begun.
-    SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=$((4 * $(nproc))) "$here/tools/watchdog" "$test_seconds_max" \
-        swift test --skip-build --disable-xctest --enable-swift-testing "$@" \
+    "$here/tools/watchdog" "$test_seconds_max" "$here/tools/shard-tests" "$PWD/.build/debug/martletPackageTests.xctest" "$@" \
         | filter_build_output | tee "$log" | filter_test_output || status=$?
     [ -z "${REWRITE_CASES:-}" ] || rsync --recursive --checksum --existing --include '*/' --include 'Cases/**' \
         --exclude '*' Tests "$here"
@@ -63,13 +61,7 @@ run_unit_tests() { # argument of swift test...
 }
 
 # Run this with `in_cache`, which holds the cache from the build to the last test, so that both are of this checkout.
-build_and_test() { # subject argument of swift test...
+build_and_test() { # subject --filter or --skip, with a regular expression...
     stage "debug build: $1" build_tests
     stage "unit tests: $1" run_unit_tests "${@:2}"
-}
-
-# Prints a filter for the test files that have more seeds for CI, or more input with MARTLET_SHARED.
-longer_tests() {
-    grep -rlE --include '*.swift' "\bSeeds\.${MARTLET_SHARED:+|\b(Fixture\.|Recordings\.|Scenario\.all)}" "$here"/Tests/*Tests \
-        | sed -E 's|.*/Tests/([^/]+)/(.*/)?([^/]+)|^\1\\..*/\3:|' | paste -sd '|'
 }
