@@ -3,23 +3,26 @@ import ArgumentParser
 @testable import martlet
 
 extension Serve {
-    /// Returns what `parse` returns, 15 times as fast if all words belong to one group of flags. A debug build of
+    /// Returns what `parse` returns, but much sooner if each word is a whole flag of ``ServerFlags``. A debug build of
     /// ArgumentParser checks the declarations of a group four times for each level above it.
     static func parseQuickly(_ words: [String]) throws -> Serve {
         var serve = try withoutFlags.get()
-        func parse<Group: ParsableArguments>(_ path: WritableKeyPath<ServerFlags, Group>) -> Bool {
-            // The error is that of a flag of another group, or `Serve.parse` throws it again.
-            guard let group = try? Group.parse(words) else { return false }
-            serve.flags[keyPath: path] = group
-            return true
+        var rest = words
+        func parse<Group: ParsableArguments>(_ path: WritableKeyPath<ServerFlags, Group>) throws {
+            // A word that no group takes is left to `Serve.parse`, which throws its error.
+            let own = rest.filter { (try? Group.parse([$0])) != nil }
+            guard !own.isEmpty else { return }
+            serve.flags[keyPath: path] = try Group.parse(own)
+            rest.removeAll(where: own.contains)
         }
-        let isParsed =
-            words.isEmpty || parse(\.general) || parse(\.storage) || parse(\.etcd) || parse(\.serving) || parse(\.tls)
-            || parse(\.endpoint) || parse(\.network) || parse(\.authentication) || parse(\.openID)
-            || parse(\.serviceAccounts) || parse(\.tokenLifetime) || parse(\.authorization) || parse(\.admission)
-            || parse(\.requests) || parse(\.audit) || parse(\.auditWebhook) || parse(\.kubelets) || parse(\.frontProxy)
-            || parse(\.controllers) || parse(\.nodes)
-        return isParsed ? serve : try Serve.parse(words)
+        func parse<each Group: ParsableArguments>(all path: repeat WritableKeyPath<ServerFlags, each Group>) throws {
+            repeat try parse(each path)
+        }
+        try parse(
+            all: \.general, \.storage, \.etcd, \.serving, \.tls, \.endpoint, \.network, \.authentication, \.openID,
+            \.serviceAccounts, \.tokenLifetime, \.authorization, \.admission, \.requests, \.audit, \.auditWebhook,
+            \.kubelets, \.frontProxy, \.controllers, \.nodes)
+        return rest.isEmpty ? serve : try Serve.parse(words)
     }
 
     private static let withoutFlags = Result { try Serve.parse([]) }

@@ -36,6 +36,12 @@ struct SettingsTests {
         return "\(error)"
     }
 
+    @Test("is the same whether its groups of flags are parsed singly or together")
+    func quickParsing() throws {
+        let words = ["--service-account-issuer=a", "--anonymous-auth=false", "--service-account-issuer=b", "--v=2"]
+        #expect(try FlagValues.all(of: Serve.parseQuickly(words)) == FlagValues.all(of: Serve.parse(words)))
+    }
+
     @Test("can turn the fast paths of writes off")
     func fastPaths() throws {
         let usual = try settings().get()
