@@ -15,7 +15,7 @@ from tenants import definition
 from twins import APPLY, JSON, MERGE, PROTOBUF, Request, Twins, differences, send
 from upstream import needs_kubernetes
 
-pytestmark = [needs_kubernetes, pytest.mark.self_checks]
+pytestmark = [needs_kubernetes, pytest.mark.debug]
 
 SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
 TEXT = pathlib.Path(__file__).with_name("twin-objects.yaml").read_text()

@@ -12,7 +12,7 @@ from twins import MAKERS, MERGE, Request, Twins, differences, send
 from upstream import CONTROLLERS, SCHEDULER, needs_kubernetes
 from waiting import eventually
 
-pytestmark = [needs_kubernetes, pytest.mark.self_checks]
+pytestmark = [needs_kubernetes, pytest.mark.debug]
 
 SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
 STEPS = 8

@@ -16,7 +16,7 @@ from twins import APPLY, JSON, MERGE, Request, Twins, differences, send
 from upstream import needs_kubernetes
 from waiting import eventually
 
-pytestmark = [needs_kubernetes, pytest.mark.self_checks]
+pytestmark = [needs_kubernetes, pytest.mark.debug]
 
 SEED = os.environ.get("MARTLET_TWIN_SEED", "1")
 COUNT = int(os.environ.get("MARTLET_TWIN_CRDS", "16"))

@@ -14,7 +14,7 @@ from twin_watches import BETA_FLAGS, Recorder, history_differences
 from twins import APPLY, Twins
 from upstream import needs_kubernetes
 
-pytestmark = [needs_kubernetes, pytest.mark.self_checks]
+pytestmark = [needs_kubernetes, pytest.mark.debug]
 
 
 def load(name):
