@@ -9,6 +9,7 @@ import zlib
 import pytest
 
 import evidence
+import order
 import scratch
 import skips
 from etcd import Etcd
@@ -22,7 +23,8 @@ from waiting import eventually
 def pytest_configure(config):
     config.addinivalue_line("markers", "release: needs the optimized binary or its packages")
     config.addinivalue_line("markers", "self_checks: also runs on a debug build, which checks its shortcuts")
-    config.addinivalue_line("markers", "debug: needs the fault injection of a debug build")
+    config.addinivalue_line("markers", "debug: runs only on a debug build, for its fault injection or self-checks")
+    config.pluginmanager.register(order)
     config.pluginmanager.register(scratch)
     config.pluginmanager.register(skips)
     # The backtrace of a crash takes so long in a debug build that it looks like a hang.

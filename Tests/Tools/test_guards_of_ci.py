@@ -75,3 +75,16 @@ def test_modules_declare_their_imports_and_keep_their_layer(tmp_path, low, high,
         targets.append({"name": name, "path": name, "type": "regular", "dependencies": dependencies})
     done = run(ROOT / "tools/check-modules", tmp_path, input=json.dumps({"targets": targets}))
     assert done.returncode == (1 if problem else 0) and problem in done.stderr
+
+
+def test_the_longest_files_start_first(tmp_path):
+    longest = [line for line in (ROOT / "Tests/EndToEnd/longest.txt").read_text().splitlines() if line[0] != "#"]
+    assert set(longest) <= {file.name for file in ROOT.glob("Tests/*/test_*.py")}
+    for name in ("test_a.py", longest[1], longest[0]):
+        count = 3 if name == "test_a.py" else 1
+        (tmp_path / name).write_text("".join(f"def test_{number}(): pass\n" for number in range(count)))
+    words = ["-p", "order", "-v", "-n", "1", "--dist", "loadfile", "--no-loadscope-reorder"]
+    environment = {**os.environ, "PYTHONPATH": str(ROOT / "Tests/EndToEnd")}
+    lines = run(sys.executable, "-m", "pytest", *words, cwd=tmp_path, env=environment).stdout.splitlines()
+    passed = [line.split()[-1].partition("::")[0] for line in lines if "PASSED" in line]
+    assert passed == [*longest[:2], *["test_a.py"] * 3]
