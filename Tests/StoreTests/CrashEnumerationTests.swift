@@ -10,7 +10,7 @@ import Testing
 
 @Suite("A crash at any call to the disk")
 struct CrashEnumerationTests {
-    /// One in so many restarts is made; set MARTLET_CRASH_POINTS_EVERY to 1 for all of them.
+    /// One in so many restarts is made; MARTLET_CRASH_POINTS_EVERY=1 with MARTLET_SEEDS=all makes all of them.
     static var every: Int {
         guard let value = unsafe getenv("MARTLET_CRASH_POINTS_EVERY") else { return 200 }
         return unsafe Int(String(cString: value)) ?? 200
