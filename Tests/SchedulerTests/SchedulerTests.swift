@@ -87,10 +87,13 @@ struct SchedulerTests {
         for _ in 0..<3 { api.failNext("update", "pods", with: error) }
         _ = try await api.create(pod("p1"))
         try await running {
-            // The engine itself tries the pod again only after five minutes.
+            // The engine itself tries the pod again only after five minutes. The hang detector sleeps again and again while
+            // the engine's thread waits for a processor, and must not use up that time.
             let isTold = await eventually {
-                if let end = time.sleepEnds.first, end < .seconds(60) {
-                    time.advance(by: max(.zero, end - time.uptime))
+                if let end = time.sleepEnds.first(where: { $0 > time.uptime + HangDetector.interval }),
+                    end < .seconds(60)
+                {
+                    time.advance(by: end - time.uptime)
                 }
                 return count(\.isToldToWait) == 1
             }
