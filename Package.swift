@@ -295,7 +295,7 @@ targets += group(
         module(
             "Bulk",
             uses: """
-                API APIErrors Authentication Authorization ByteText DequeModule GRPC Kubernetes Registry StoreCore
+                API APIErrors Authorization ByteText DequeModule GRPC Kubernetes Registry StoreCore
                 Threads Transport Wire
                 """),
         module("Forwarding", uses: "API ByteText GRPC Timeouts Transport"),
@@ -531,9 +531,9 @@ targets += group(
         tests(
             "Martlet",
             uses: """
-                API ArgumentParser Authentication Controllers ControlPlane Encodings Joining KubeClient Kubernetes
-                martlet PKI Registry Scheduler SchedulerEngine SeededRandomness SimulatedNodes StrategyHost Wire
-                WireProgram
+                API ArgumentParser Authentication CaseFiles Controllers ControlPlane Encodings Joining KubeClient
+                Kubernetes Manifests martlet OfflineValidation PKI Registry Scheduler SchedulerEngine SeededRandomness
+                SimulatedNodes StrategyHost Wire WireProgram
                 """),
         tests("Manifests", uses: "APIClient Kubernetes Manifests Wire"),
         tests("OfflineValidation", uses: "CaseFiles Manifests OfflineValidation", data: ["Cases"]),

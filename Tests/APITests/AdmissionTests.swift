@@ -93,6 +93,7 @@ struct AdmissionTests {
         for (spec, why) in [
             (#""overhead":{"cpu":"1"}"#, "Pod Overhead set without corresponding RuntimeClass defined Overhead"),
             (#""overhead":{}"#, "Pod Overhead set without corresponding RuntimeClass defined Overhead"),
+            (#""overhe\u0061d":{}"#, "Pod Overhead set without corresponding RuntimeClass defined Overhead"),
             (
                 #""runtimeClassName":"vm","overhead":{"cpu":"2"}"#,
                 "Pod's Overhead doesn't match RuntimeClass's defined Overhead"

@@ -46,6 +46,18 @@ struct AtomicBatchTests {
         #expect(try await world.ask(.get("/apis/policy/v1/namespaces/a/poddisruptionbudgets/all")).status == 404)
     }
 
+    @Test("write nothing for an eviction that is a dry run")
+    func dryEviction() async throws {
+        let world = try await World()
+        try await world.pod("p")
+        let revision = world.store.revision
+        let eviction = #"{"metadata":{"name":"p"},"deleteOptions":{"dryRun":["All"]}}"#
+        let requests = [request("create", "v1", "pods", "p", "eviction", eviction)]
+        guard case .executed = await world.server.respond(toAtomic: requests, isDryRun: false)
+        else { throw WorldError(what: "refused") }
+        #expect(world.store.revision == revision)
+    }
+
     @Test("find what earlier ones have written, and each other's only when the batch is stored")
     func reads() async throws {
         let world = try await World()

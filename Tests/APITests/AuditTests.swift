@@ -3,6 +3,7 @@ import APIClient
 import APIErrors
 import Audit
 import Authentication
+import Authorization
 import Foundation
 import InProcess
 import Kubernetes
@@ -36,6 +37,33 @@ struct AuditTests {
         #expect(event.annotation("authorization.k8s.io/decision") == "allow")
         #expect(
             event.annotation("authorization.k8s.io/reason")?.hasPrefix("RBAC: allowed by ClusterRoleBinding") == true)
+    }
+
+    @Test("has the same event for a write over HTTP, of a batch and of a component", arguments: ["devs", "others"])
+    func entries(group: String) async throws {
+        let (world, events) = try await world("{level: RequestResponse, users: [alice], omitStages: [RequestReceived]}")
+        try await world.grant(group, rule: #"{"apiGroups":[""],"resources":["configmaps"],"verbs":["*"]}"#)
+        let map = CoreV1.ConfigMap { $0.metadata.name = "m" }
+        let alice = UserInfo(name: "alice", groups: ["devs"])
+        let target = RequestTarget(
+            verb: "create", group: "", version: "v1", resource: "configmaps", namespace: "a", name: nil,
+            subresource: nil)
+        var request = ObjectRequest(caller: alice, target: target, parameters: QueryParameters("dryRun=All"))
+        request.body = ObjectCodec.encode(map.tree, .json)
+        var operation = Operation(caller: alice, verb: .create, of: map.tree.type, namespace: "a")
+        operation.body = .tree(map.tree)
+        operation.write.isDryRun = true
+        _ = try await world.ask(.post("\(maps)?dryRun=All", #"{"metadata":{"name":"m"}}"#).by("alice"))
+        _ = await world.server.respond(to: request)
+        _ = try? await world.server.execute(operation)
+        let shown = events.all.map { event in
+            ["verb", "objectRef.name", "requestObject.metadata.name", "responseObject.kind", "responseStatus.code"].map
+            {
+                event[$0]
+            } + [event.annotation("authorization.k8s.io/decision")]
+        }
+        #expect(shown.count == 3 && Set(shown).count == 1)
+        #expect(events.all.last?["responseStatus.code"] == (group == "devs" ? "201" : "403"))
     }
 
     @Test("has the bodies and annotations of writes that follow a recipe")

@@ -381,9 +381,9 @@ struct DerivedOnceTests {
                     operation.body = .encoded(Array(body.utf8), mediaType: "application/json")
                     _ = try? await registry.executeHere(.objects, operation)
                 }
-                operation.verb = .list
-                operation.list.fieldSelector = "spec.size=1"
-                try? registry.list(operation).forEachObject { _ in }
+                var listing = operation.part(.list)
+                listing.list.fieldSelector = "spec.size=1"
+                try? registry.list(listing).forEachObject { _ in }
                 _ = registry.nodes.claims(on: "n1")
             }
             if budget.exceeded != nil { exhaustedCount += 1 }

@@ -1,3 +1,4 @@
+import APIErrors
 @testable import API
 import Authentication
 @testable import Registry
@@ -65,7 +66,8 @@ struct LimitTests {
 
     @Test("one too many is told to come back, and counted")
     func refusal() async throws {
-        #expect(APIResponse.refusal(retryAfterSeconds: 7).headers.contains { $0 == ("retry-after", "7") })
+        #expect(
+            APIResponse.refusal(.tooManyRequests(retryAfterSeconds: 7)).headers.contains { $0 == ("retry-after", "7") })
         let world = try await World(limits: limits)
         let full = [1, 2].map { _ in limits.slot(for: target("GET"), of: alice) }
         #expect(try await world.ask(Call.get("/api/v1/pods").by("alice")).status == 429)

@@ -45,7 +45,7 @@ struct ReadConfirmationTests {
         for _ in 0..<ReadConfirmation.ticksMax { _ = world.server.registry.tickConfirmation() }
         guard case .bytes = feed.next(), case .end = feed.next() else { throw WorldError(what: "the watch goes on") }
         let rejected = await world.respond(watch)
-        #expect(rejected.status == 429 && rejected.asksToReconnect)
+        #expect(rejected.status == 429 && rejected.closesConnection)
         #expect(try await world.ask(.get("/readyz")).status == 500)
         try await world.must(.get("/livez"))
         try await world.must(.get("/api/v1/configmaps?resourceVersion=0"))

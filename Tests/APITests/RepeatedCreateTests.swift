@@ -12,7 +12,7 @@ import Wire
 struct RepeatedCreateTests {
     private func create(
         _ metadata: String, id: String, by name: String = "admin", groups: [String] = ["system:masters"],
-        in world: World
+        in world: World, at server: APIServer? = nil
     ) async throws -> ObjectResponse {
         var request = ObjectRequest(
             caller: UserInfo(name: name, groups: groups),
@@ -22,8 +22,8 @@ struct RepeatedCreateTests {
             parameters: QueryParameters([]))
         request.mediaType = "application/json"
         request.body = Array(#"{"metadata":{\#(metadata)},"data":{"v":"1"}}"#.utf8)
-        request.requestID = id
-        return await world.server.respond(to: request)
+        request.requestID = RequestID(id)
+        return await (server ?? world.server).respond(to: request)
     }
 
     private func header(_ response: ObjectResponse) throws -> ObjectHeader {
@@ -38,6 +38,30 @@ struct RepeatedCreateTests {
         let revision = world.store.revision
         #expect(try header(try await create(metadata, id: "1", in: world)) == first)
         #expect(world.store.revision == revision)
+    }
+
+    @Test("gives an object that is created again a new uid")
+    func newUID() async throws {
+        let world = try await World()
+        let first = try header(try await create(#""name":"x""#, id: "1", in: world))
+        try await world.must(.delete("/api/v1/namespaces/a/configmaps/x"))
+        #expect(try header(try await create(#""name":"x""#, id: "1", in: world)).uid != first.uid)
+    }
+
+    private struct WithEarlierMember: OtherMembers {
+        var haveOtherBuilds: Bool { true }
+        var keyConflict: String? { nil }
+        var findPartlyRandomUIDs: Bool { false }
+        func names(lacking field: String) -> [String] { [] }
+    }
+
+    @Test("has the uid of 0.2.0 while such a member may get the repetition, and is found after the upgrade")
+    func upgrade() async throws {
+        let world = try await World()
+        let mixed = try world.anotherServer(among: WithEarlierMember())
+        let first = try header(try await create(#""generateName":"x-""#, id: "1", in: world, at: mixed))
+        #expect(first.uid == "5cdc5eac-1bc4-800f-b9a2-3cbda7888761")
+        #expect(try header(try await create(#""generateName":"x-""#, id: "1", in: world)) == first)
     }
 
     @Test("does not find the object of another ID or user")

@@ -1,4 +1,5 @@
 @testable import API
+@testable import Registry
 import Testing
 import Waiting
 

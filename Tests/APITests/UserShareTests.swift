@@ -1,12 +1,12 @@
 import APIErrors
 import Authentication
 import Kubernetes
-import Registry
 import SeededRandomness
 import Testing
 import Wire
 
 @testable import API
+@testable import Registry
 
 @Suite("Each user's share")
 struct UserShareTests {

@@ -26,7 +26,7 @@ struct PlannerTests {
                 batch.defaults.namespace = line.name
                 continue
             }
-            let planner = OperationPlanner(batch, caller: UserInfo(name: "alice"), userAgent: "test/1") {
+            let planner = OperationPlanner(batch, from: RequestSender(ofOperationsBy: UserInfo(name: "alice"))) {
                 version, name, kind in
                 let type = Schema.resourceTypes.first {
                     $0.apiVersion == version && (name.isEmpty ? $0.kind == kind : $0.resource?.name == name)

@@ -33,13 +33,30 @@ struct RepetitionTests {
         #expect(output == example.expected)
     }
 
+    @Test("is repeated as the clients would", arguments: try RetryCase.all())
+    func sharedCases(_ example: RetryCase) throws {
+        let single = try Self.plan(example.operation, isDryRun: example.isDryRun).repetition
+        var repetition = example.isAtomic ? Repetition(atomic: [single], isDryRun: example.isDryRun) : single
+        let verdicts: [String] = try example.attempts.map { attempt in
+            let error: APIError? = attempt == "ok" ? nil : try #require(Self.errors[attempt] as APIError?)
+            return switch repetition.verdict(after: error, mayWait: { true }) {
+            case .again: "again"
+            case .asResponded: error == nil ? "done" : "rejected"
+            case .deleted: "done"
+            case .notDone: "rejected"
+            case .unknown: "unknown"
+            }
+        }
+        #expect(verdicts == example.attempts.dropLast().map { _ in "again" } + [example.outcome])
+    }
+
     private static let errors: [String: APIError] = [
         "timeout": APIError(store: .outcomeUnknown),
         "closed": APIError(store: .closed),
         "no-leader": APIError(store: .noLeader),
         "busy": APIError(store: .overloaded),
         "full": APIError(store: .noSpace),
-        "etcd-down": APIError(store: .upstream(reason: "etcdserver: unavailable: connection refused")),
+        "etcd-down": APIError(store: .upstreamUnavailable(reason: "etcdserver: unavailable: connection refused")),
         "etcd-denies": APIError(store: .upstream(reason: "etcdserver: permission denied")),
         "webhook-down": .internalError("failed calling webhook"),
         "throttled": .tooManyRequests("Too many requests, please try again later.", retryAfterSeconds: 1),
@@ -47,7 +64,9 @@ struct RepetitionTests {
         "conflict": .conflict(GroupResource(resource: "pods"), "a"),
         "missing": .notFound(GroupResource(resource: "pods"), "a"),
         "webhook-denies": .badRequest(#"admission webhook "a" denied the request"#),
-        "webhook-404": APIError(code: 404, reason: .notFound, message: #"admission webhook "a" denied the request"#),
+        "webhook-404": APIError(code: 404, reason: .notFound, message: "no").triggered(by: .webhook),
+        "denied": .forbidden(GroupResource(resource: "pods"), "a", because: "no"),
+        "lost": APIError(store: .outcomeUnknown),
         "policy-denies": APIError(code: 422, reason: .invalid, message: "ValidatingAdmissionPolicy 'a' denied request"),
         "quota": .forbidden(GroupResource(resource: "pods"), "a", because: "exceeded quota"),
     ]
@@ -75,7 +94,9 @@ struct RepetitionTests {
         target.subresource = word == "evict" ? "eviction" : ""
         var batch = Batch()
         batch.isDryRun = isDryRun
-        let planner = OperationPlanner(batch, caller: UserInfo(name: "alice"), userAgent: "") { _, _, _ in nil }
+        let planner = OperationPlanner(batch, from: RequestSender(ofOperationsBy: UserInfo(name: "alice"))) { _, _, _ in
+            nil
+        }
         let action: BulkOperation.Action = try #require(actions[word])
         var planned: PlannedOperation = try planner.plan(BulkOperation(target: target, action), at: index)
         planned.limitRepetitions { _ in word == "delete-unseen" ? nil : "found" }
@@ -104,7 +125,9 @@ struct RepetitionTests {
 
     @Test("gets a request ID that no other create has")
     func requestIDs() throws {
-        let ids: [String] = try [0, 0, 1].map { try Self.plan("create-without-id", at: $0).request.requestID }
+        let ids: [String] = try [0, 0, 1].map {
+            try Self.plan("create-without-id", at: $0).request.requestID?.text ?? ""
+        }
         #expect(Set(ids + [""]).count == 4)
     }
 

@@ -19,7 +19,9 @@ struct RunningOperationsTests {
     func waiting() async {
         let limit = OperationLimit()
         let sum = await withTaskGroup(of: Int.self) { group in
-            for number in 1...2_000 { group.addTask { await limit.run(bytes: 100_000) { _ in number } } }
+            for number in 1...2_000 {
+                group.addTask { withExtendedLifetime(await limit.turn(bytes: 100_000)) { number } }
+            }
             return await group.reduce(0, +)
         }
         #expect(sum == 2_001_000)

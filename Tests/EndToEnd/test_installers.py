@@ -323,6 +323,8 @@ def test_a_webhook_reviews_unknown_tokens(tmp_path):
             "--authentication-token-webhook-cache-ttl=1h",
         ).start()
         tokens = {"good": 200, "bad": 401, "for-others": 401, "admin-token": 200}
+        # Concurrent requests with a new token share one review.
+        assert plane.curl(CONFIGMAPS + "?n=[1-50]", "--parallel", "--parallel-immediate", token="good")[0] == 200
         for _ in range(2):
             assert {token: plane.curl(CONFIGMAPS, token=token)[0] for token in tokens} == tokens
         server.shutdown()

@@ -135,6 +135,15 @@ import Wire
         #expect(throws: IssuerError(problem)) { try IssuerKeys(json: Array(json.utf8)) }
     }
 
+    @Test("a key that is too short disables no other")
+    func shortKey() throws {
+        let keys = [("short", 171), ("long", 342)].map { id, count in
+            #"{"kty":"RSA","kid":"\#(id)","n":"\#(String(repeating: "_", count: count - 1))w","e":"AQAB"}"#
+        }
+        let json = #"{"keys":[\#(keys.joined(separator: ","))]}"#
+        #expect(try IssuerKeys(json: Array(json.utf8)).keys.map(\.id) == ["long"])
+    }
+
     @Test("a discovery document must be the issuer's own, and lead to keys over HTTPS")
     func discovery() throws {
         func keys(_ json: String) throws -> HTTPSAddress {

@@ -4,6 +4,7 @@ import datetime
 import decimal
 import itertools
 import json
+import pathlib
 import queue
 import re
 import select
@@ -21,7 +22,7 @@ import martlet
 import pytest
 import yaml
 from martlet.bulk import (
-    BulkError, Client, Create, Delete, KubeconfigError, Patch, RejectedError, Selection, Snapshot, Target,
+    Apply, BulkError, Client, Create, Delete, KubeconfigError, Patch, RejectedError, Selection, Snapshot, Target,
     UnknownOutcomeError, Update,
 )
 from martlet.bulk.connection import Backoff
@@ -278,6 +279,43 @@ def test_a_denial_after_a_loss_is_unknown(client, monkeypatch, operation, code):
     after_loss, = client.submit([operation])
     assert after_loss.unknown and "denied the request" in after_loss.message
     assert next(client.submit([operation])).rejected
+
+
+def retry_cases():
+    """test_wheel.py copies the file here."""
+    lines = pathlib.Path(__file__).with_name("retries.txt").read_text().splitlines()
+    return [line.split(" | ") for line in lines if line and not line.startswith("#")]
+
+
+@pytest.mark.parametrize("words, attempts, expected", retry_cases())
+def test_the_shared_retry_cases(client, monkeypatch, words, attempts, expected):
+    named = Target("v1", "configmaps", "a")
+    operations = {"create": Create(config_map("a")), "apply": Apply(config_map("a")), "update": Update(config_map("a")),
+                  "merge-patch": Patch(named, {}), "json-patch": Patch(named, [], "json"), "delete": Delete(named)}
+    codes = {"ok": 200, "denied": 403, "missing": 404, "webhook-404": 404, "exists": 409, "conflict": 409}
+    causes = {"ok": "UNSPECIFIED", "busy": "STORE_INTERRUPTED", "webhook-404": "WEBHOOK"}
+    left = attempts.split()
+
+    def handle(batch, send):
+        if not batch:
+            return bulk_pb2.BatchResult()
+        if (attempt := left.pop(0)) == "lost":
+            raise LostConnection()
+        return bulk_pb2.BatchResult(outcomes=[{
+            "code": codes.get(attempt, 500), "effect": "EFFECT_DONE" if attempt == "ok" else "EFFECT_NOT_DONE",
+            "cause": "CAUSE_" + causes.get(attempt, "OTHER"), "retry_after_seconds": int(attempt == "busy")}])
+
+    intercept(monkeypatch, handle)
+    try:
+        outcome, = client.write([operations[words.split()[-1]]], atomic="atomic" in words, dry_run="dry-run" in words)
+    except (RejectedError, UnknownOutcomeError) as error:
+        outcome, = error.outcomes
+    assert ("done" if outcome.ok else "unknown" if outcome.unknown else "rejected", left) == (expected, [])
+
+
+def test_an_object_is_read_although_its_json_exceeds_a_usual_message(client):
+    client.create([config_map("a", text="<" * 800_000)])
+    assert names(client) == ["a"]
 
 
 def test_writing_continues_after_a_restart(server, client):

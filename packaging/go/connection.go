@@ -25,6 +25,8 @@ const (
 	// A message begins with a compression flag and its length.
 	prefixBytes     = 5
 	messageBytesMax = 4 << 20
+	// The JSON of a single object can exceed that limit.
+	receivedBytesMax = 32 << 20
 )
 
 // connection makes gRPC calls with client-go's HTTP/2 transport. grpc-go cannot use that transport, which implements
@@ -147,7 +149,7 @@ func (s *stream) receive(message proto.Message) error {
 		return &CallError{Unavailable, err}
 	}
 	size := binary.BigEndian.Uint32(prefix[1:])
-	if prefix[0] != 0 || size > messageBytesMax {
+	if prefix[0] != 0 || size > receivedBytesMax {
 		return errors.New("the server sent a compressed or oversized message")
 	}
 	data := make([]byte, size)

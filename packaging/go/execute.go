@@ -35,6 +35,7 @@ func (d *newDefinitions) mayBeUnknown() bool {
 type attempted struct {
 	*entry
 	latest             Outcome
+	cause              bulkv1.Cause
 	mayHaveTakenEffect bool
 	// Whether it is safe to send it again if it may have taken effect.
 	isRepeatable bool
@@ -102,7 +103,7 @@ func (c *Client) attempt(ctx context.Context, batch []*entry, options WriteOptio
 	outcomes := make([]Outcome, len(all))
 	for index, operation := range all {
 		if outcomes[index] = operation.latest; operation.mayHaveTakenEffect {
-			outcomes[index] = operation.latest.afterUnknownAttempt(operation.message, options.Atomic)
+			outcomes[index] = operation.latest.afterUnknownAttempt(operation.message, operation.cause, options.Atomic)
 		}
 	}
 	return outcomes, nil
@@ -153,7 +154,10 @@ func (c *Client) record(
 		if operation.latest, err = decodeOutcome(outcome); err != nil {
 			return nil, 0, err
 		}
-		isInterrupted := isInterruptedAtEarlierServer(outcome)
+		operation.cause = causeOf(outcome)
+		// Such a server neither repeats operations nor reports effects.
+		isInterrupted := outcome.Effect == bulkv1.Effect_EFFECT_UNSPECIFIED &&
+			operation.cause == bulkv1.Cause_CAUSE_STORE_INTERRUPTED
 		if !options.DryRun && (isInterrupted || operation.latest.Effect == EffectUnknown) {
 			operation.mayHaveTakenEffect = true
 		}
@@ -203,14 +207,25 @@ func (c *Client) send(ctx context.Context, request *bulkv1.Batch) (*bulkv1.Batch
 // isEarly reports whether an operation may succeed later, and is safe to send again.
 func (c *Client) isEarly(outcome *bulkv1.Outcome) bool {
 	if outcome.Code == http.StatusNotFound {
-		return strings.HasPrefix(outcome.Message, "no matches for kind") && c.definitions.mayBeUnknown()
+		return causeOf(outcome) == bulkv1.Cause_CAUSE_UNKNOWN_KIND && c.definitions.mayBeUnknown()
 	}
 	return outcome.Code == http.StatusTooManyRequests || outcome.RetryAfterSeconds > 0
 }
 
 var interruption = regexp.MustCompile(`^etcdserver: (no leader|leader changed|request timed out|server stopped|unavailable)`)
 
-// isInterruptedAtEarlierServer recognizes a leader change at a server that neither repeats operations nor reports effects.
-func isInterruptedAtEarlierServer(outcome *bulkv1.Outcome) bool {
-	return outcome.Effect == bulkv1.Effect_EFFECT_UNSPECIFIED && interruption.MatchString(outcome.Message)
+// causeOf returns why an operation has failed. At a server before 0.3.0, only the message tells.
+func causeOf(outcome *bulkv1.Outcome) bulkv1.Cause {
+	switch {
+	case outcome.Cause != bulkv1.Cause_CAUSE_UNSPECIFIED:
+		return outcome.Cause
+	case interruption.MatchString(outcome.Message):
+		return bulkv1.Cause_CAUSE_STORE_INTERRUPTED
+	case strings.HasPrefix(outcome.Message, "admission webhook "):
+		return bulkv1.Cause_CAUSE_WEBHOOK
+	case strings.HasPrefix(outcome.Message, "no matches for kind"):
+		return bulkv1.Cause_CAUSE_UNKNOWN_KIND
+	default:
+		return bulkv1.Cause_CAUSE_OTHER
+	}
 }

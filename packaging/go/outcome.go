@@ -3,7 +3,6 @@ package bulk
 import (
 	"fmt"
 	"net/http"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -76,12 +75,12 @@ func unknownOutcome(index int, cause error) Outcome {
 
 // afterUnknownAttempt corrects a rejection, which an earlier attempt may have caused or may outlast. The object of an
 // earlier create may also be deleted by now, and webhooks, policies and schemas may have changed.
-func (o Outcome) afterUnknownAttempt(operation *bulkv1.Operation, isAtomic bool) Outcome {
+func (o Outcome) afterUnknownAttempt(operation *bulkv1.Operation, cause bulkv1.Cause, isAtomic bool) Outcome {
 	if o.Effect != EffectNotDone {
 		return o
 	}
 	// A webhook can deny with any code.
-	isGone := o.Code == http.StatusNotFound && !strings.HasPrefix(o.Err.Error(), "admission webhook ")
+	isGone := o.Code == http.StatusNotFound && cause != bulkv1.Cause_CAUSE_WEBHOOK
 	if isGone && operation.GetDelete() != nil && !isAtomic {
 		return Outcome{Index: o.Index, Code: http.StatusOK, Effect: EffectDone}
 	}

@@ -15,6 +15,7 @@ import Wire
 struct APIListener: Sendable {
     let http: HTTPServer
     let address: HTTPServer.Address
+    let requestTimeout: Duration
     /// Nil if the server has no CA of its own.
     let kubeconfig: AdminKubeconfig?
     private let renewal: CertificateRenewal
@@ -31,6 +32,7 @@ struct APIListener: Sendable {
             identity: identity, files: settings.certificates, policy: settings.tlsPolicy, time: time,
             logger: Logger(label: "certificates"), monitor: monitor)
         tls = try renewal.configuration()
+        requestTimeout = settings.requestTimeout
         let given = try settings.certificates.read()
         ownCertificate =
             try given.serving == nil && given.named.isEmpty ? Certificate(pem: tls.certificateChainPEM) : nil

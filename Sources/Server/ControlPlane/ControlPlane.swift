@@ -27,7 +27,7 @@ package struct ControlPlane {
     private let work: Task<Void, Never>
     private let shutdownDelay: Duration
 
-    /// Time limit for requests in flight at shutdown.
+    /// Time limit at shutdown for connections without a request that has one of its own.
     private static let stopGrace = Duration.seconds(5)
 
     package var url: String { listener.url }
@@ -102,7 +102,7 @@ package struct ControlPlane {
             listener.renewing(rereads: rereads),
             Service(on: .everyMember) { await server.followRemoteAPIs() },
             Service(on: .everyMember) { await server.divideSeats() },
-            Service.probingReads(of: registry),
+            Service.probingReads(of: registry, whenCutOff: listener.http.askClientsToReconnect),
             Service(on: .everyMember) { await settings.authentication?.follow(time) },
             Service(on: .everyMember) { await settings.authorization.follow(time) },
             Service(on: .everyMember) { await settings.encryption?.follow(time, registry) },
@@ -178,7 +178,7 @@ package struct ControlPlane {
         await endLease()
         await withdrawal
         server.stop()
-        await listener.http.shutdown(grace: Self.stopGrace)
+        await listener.http.shutdown(grace: Self.stopGrace, timedGrace: listener.requestTimeout)
         await work.value
         await server.flushAuditLog()
         directory.close()

@@ -65,7 +65,8 @@ package struct ExitReason: Error {
             )
         case .locked(let directory):
             (75, "another server has \(directory) open: stop it, or choose another --data-dir")
-        case .upstream(let reason): (70, "the control plane could not start: \(reason)")
+        case .upstream(let reason), .upstreamUnavailable(let reason):
+            (70, "the control plane could not start: \(reason)")
         case .system: (74, error.text)
         default: (70, "the store cannot be opened: \(error.text)")
         }

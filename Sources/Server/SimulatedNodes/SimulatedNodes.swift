@@ -338,5 +338,5 @@ extension CoreV1.Pod {
 
 extension APIError {
     /// Whether an object is too large for the API server, or for its store.
-    fileprivate var isOverLimit: Bool { code == 413 || message.hasSuffix("request is too large") }
+    fileprivate var isOverLimit: Bool { code == 413 || trigger == .storeLimit }
 }

@@ -25,6 +25,8 @@ public enum StoreError: Error, Equatable, Sendable {
     case outcomeUnknown
     /// The store of which this is a copy has not executed the request, or the copy cannot follow it.
     case upstream(reason: String)
+    /// That store cannot be reached, or has no leader; nothing has happened. Try again later.
+    case upstreamUnavailable(reason: String)
     /// Another member runs an earlier version, which cannot store the transaction.
     case unsupported
     /// The store is closed, or has stopped after a failed write.

@@ -77,6 +77,8 @@ public struct APIError: Error, Hashable, Sendable {
     public var continueToken = ""
     /// The reasons for which an object is rejected, if they are known as values. They are not part of the response.
     public var diagnostics: [Diagnostic] = []
+    /// Nil if no code reacts to it. It is not part of the response.
+    public var trigger: Trigger?
 
     public init(code: Int, reason: StatusReason, message: String, details: Details? = nil) {
         self.code = code

@@ -280,7 +280,7 @@ extension RebalancingWorld: RebalancedCluster {
         ObservedOwner.describe(Dictionary(uniqueKeysWithValues: sets.values.joined()), rollouts, [])
     }
 
-    static let quotaError = APIError(code: 403, reason: .forbidden, message: "exceeded quota")
+    static let quotaError = APIError(code: 403, reason: .forbidden, message: "exceeded quota").triggered(by: .quota)
 
     func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer? {
         body(&engine)

@@ -159,7 +159,7 @@ final class ScratchCluster {
         operation.warnings = Warnings(keepsDiagnostics: true)
         operation.write.isDryRun = true
         // The owner has the same warnings about fields.
-        operation.write.readsWarnings = false
+        operation.channel = .component
         return await execute(operation)
     }
 

@@ -351,13 +351,11 @@ public struct BuiltInObjects: Sendable {
 
 extension APIError {
     /// Whether the store rejects writes because its disk or the store itself is full.
-    fileprivate var isOutOfSpace: Bool { message.contains("database space exceeded") }
+    fileprivate var isOutOfSpace: Bool { trigger == .storeFull }
 
     /// Whether the store cannot serve any request at the moment, for example without a leader.
-    fileprivate var isOutage: Bool { code == 429 || code == 504 || message.contains("etcdserver: ") && !isOutOfSpace }
+    fileprivate var isOutage: Bool { code == 429 || code == 504 || isStoreInterruption }
 
-    /// Whether a stored object cannot be decrypted or decoded. As in Kubernetes, only the message says so.
-    package var isUnreadableObject: Bool {
-        message.contains("unable to transform key") || message.contains("StorageError: corrupt object")
-    }
+    /// Whether a stored object cannot be decrypted or decoded.
+    package var isUnreadableObject: Bool { trigger == .unreadableObject }
 }

@@ -1,6 +1,5 @@
 import API
 import APIErrors
-import Authentication
 import GRPC
 import Registry
 import StoreCore
@@ -8,33 +7,32 @@ import Wire
 
 extension BulkService {
     /// Sends the selected objects and then their changes, or the changes since the client's last position.
-    func follow(_ call: GRPCCall, by caller: UserInfo) async throws(GRPCStatus) {
-        let request = try Self.selectionRequest(try await call.onlyMessage())
+    func follow(_ call: GRPCCall, _ account: CallAccount) async throws(GRPCStatus) {
+        let request = try Self.selectionRequest(try await account.onlyMessage(of: call).bytes)
         let resources = try SelectedResource.all(of: request)
         let position = try FollowPosition(request.resourceVersion, count: resources.count)
+        // Held until the existing objects are sent.
+        var reservation: UserPool.Share? = try await account.waitToRead()
         // Keeps one signal while the client is slow. Its changes wait in the watches, whose number is limited.
         let (signals, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
         var watches: [Watch] = []
         defer { for watch in watches { watch.session.end() } }
         for (resource, revision) in zip(resources, position.revisions) {
-            let response = await server.respond(to: resource.watching(after: revision, by: caller))
-            if case .failure(let error) = response.result, error == .cutOff {
-                throw GRPCStatus(.unavailable, error.message)
-            }
+            let response = await server.respond(to: resource.watching(after: revision, from: account.sender))
             guard case .watch(let session) = try response.outcome() else { throw .unexpected }
             // A watch keeps its seats until it is read, and the next one waits for seats.
             response.pause()
             session.onWake { signal.yield() }
             watches.append(Watch(selection: resource.selection, session: session, response: response))
         }
+        try await call.sendMetadata()
         signal.yield()
         var following = Following(position, ObjectWriter(request.view, request.encoding))
-        var isFirst = true
         for await _ in signals {
             // A token can expire.
-            _ = try await self.caller(of: call)
-            try await forward(watches, &following, to: call, isFirst: isFirst)
-            isFirst = false
+            _ = try await authenticate(call)
+            try await forward(watches, &following, to: call, account, isFirst: reservation != nil)
+            reservation = nil
         }
         throw GRPCStatus(.unavailable, "the server is stopping: resume from the last resource_version")
     }
@@ -50,7 +48,7 @@ extension BulkService {
     ///
     /// - Parameter isFirst: Whether they have the existing objects, which are read with seats.
     private func forward(
-        _ watches: [Watch], _ following: inout Following, to call: GRPCCall, isFirst: Bool
+        _ watches: [Watch], _ following: inout Following, to call: GRPCCall, _ account: CallAccount, isFirst: Bool
     ) async throws(GRPCStatus) {
         for (index, watch) in watches.enumerated() {
             let seated: ObjectResponse? = isFirst ? watch.response : nil
@@ -58,7 +56,7 @@ extension BulkService {
             defer { seated?.pause() }
             while true {
                 guard let items = watch.session.drain() else {
-                    if let message = following.take() { try await call.send(message, holding: seated) }
+                    if let message = following.take() { try await account.send(message, to: call, holding: seated) }
                     throw GRPCStatus(
                         .unavailable,
                         "the watch of selection \(watch.selection) has ended: resume from resource_version")
@@ -66,12 +64,12 @@ extension BulkService {
                 guard !items.isEmpty else { break }
                 for item in items {
                     if let message = try following.add(item, of: watch.selection, at: index) {
-                        try await call.send(message, holding: seated)
+                        try await account.send(message, to: call, holding: seated)
                     }
                 }
             }
         }
-        if let message = following.take() { try await call.send(message) }
+        if let message = following.take() { try await account.send(message, to: call) }
     }
 }
 

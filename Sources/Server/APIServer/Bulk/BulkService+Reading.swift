@@ -1,20 +1,21 @@
 import API
 import APIErrors
-import Authentication
 import GRPC
 import Registry
 import StoreCore
-import Threads
 
 extension BulkService {
     /// Sends the selected objects at one revision.
-    func read(_ call: GRPCCall, by caller: UserInfo) async throws(GRPCStatus) {
-        let request = try Self.selectionRequest(try await call.onlyMessage())
+    func read(_ call: GRPCCall, _ account: CallAccount) async throws(GRPCStatus) {
+        let message: ReceivedMessage = try await account.onlyMessage(of: call)
+        let request = try Self.selectionRequest(message.bytes)
         let resources = try SelectedResource.all(of: request)
+        let reservation: UserPool.Share = try await account.waitToRead()
+        defer { extendLifetime((message, reservation)) }
         var revision = request.resourceVersion
         var objects = ObjectWriter(request.view, request.encoding)
         for resource in resources {
-            let response = await server.respond(to: resource.listing(at: revision, by: caller))
+            let response = await server.respond(to: resource.listing(at: revision, from: account.sender))
             guard case .list(let list) = try response.outcome() else { throw .unexpected }
             revision = "\(list.revision)"
             var pages = list.pages
@@ -22,15 +23,17 @@ extension BulkService {
                 if Task.isCancelled { throw GRPCStatus(.unavailable, "the server is stopping: call again") }
                 for object in page {
                     if let full = try objects.add(object, of: resource.selection) {
-                        try await call.send(full.adding(revision), holding: response)
+                        try await account.send(full.adding(revision), to: call, holding: response)
                     }
                 }
-                if objects.isFull { try await call.send(objects.take().adding(revision), holding: response) }
+                if objects.isFull {
+                    try await account.send(objects.take().adding(revision), to: call, holding: response)
+                }
             }
             withExtendedLifetime(response) {}
         }
         // The last message has the revision even if nothing is selected.
-        try await call.send(objects.take().adding(revision))
+        try await account.send(objects.take().adding(revision), to: call)
     }
 
     private static func nextPage(_ pages: inout ListResult.Pages) throws(GRPCStatus) -> [EncodedObject]? {
@@ -41,14 +44,6 @@ extension BulkService {
         do throws(FieldReader.Failure) { return try SelectionRequest(message) } catch {
             throw GRPCStatus(.invalidArgument, "the request cannot be read: \(error)")
         }
-    }
-}
-
-extension GRPCCall {
-    /// Sends a message. A slow client does not keep the seats of `response` from others.
-    func send(_ message: [UInt8], holding response: ObjectResponse?) async throws(GRPCStatus) {
-        guard let response else { return try await send(message) }
-        try await response.pausedIfSlow { () async throws(GRPCStatus) in try await send(message) }
     }
 }
 

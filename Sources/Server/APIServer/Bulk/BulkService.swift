@@ -1,8 +1,8 @@
 public import API
-public import APIErrors
-public import Authentication
+import APIErrors
 import ByteText
 public import GRPC
+import Registry
 import Transport
 
 /// The service for clients that write or read many objects. `proto/martlet/bulk/v1/bulk.proto` has its messages.
@@ -10,8 +10,8 @@ import Transport
 /// Every operation is an ``ObjectRequest`` to the API server, with the same permissions, admission and validation as over
 /// HTTPS.
 public struct BulkService: Sendable {
-    /// Returns the user of a call, as for an HTTPS request with the same fields and certificate.
-    public typealias Authenticate = @Sendable (GRPCCall) async throws(APIError) -> UserInfo
+    /// Returns the HTTPS request with the path, the fields and the certificate of a call.
+    public typealias Head = @Sendable (GRPCCall) -> APIRequest
 
     public static let name = "martlet.bulk.v1.Bulk"
     /// For server reflection.
@@ -21,50 +21,51 @@ public struct BulkService: Sendable {
     /// The most operations in an atomic batch, which the store writes at once.
     static let atomicOperationsMax = 1_000
 
+    /// For the texts that all operations of a batch repeat, in their errors and audit events. No valid one is as long.
+    static let sharedTextBytesMax: Int = 1_024
+
     let server: APIServer
-    let authenticate: Authenticate
-    let limits = OperationSchedule.Limits()
+    private let head: Head
     let running = OperationLimit()
-    /// The open calls. Each holds a few messages at most, so this also limits a user's memory.
+    /// The open calls.
     private let calls: UserPool = UserPool(
         UserLedger.Limits(userMax: 128, tenantMax: 160, scarceFrom: 128, guaranteed: 4))
 
-    public init(server: APIServer, authenticate: @escaping Authenticate) {
-        (self.server, self.authenticate) = (server, authenticate)
+    public init(server: APIServer, head: @escaping Head) {
+        self.server = server
+        self.head = head
     }
 
     public var service: GRPCService {
         GRPCService(
             Self.name,
             [
-                "Write": method { call, caller throws(GRPCStatus) in try await write(call, by: caller) },
+                "Write": method { call, account throws(GRPCStatus) in try await write(call, account) },
                 "Submit": method(
-                    initialMetadata: ["martlet-operations-in-flight": "\(limits.unansweredMax)"]
-                ) { call, _ throws(GRPCStatus) in try await submit(call) },
-                "Read": method { call, caller throws(GRPCStatus) in try await read(call, by: caller) },
-                "Follow": method { call, caller throws(GRPCStatus) in try await follow(call, by: caller) },
+                    initialMetadata: ["martlet-operations-in-flight": "\(OperationSchedule.Limits().unansweredMax)"]
+                ) { call, account throws(GRPCStatus) in try await submit(call, account) },
+                "Read": method { call, account throws(GRPCStatus) in try await read(call, account) },
+                "Follow": method { call, account throws(GRPCStatus) in try await follow(call, account) },
             ])
     }
 
     /// Returns a method whose calls are authenticated and counted before anything is read.
     private func method(
         initialMetadata: HTTPHeaders = [:],
-        _ run: @escaping @Sendable (GRPCCall, UserInfo) async throws(GRPCStatus) -> Void
+        _ run: @escaping @Sendable (GRPCCall, CallAccount) async throws(GRPCStatus) -> Void
     ) -> GRPCMethod {
-        GRPCMethod(initialMetadata: initialMetadata, limitsCalls: true) { call throws(GRPCStatus) in
-            let user = try await caller(of: call)
-            guard let share = calls.take(1, for: UserAccount(user)) else {
+        GRPCMethod(initialMetadata: initialMetadata, isCounted: false) { call throws(GRPCStatus) in
+            let account: CallAccount = try await authenticate(call)
+            guard let share = calls.take(1, for: account.user) else {
                 throw GRPCStatus(.resourceExhausted, "this user has too many open calls: close some, and call again")
             }
             defer { extendLifetime(share) }
-            try await run(call, user)
+            try await run(call, account)
         }
     }
 
     /// - Throws: UNAUTHENTICATED, or PERMISSION_DENIED for an impersonation that is not allowed.
-    func caller(of call: GRPCCall) async throws(GRPCStatus) -> UserInfo {
-        do throws(APIError) { return try await authenticate(call) } catch {
-            throw GRPCStatus(error)
-        }
+    func authenticate(_ call: GRPCCall) async throws(GRPCStatus) -> CallAccount {
+        do throws(APIError) { return try await server.open(call: head(call)) } catch { throw GRPCStatus(error) }
     }
 }

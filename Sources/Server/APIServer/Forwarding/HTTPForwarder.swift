@@ -14,8 +14,6 @@ public final class HTTPForwarder: RequestForwarder {
         }
     }
 
-    /// Bodies up to this size are read before they are sent, so that their connections can be used again.
-    private static let wholeBodyBytesMax = 1_048_576
     private static let connectTimeout = Duration.seconds(30)
 
     private let identities: [RemoteServer.Identity: Identity]
@@ -47,8 +45,10 @@ public final class HTTPForwarder: RequestForwarder {
         do throws(HTTPClientError) {
             return APIResponse(try await Self.send(outgoing, request.stream, client))
         } catch {
-            throw ForwardingFailure(
+            var failure = ForwardingFailure(
                 error.text(host: server.host, port: server.port, name: server.tls?.name ?? server.host))
+            failure.isLocalLimit = error == .tooManyConnections
+            throw failure
         }
     }
 
@@ -87,7 +87,7 @@ public final class HTTPForwarder: RequestForwarder {
         }
         switch stream.kind {
         case .upgrade(let name): return try await client.send(request, HTTPClientUpload(.upgrade(to: name), next: next))
-        case .body(let count?) where count <= wholeBodyBytesMax:
+        case .body(let count?) where count <= ClientStream.wholeBodyBytesMax:
             var whole = request
             do throws(RequestBodyError) {
                 while let bytes = try await next() { whole.body += bytes }

@@ -24,10 +24,7 @@ struct HTTPAdapter: RequestHandler {
         for head in known.heads {
             guard let (name, path) = head.match(request), server.isCurrent(head.prepared) else { continue }
             return HTTPResponse(
-                await server.respond(to: head.prepared, name: name, path: path) {
-                    [body = request.body] slow async throws(APIError) in
-                    try await Self.collect(body) { slow.begin(bytes: $0) }
-                })
+                await server.respond(to: head.prepared, name: name, path: path, upload: Self.upload(request.body)))
         }
         return await respond(toUnprepared: request, known)
     }
@@ -40,16 +37,11 @@ struct HTTPAdapter: RequestHandler {
             method: request.method.name, target: request.target, headers: request.headers,
             credentials: Credentials(request.headers, request.connection, frontProxies),
             body: { [body = request.body] () async throws(APIError) in try await Self.collect(body) })
-        if !request.body.isEmpty {
-            asked.upload = { [body = request.body] slow async throws(APIError) in
-                try await Self.collect(body) { slow.begin(bytes: $0) }
-            }
-        }
+        asked.upload = Self.upload(request.body)
         asked.stream = { ClientStream(request) }
         asked.remoteAddress = request.connection.remoteAddress
         asked.connection = known.share
         let response = await server.respond(to: asked)
-        if known.share.isCharged { request.connection.claim() }
         // Unauthenticated clients get no memory. The settings decide which user a front proxy names, and they can change.
         if !response.isForUnauthenticated, request.connection.proxyName == nil, known.recordMiss(),
             let prepared = await server.prepare(asked), let head = PreparedHeads.Head(request, prepared)
@@ -59,6 +51,15 @@ struct HTTPAdapter: RequestHandler {
         return HTTPResponse(response)
     }
 
+    private static let unreadBytesMax: Int = ServerLimits().streamWindowBytes
+
+    private static func upload(_ body: RequestBody) -> Upload? {
+        guard !body.isEmpty else { return nil }
+        return Upload(unreadBytes: min(body.count ?? .max, unreadBytesMax)) { slow async throws(APIError) in
+            try await collect(body) { slow.begin(bytes: $0) }
+        }
+    }
+
     private static func collect(
         _ body: RequestBody, whenSlow: RequestBody.SlowHandler? = nil
     ) async throws(APIError) -> [UInt8] {
@@ -66,8 +67,7 @@ struct HTTPAdapter: RequestHandler {
             switch error {
             case .tooLarge(let bytesMax): throw .requestEntityTooLarge(bytesMax: bytesMax)
             case .disconnected: throw .badRequest("the request's body ended early")
-            case .tooSlow:
-                throw .tooManyRequests("too many request bodies of this user arrive slowly: send fewer at a time")
+            case .tooSlow: throw .tooManyBodies
             }
         }
     }
@@ -165,7 +165,7 @@ extension HTTPResponse {
             status: answer.status, headers: headers, body: body,
             isCompressible: answer.isCompressible)
         isLongRunning = answer.isLongRunning
-        isLastOverHTTP2 = answer.isForUnauthenticated || answer.asksToReconnect
+        isLastOverHTTP2 = answer.isForUnauthenticated
         isLast = answer.closesConnection
         observer = answer.delivery
     }

@@ -84,7 +84,7 @@ final class PreparedHeads: Sendable {
         var missCount: Int = 0
     }
 
-    let share: ConnectionShare = ConnectionShare()
+    let share: ConnectionShare
 
     private static let headsMax: Int = 8
     /// Enough for a large token. The transport accepts heads of a megabyte.
@@ -95,7 +95,11 @@ final class PreparedHeads: Sendable {
 
     private let state: Mutex<State> = Mutex(State())
 
-    static func of(_ connection: ConnectionInfo) -> PreparedHeads { connection.attachment(PreparedHeads.init) }
+    private init(_ connection: ConnectionInfo) { share = ConnectionShare { [weak connection] in connection?.claim() } }
+
+    static func of(_ connection: ConnectionInfo) -> PreparedHeads {
+        connection.attachment { PreparedHeads(connection) }
+    }
 
     var heads: [Head] { state.withLock { $0.heads } }
 

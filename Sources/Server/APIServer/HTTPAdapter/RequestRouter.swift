@@ -18,7 +18,10 @@ package struct RequestRouter: RequestHandler {
     }
 
     package func respond(to request: HTTPRequest) async -> HTTPResponse {
-        GRPCServer.isCall(request) ? grpc.respond(to: request) : await api.respond(to: request)
+        guard GRPCServer.isCall(request) else { return await api.respond(to: request) }
+        var response: HTTPResponse = grpc.respond(to: request)
+        response.isLastOverHTTP2 = api.server.isCutOff
+        return response
     }
 
     /// A call has the limit that its client sets.
@@ -30,24 +33,12 @@ package struct RequestRouter: RequestHandler {
 }
 
 extension GRPCServer {
-    /// Concurrent health and reflection calls of all clients.
+    /// Concurrent health watches and reflection calls of all clients.
     private static let callsMax = 128
 
     /// The services on the API's port.
     static func services(of server: APIServer, _ frontProxies: FrontProxies) throws -> GRPCServer {
-        let bulk = BulkService(server: server) { call throws(APIError) in
-            // A stream can outlive the certificate with which its connection began.
-            if case .verified(let certificate) = call.connection.peerCertificate,
-                certificate.notAfterSeconds < SystemTime().now.seconds
-            {
-                throw .unauthorized
-            }
-            let user: UserInfo = try await server.identity(of: APIRequest(call, frontProxies))
-            let share: ConnectionShare = PreparedHeads.of(call.connection).share
-            try server.charge(share, to: user)
-            if share.isCharged { call.connection.claim() }
-            return user
-        }
+        let bulk = BulkService(server: server) { APIRequest($0, frontProxies) }
         let health = GRPCService.health(of: [BulkService.name]) { server.isReady }
         let reflection = try GRPCService.reflection(of: [BulkService.descriptor])
         return GRPCServer([bulk.service, health] + reflection, callsMax: callsMax)
@@ -57,8 +48,15 @@ extension GRPCServer {
 extension APIRequest {
     /// The part of a call that identifies its user.
     fileprivate init(_ call: GRPCCall, _ frontProxies: FrontProxies) {
+        var credentials = Credentials(call.metadata, call.connection, frontProxies)
+        // A stream can outlive the certificate with which its connection began.
+        if let end = credentials.certificate?.notAfterSeconds, end < SystemTime().now.seconds {
+            credentials = Credentials(hasRefusedCertificate: true, authorization: credentials.authorization)
+        }
         self.init(
-            method: "POST", target: "", headers: call.metadata,
-            credentials: Credentials(call.metadata, call.connection, frontProxies), body: { () throws(APIError) in [] })
+            method: "POST", target: call.path, headers: call.metadata, credentials: credentials,
+            body: { () throws(APIError) in [] })
+        remoteAddress = call.connection.remoteAddress
+        connection = PreparedHeads.of(call.connection).share
     }
 }

@@ -45,7 +45,6 @@ public struct InProcessClient: APIClient {
         if let remote = remote(address) { return try await remote.watch(address, options) }
         var operation = try operation(.watch, address)
         operation.list = ListParameters(options)
-        operation.list.isInProcess = true
         guard case .watch(let session) = try await server.execute(operation) else {
             throw .unexpected(operation)
         }
@@ -119,7 +118,8 @@ public struct InProcessClient: APIClient {
         if let object { operation.body = .tree(object) }
         operation.write.isDryRun = options.isDryRun
         operation.write.fieldManager = options.fieldManager ?? identity.fieldManager
-        (operation.write.isForced, operation.write.readsWarnings) = (options.force, false)
+        operation.write.isForced = options.force
+        operation.channel = .component
         return operation
     }
 

@@ -170,7 +170,7 @@ extension Attributes {
     public func check(_ verdict: Verdict) throws(APIError) {
         if verdict.decision == .allow { return }
         guard verdict.error.isEmpty else { throw .failure("Internal Server Error: \(verdict.error)") }
-        throw forbidden(reason: verdict.reason)
+        throw forbidden(reason: verdict.reason).triggered(by: .authorization)
     }
 }
 

@@ -54,6 +54,14 @@ public struct QueryParameters: Sendable, Equatable {
     /// Creates parameters that need no decoding.
     public init(_ pairs: [(name: String, value: String)]) { self.pairs = pairs }
 
+    /// As in a URL, without the question mark.
+    public var text: String {
+        func escaped(_ text: String) -> String {
+            PercentEncoding.encode(text) { (0x21...0x7e).contains($0) && !"#%&+=".utf8.contains($0) }
+        }
+        return pairs.map { "\($0.name)=\(escaped($0.value))" }.joined(separator: "&")
+    }
+
     /// The first value of a parameter; nil if it is missing.
     public subscript(name: String) -> String? { pairs.first { $0.name == name }?.value }
 

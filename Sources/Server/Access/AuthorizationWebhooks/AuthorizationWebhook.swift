@@ -68,6 +68,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
         case .answered(let verdict):
             keep(verdict, on: asked, questionBytes: body.count)
             return verdict
+        case .notAsked: return notAsked
         case .failed(let failure):
             if !settings.refusesWithoutAnswer { environment.metrics.recordIgnoredFailure(failure.result, of: name) }
             return unanswered(failure.reason)
@@ -77,9 +78,14 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     public func waitForVerdict(on asked: Attributes) -> Verdict {
         defer { blockedCount.subtract(1, ordering: .relaxed) }
         guard blockedCount.add(1, ordering: .relaxed).newValue <= Self.blockedMax else {
-            return unanswered("too many requests wait for the authorization webhook \(name)")
+            return notAsked
         }
         return environment.wait { await self.verdict(on: asked) }
+    }
+
+    /// A limit of this server is no failure of the webhook, so the failure policy does not let the request pass.
+    private var notAsked: Verdict {
+        Verdict(.deny, error: "too many requests wait for the authorization webhook \(name)")
     }
 
     private func unanswered(_ reason: String) -> Verdict {
@@ -122,6 +128,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
     private enum Answer {
         case answered(Verdict)
         case failed(Failure)
+        case notAsked
 
         var advice: RetryRule.Advice { if case .failed(let failure) = self { failure.advice } else { .stop } }
 
@@ -129,6 +136,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
             switch self {
             case .answered: .success
             case .failed(let failure): failure.result
+            case .notAsked: .canceled
             }
         }
     }
@@ -144,6 +152,7 @@ public final class AuthorizationWebhook: ExternalAuthorizer {
                 return Self.answer(
                     try await client.post(json: body, query: "?timeout=\(timeout)", timeout: settings.timeout * 2))
             } catch {
+                if error == .tooManyConnections { return .notAsked }
                 return .failed(
                     Failure(
                         reason: "Post \"\(url)\": \(error)", advice: Result<WebhookResponse, _>.failure(error).advice))

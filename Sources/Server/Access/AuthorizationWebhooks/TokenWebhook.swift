@@ -18,6 +18,8 @@ public final class TokenWebhook: Sendable {
     private struct Answers {
         var accepted = BoundedCache<[UInt8], (user: UserInfo, end: ContinuousClock.Instant)>(bytesMax: 16 << 20)
         var rejected = BoundedCache<[UInt8], ContinuousClock.Instant>(bytesMax: 1 << 20)
+        /// Concurrent requests with the same token share one review, which outlives those that are cancelled.
+        var pending: [[UInt8]: Task<Result<UserInfo?, Authenticator.Refusal>, Never>] = [:]
     }
 
     private let connection: ClusterConnection
@@ -37,8 +39,31 @@ public final class TokenWebhook: Sendable {
     /// Returns nil for a token that the server does not accept. Failures are not cached.
     public func user(of token: String) async throws(Authenticator.Refusal) -> UserInfo? {
         let key: [UInt8] = SHA256.digest(Array(token.utf8))
-        if let known = answers.withLock({ $0.accepted.value(for: key) }), .now < known.end { return known.user }
-        if let end = answers.withLock({ $0.rejected.value(for: key) }), .now < end { return nil }
+        var known: UserInfo?
+        let pending = answers.withLock { answers -> Task<Result<UserInfo?, Authenticator.Refusal>, Never>? in
+            if let accepted = answers.accepted.value(for: key), .now < accepted.end {
+                known = accepted.user
+                return nil
+            }
+            if let end = answers.rejected.value(for: key), .now < end { return nil }
+            let task = answers.pending[key] ?? beginReview(of: token, key: key)
+            answers.pending[key] = task
+            return task
+        }
+        guard let pending else { return known }
+        return try await pending.value.get()
+    }
+
+    private func beginReview(of token: String, key: [UInt8]) -> Task<Result<UserInfo?, Authenticator.Refusal>, Never> {
+        Task {
+            defer { answers.withLock { $0.pending[key] = nil } }
+            do throws(Authenticator.Refusal) { return .success(try await reviewedUser(of: token, key: key)) } catch {
+                return .failure(error)
+            }
+        }
+    }
+
+    private func reviewedUser(of token: String, key: [UInt8]) async throws(Authenticator.Refusal) -> UserInfo? {
         let status: AuthenticationV1.TokenReviewStatus
         do { status = try await review(token) } catch {
             throw Authenticator.Refusal(message: "the token webhook has failed: \(error)")

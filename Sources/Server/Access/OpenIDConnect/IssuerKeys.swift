@@ -17,17 +17,24 @@ public struct IssuerKeys: Sendable {
 
     init() {}
 
-    /// Reads the signing keys of a set. Leaves out keys of kinds that sign no tokens here.
+    /// Reads the signing keys of a set. Leaves out keys of kinds or sizes that sign no tokens here.
     ///
     /// - Throws: ``IssuerError`` if a usable key is damaged, or there is none.
     init(json: [UInt8]) throws(IssuerError) {
         guard case .list(let values)? = try IssuerError.map(json)["keys"] else { throw IssuerError("it has no keys") }
+        var unsupported: IssuerError?
         for case .map(let value) in values where value.text("use") != "enc" {
             do throws(PKIError) {
                 if let key = try Self.key(value) { keys.append(Key(id: value.text("kid"), key: key)) }
-            } catch { throw IssuerError("key \(value.text("kid").debugDescription): \(error)") }
+            } catch {
+                let problem = IssuerError("key \(value.text("kid").debugDescription): \(error)")
+                guard case .unsupported = error else { throw problem }
+                unsupported = problem
+            }
         }
-        guard !keys.isEmpty else { throw IssuerError("it has no RSA key, and none on P-256, P-384 or P-521") }
+        guard !keys.isEmpty else {
+            throw unsupported ?? IssuerError("it has no RSA key, and none on P-256, P-384 or P-521")
+        }
         guard keys.count <= Self.countMax else { throw IssuerError("it has more than \(Self.countMax) keys") }
     }
 

@@ -125,26 +125,27 @@ extension Authenticator.Refusal {
 }
 
 extension Value {
-    /// The texts of a list, or the only one; nil for anything else.
+    /// The texts of a list, or the only one; nil for anything else. As in Go, a null in a list is an empty text.
     fileprivate var texts: [String]? {
         switch self {
         case .string(let text): return [text]
         case .list(let values):
-            let texts = values.compactMap { if case .string(let text) = $0 { text } else { nil as String? } }
+            let texts = values.compactMap { if case .string(let text) = $0 { text } else { $0 == .null ? "" : nil } }
             return texts.count == values.count ? texts : nil
         default: return nil
         }
     }
 
-    /// Seconds since 1970, without the fraction; nil if it is no time that can be written.
+    /// Seconds since 1970, without the fraction; nil if it is no number. As in go-oidc, the number may be in quotes.
     fileprivate var seconds: Int64? {
         let seconds: Int64? =
             switch self {
             case .int(let int): int
             case .double(let double): Int64(exactly: double.rounded(.towardZero))
+            case .string(let text): Double(text).flatMap { Int64(exactly: $0.rounded(.towardZero)) }
             default: nil
             }
-        return seconds.flatMap { Self.secondsRange.contains($0) ? $0 : nil }
+        return seconds.map { min(max($0, Self.secondsRange.lowerBound), Self.secondsRange.upperBound) }
     }
 
     /// The years 1 to 9999.

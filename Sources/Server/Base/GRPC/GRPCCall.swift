@@ -2,6 +2,8 @@ public import Transport
 
 /// One call of a client: its metadata, its messages, and the way to respond.
 public struct GRPCCall: Sendable {
+    /// `/martlet.bulk.v1.Bulk/Write`
+    public let path: String
     /// As header fields.
     public let metadata: HTTPHeaders
     public let connection: ConnectionInfo
@@ -18,6 +20,11 @@ public struct GRPCCall: Sendable {
     /// Calls `handler` when the client has disconnected or its deadline has passed, but not when the server begins to
     /// stop.
     public func whenAbandoned(_ handler: @escaping @Sendable () -> Void) { abandonment.notify(handler) }
+
+    /// Sends the response's header now, instead of with the first message.
+    public func sendMetadata() async throws(GRPCStatus) {
+        do throws(ResponseWriteError) { try await writer.write([]) } catch { throw .disconnected }
+    }
 
     /// Sends a message, and returns when the client can receive more.
     ///
@@ -37,13 +44,8 @@ public struct GRPCCall: Sendable {
     /// Returns the message of a call that has exactly one.
     public func onlyMessage() async throws(GRPCStatus) -> [UInt8] {
         var messages = messages
-        guard let message = try await messages.next() else {
-            throw GRPCStatus(.invalidArgument, "the call has no message")
-        }
-        guard try await messages.next() == nil else {
-            throw GRPCStatus(.invalidArgument, "the call has more than one message")
-        }
-        return message
+        let first: [UInt8]? = try await messages.next()
+        return try await messages.ending(with: first)
     }
 }
 
@@ -66,6 +68,23 @@ public struct GRPCMessages: Sendable {
         self.isGzip = isGzip
     }
 
+    /// Waits until a message begins, and returns the most bytes that it can have; nil after the last one.
+    public mutating func nextSize() async throws(GRPCStatus) -> Int? {
+        while true {
+            if let head = try splitter.head() { return head.isCompressed ? messageBytesMax : head.length }
+            guard try await receive() else { return nil }
+        }
+    }
+
+    /// Returns the first message of a call that must have exactly one.
+    public mutating func ending<Message>(with first: Message?) async throws(GRPCStatus) -> Message {
+        guard let message = first else { throw GRPCStatus(.invalidArgument, "the call has no message") }
+        guard try await nextSize() == nil else {
+            throw GRPCStatus(.invalidArgument, "the call has more than one message")
+        }
+        return message
+    }
+
     /// Returns the next message; nil after the last one.
     ///
     /// - Throws: RESOURCE_EXHAUSTED for a message over the limit, INTERNAL for one that is malformed, UNAVAILABLE if
@@ -75,16 +94,22 @@ public struct GRPCMessages: Sendable {
             if let frame = try splitter.next() {
                 return frame.isCompressed ? try expanded(frame.bytes) : frame.bytes
             }
-            let chunk: [UInt8]?
-            do throws(RequestBodyError) { chunk = try await chunks.next() } catch { throw .disconnected }
-            guard let chunk else {
-                guard !splitter.isWithinMessage else {
-                    throw GRPCStatus(.internalError, "the last message is not complete")
-                }
-                return nil
-            }
-            splitter.append(chunk)
+            guard try await receive() else { return nil }
         }
+    }
+
+    /// Returns false at the end of the body.
+    private mutating func receive() async throws(GRPCStatus) -> Bool {
+        let chunk: [UInt8]?
+        do throws(RequestBodyError) { chunk = try await chunks.next() } catch { throw .disconnected }
+        guard let chunk else {
+            guard !splitter.isWithinMessage else {
+                throw GRPCStatus(.internalError, "the last message is not complete")
+            }
+            return false
+        }
+        splitter.append(chunk)
+        return true
     }
 
     private func expanded(_ bytes: [UInt8]) throws(GRPCStatus) -> [UInt8] {

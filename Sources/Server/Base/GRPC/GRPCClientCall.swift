@@ -32,7 +32,7 @@ public final class GRPCClientCall: Sendable {
             await loops.shutdown()
             throw GRPCStatus(error)
         }
-        splitter = Mutex(MessageSplitter(messageBytesMax: GRPCServer.messageBytesMax))
+        splitter = Mutex(MessageSplitter(messageBytesMax: GRPCServer.receivedBytesMax))
     }
 
     /// Closes the connection of a call that has one of its own. Call once.
@@ -95,5 +95,8 @@ public final class GRPCClientCall: Sendable {
 }
 
 extension GRPCStatus {
-    init(_ error: HTTPClientError) { self.init(.unavailable, "\(error)") }
+    init(_ error: HTTPClientError) {
+        self.init(.unavailable, "\(error)")
+        isUnbegun = error == .refusedRequest
+    }
 }

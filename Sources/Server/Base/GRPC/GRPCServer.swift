@@ -6,18 +6,21 @@ public import Transport
 public struct GRPCMethod: Sendable {
     /// Header fields of every response.
     let initialMetadata: HTTPHeaders
-    /// Whether the method limits the number of its calls itself. They do not count towards the server's limit then.
-    let limitsCalls: Bool
+    /// Whether its calls count towards the server's limit. Those that end at once, or that the method limits, need not.
+    let isCounted: Bool
+    /// The largest message of a client.
+    let messageBytesMax: Int
     let run: @Sendable (GRPCCall) async throws(GRPCStatus) -> Void
 
     /// - Parameter run: Reads the client's messages and responds. Returns after the last message. Its task is cancelled
     ///   when the client disconnects, at the client's deadline, and when the server stops.
     public init(
-        initialMetadata: HTTPHeaders = [:], limitsCalls: Bool = false,
+        initialMetadata: HTTPHeaders = [:], isCounted: Bool = true, messageBytesMax: Int = GRPCServer.messageBytesMax,
         run: @escaping @Sendable (GRPCCall) async throws(GRPCStatus) -> Void
     ) {
         self.initialMetadata = initialMetadata
-        self.limitsCalls = limitsCalls
+        self.isCounted = isCounted
+        self.messageBytesMax = messageBytesMax
         self.run = run
     }
 }
@@ -37,6 +40,11 @@ public struct GRPCService: Sendable {
 public final class GRPCServer: Sendable {
     /// The largest message in either direction; gRPC's usual limit.
     public static let messageBytesMax = 4 * 1024 * 1024
+    /// What Martlet's clients receive. A message with a single object can exceed the usual limit, since JSON takes six
+    /// bytes for some characters.
+    public static let receivedBytesMax: Int = 32 * 1024 * 1024
+    /// For the services that need no authentication.
+    static let shortMessageBytesMax: Int = 4096
 
     private let services: [String: GRPCService]
     private let callsMax: Int
@@ -48,9 +56,10 @@ public final class GRPCServer: Sendable {
         self.callsMax = callsMax
     }
 
-    /// Whether a request is a call.
+    /// Whether a request is a call, whose path is `/SERVICE/METHOD`. One with a longer path may be on its way through a proxy.
     public static func isCall(_ request: HTTPRequest) -> Bool {
-        request.headers["content-type"]?.utf8.starts(with: "application/grpc".utf8) ?? false
+        request.headers["content-type"]?.utf8.starts(with: "application/grpc".utf8) == true
+            && request.target.utf8.count { $0 == UInt8(ascii: "/") } <= 2
     }
 
     public func respond(to request: HTTPRequest) -> HTTPResponse {
@@ -82,13 +91,13 @@ public final class GRPCServer: Sendable {
         var headers = Self.headers.adding(method.initialMetadata)
         if usesGzip { headers.add("grpc-encoding", "gzip") }
         let messages = GRPCMessages(
-            request.body, isGzip: encoding == "gzip", messageBytesMax: Self.messageBytesMax)
+            request.body, isGzip: encoding == "gzip", messageBytesMax: method.messageBytesMax)
         let abandonment = CallAbandonment()
         var response = HTTPResponse(
             status: 200, headers: headers,
             body: .streamWithTrailers { [self, timeout] writer in
                 let call = GRPCCall(
-                    metadata: request.headers, connection: request.connection, messages: messages,
+                    path: request.target, metadata: request.headers, connection: request.connection, messages: messages,
                     writer: writer, usesGzip: usesGzip, abandonment: abandonment)
                 // Away from the event loop, which serves other connections too.
                 return await withTaskExecutorPreference(globalConcurrentExecutor) {
@@ -96,6 +105,8 @@ public final class GRPCServer: Sendable {
                 }
             })
         response.observer = abandonment
+        // Clients apply their retry policies only to errors that come before any header.
+        response.joinsHeadAndTrailers = true
         return response
     }
 
@@ -115,9 +126,9 @@ public final class GRPCServer: Sendable {
     }
 
     private func run(_ method: GRPCMethod, _ call: GRPCCall, within timeout: Duration?) async -> GRPCStatus {
-        let count = method.limitsCalls ? 0 : 1
+        let count = method.isCounted ? 1 : 0
         defer { callCount.subtract(count, ordering: .relaxed) }
-        guard method.limitsCalls || callCount.add(count, ordering: .relaxed).newValue <= callsMax else {
+        guard !method.isCounted || callCount.add(count, ordering: .relaxed).newValue <= callsMax else {
             return GRPCStatus(.resourceExhausted, "\(callsMax) calls are open, which is the limit")
         }
         guard let timeout else { return await Self.status(of: method, call) }

@@ -15,6 +15,8 @@ public struct GRPCStatus: Error, Equatable, Sendable {
     public var code: Code
     /// For people; empty for a success.
     public var message: String
+    /// For a client: whether the server has certainly not begun the call.
+    public var isUnbegun: Bool = false
 
     public init(_ code: Code, _ message: String = "") { (self.code, self.message) = (code, message) }
 
@@ -23,9 +25,14 @@ public struct GRPCStatus: Error, Equatable, Sendable {
     /// The fields that tell the client the result.
     public var trailers: HTTPHeaders {
         var fields: HTTPHeaders = ["grpc-status": "\(code.rawValue)"]
-        if !message.isEmpty { fields.add("grpc-message", Self.escaped(message)) }
+        guard !message.isEmpty else { return fields }
+        let start = String(decoding: message.utf8.prefix(Self.messageBytesMax), as: UTF8.self)
+        fields.add("grpc-message", Self.escaped(start) + (message.utf8.count > Self.messageBytesMax ? "..." : ""))
         return fields
     }
+
+    /// Clients reject trailers above 8 KB, and lose the code with them. An escaped byte takes three.
+    private static let messageBytesMax: Int = 2048
 
     /// Escapes `%` and everything that is not printable ASCII, as `%E2`.
     static func escaped(_ message: String) -> String {

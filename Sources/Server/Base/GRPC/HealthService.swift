@@ -9,13 +9,14 @@ extension GRPCService {
         return GRPCService(
             "grpc.health.v1.Health",
             [
-                "Check": GRPCMethod { call throws(GRPCStatus) in
+                "Check": GRPCMethod(isCounted: false, messageBytesMax: GRPCServer.shortMessageBytesMax) {
+                    call throws(GRPCStatus) in
                     let name = try Health.service(in: try await call.onlyMessage())
                     let status = health.status(of: name)
                     guard status != .unknown else { throw GRPCStatus(.notFound, "unknown service \(name)") }
                     try await call.send(status.message)
                 },
-                "Watch": GRPCMethod { call throws(GRPCStatus) in
+                "Watch": GRPCMethod(messageBytesMax: GRPCServer.shortMessageBytesMax) { call throws(GRPCStatus) in
                     let name = try Health.service(in: try await call.onlyMessage())
                     var last: Health.Status?
                     while !Task.isCancelled {

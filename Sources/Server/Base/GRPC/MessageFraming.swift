@@ -28,10 +28,10 @@ package struct MessageSplitter {
         }
     }
 
-    /// Returns the next message; nil if it is not complete.
+    /// Returns the head of the next message; nil if it is not complete.
     ///
     /// - Throws: RESOURCE_EXHAUSTED as soon as the length of a larger message is known, INTERNAL for a wrong first byte.
-    mutating func next() throws(GRPCStatus) -> Frame? {
+    func head() throws(GRPCStatus) -> (isCompressed: Bool, length: Int)? {
         let start = offset + Self.headBytes
         guard start <= pending.count else { return nil }
         guard pending[offset] <= 1 else {
@@ -39,9 +39,20 @@ package struct MessageSplitter {
         }
         let length = pending[(offset + 1)..<start].reduce(0) { $0 << 8 | Int($1) }
         guard length <= messageBytesMax else { throw .tooLarge(bytesMax: messageBytesMax, received: length) }
-        guard start + length <= pending.count else { return nil }
-        defer { offset = start + length }
-        return Frame(isCompressed: pending[offset] == 1, bytes: Array(pending[start..<start + length]))
+        return (pending[offset] == 1, length)
+    }
+
+    /// Returns the next message; nil if it is not complete.
+    ///
+    /// - Throws: As ``head()``.
+    mutating func next() throws(GRPCStatus) -> Frame? {
+        let start = offset + Self.headBytes
+        guard let head = try head(), start + head.length <= pending.count else { return nil }
+        offset = start + head.length
+        let frame = Frame(isCompressed: head.isCompressed, bytes: Array(pending[start..<offset]))
+        // An idle call does not keep the bytes of its last message.
+        if offset > pending.count / 2 { (pending, offset) = (Array(pending[offset...]), 0) }
+        return frame
     }
 
     /// Returns a message with its head.

@@ -5,7 +5,8 @@ extension GRPCService {
     /// - Throws: ``FieldReader/Failure`` if a descriptor is malformed.
     public static func reflection(of descriptors: [[UInt8]]) throws(FieldReader.Failure) -> [GRPCService] {
         let index = try DescriptorIndex([HealthDescriptor.bytes] + descriptors)
-        let info = GRPCMethod { call throws(GRPCStatus) in
+        let info = GRPCMethod(messageBytesMax: GRPCServer.shortMessageBytesMax) { call throws(GRPCStatus) in
+            try await call.sendMetadata()
             var messages = call.messages
             while let request = try await messages.next() {
                 let response: [UInt8]

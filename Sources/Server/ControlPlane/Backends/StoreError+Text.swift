@@ -11,7 +11,7 @@ extension StoreError {
         case .noSpace: "the disk is full"
         case .noLeader: "no majority of the members answers"
         case .outcomeUnknown: "the member that led is gone, and it is not known whether it was done"
-        case .upstream(let reason): reason
+        case .upstream(let reason), .upstreamUnavailable(let reason): reason
         case .overloaded: "too many writes wait"
         case .closed: "the store is closed"
         case .system(let operation, let file, let code):

@@ -17,6 +17,8 @@ struct MemberFacts: Codable, Equatable, Sendable {
     var settings: [String: String] = [:]
     /// The fields of the SchedulingPolicy that it knows.
     var policyFields: Set<String> = []
+    /// Nil before 0.3.0.
+    var findsPartlyRandomUIDs: Bool? = true
     /// The SHA-256 of its scheduling strategies, by name.
     var strategies: [String: String]?
     /// Seconds since 1970, by its own clock.

@@ -11,7 +11,7 @@ struct AppliedBody: Sendable {
     private let isForced: Bool
     /// False if it is certain that no value of a custom object is null.
     let mayHaveNulls: Bool
-    /// As ``WriteParameters/isOverOtherSchema``.
+    /// As ``OwnedWrite/isOverOtherSchema``.
     var isOverOtherSchema: Bool = false
 
     /// - Throws: 400 for an invalid body, or one of another kind; 500 for one that does not match the schema. All have
@@ -49,7 +49,7 @@ struct AppliedBody: Sendable {
         self.manager = manager
         ignored = operation.ignoredFields
         isForced = operation.write.isForced
-        mayHaveNulls = type.isCustom && json.contains(text: "null")
+        mayHaveNulls = type.isCustom && Value.map(written).hasNull
     }
 
     /// Converts a Scale to an applied configuration of the scaled object. Only its replicas reach the object.
@@ -109,6 +109,11 @@ struct AppliedBody: Sendable {
 }
 
 extension AppliedBody {
+    /// - Parameter applied: The result of applying this configuration.
+    func proposal(_ applied: Message) -> Proposal {
+        Proposal(applied, from: .apply(mayHaveNulls: mayHaveNulls), sent: SentDetails(applied: written))
+    }
+
     /// Returns metadata with the name, namespace, uid and resourceVersion of the body, as far as it has them.
     func identity(over current: MetaV1.ObjectMeta) -> MetaV1.ObjectMeta {
         var metadata = current
@@ -239,6 +244,15 @@ extension FieldManager {
 
 extension Value {
     fileprivate var text: String? { if case .string(let text) = self { text } else { nil } }
+
+    fileprivate var hasNull: Bool {
+        switch self {
+        case .null: true
+        case .list(let list): list.contains(where: \.hasNull)
+        case .map(let map): map.entries.contains(where: \.value.hasNull)
+        default: false
+        }
+    }
 
     /// The name of the JSON type in Go's encoding/json.
     fileprivate var jsonKind: String {

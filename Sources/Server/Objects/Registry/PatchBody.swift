@@ -24,6 +24,8 @@ struct PatchBody: Sendable {
         validation = operation.write.fieldValidation
     }
 
+    var details: SentDetails { SentDetails(patch) }
+
     /// Returns `current` with the patch applied.
     ///
     /// - Throws: 400, 413, 422 or 500, with Kubernetes' messages.

@@ -20,23 +20,13 @@ extension Registry {
         try setNamespace(of: &sent, operation)
         var pods = operation
         if operation.subresource == nil { pods.aimAtBindingOfPod() }
-        pods.verb = .update
-        pods.write.fieldManager = ""  // As in Kubernetes, no manager owns the pod's node.
         pods.name = name
-        pods.body = .tree(sent)
-        pods.write.wantsJSON = false
-        _ = try await executeHere(.objects, pods)
-        return .tree(Self.created.tree, status: 201)
-    }
-
-    /// Updates a pod with a binding that is admitted and valid.
-    func assign(_ binding: CoreV1.Binding, _ operation: Operation) async throws(APIError) -> EncodedObject {
+        pods.wantsJSON = false
         let now = Timestamp(seconds: environment.now().seconds)
-        return try await change(operation, name: binding.metadata.name, retries: true, isComplete: true) {
-            (current: Message) throws(APIError) in
-            guard let pod = CoreV1.Pod(current) else { return current }
-            return try Self.bound(pod, by: binding, at: now).tree
+        _ = try await change(pods, name: name, retries: true) { (current: Message) throws(APIError) in
+            Proposal(try Self.bound(CoreV1.Pod(unchecked: current), by: binding, at: now).tree, from: .binding)
         }
+        return .tree(Self.created.tree, status: 201)
     }
 
     static let created = MetaV1.Status {

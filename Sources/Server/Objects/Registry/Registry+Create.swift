@@ -5,18 +5,18 @@ import Validation
 import Wire
 
 extension Registry {
-    func create(_ operation: Operation) async throws(APIError) -> EncodedObject {
-        var tree = try decode(operation)
+    /// - Parameter operation: A create, or an update or an apply that has found no object.
+    func create(_ sent: consuming Proposal, _ operation: Operation) async throws(APIError) -> EncodedObject {
+        var proposal: Proposal = consume sent
         if operation.definition?.custom?.isTerminating.isSet == true {
             throw .forbidden(
-                operation.qualified, tree.metadata.name,
-                because:
-                    "create not allowed while custom resource definition is terminating")
+                operation.qualified, proposal.object.metadata.name,
+                because: "create not allowed while custom resource definition is terminating")
         }
-        try setNamespace(of: &tree, operation)
-        if operation.write.isUndelete { return try await undelete(tree, operation) }
-        guard operation.write.requestID.isEmpty else { return try await createOnce(tree, operation) }
-        return try await write(tree, over: nil, operation)
+        try setNamespace(of: &proposal.object, operation)
+        if case .undeleted = operation.body { proposal = try undeletion(of: proposal.object, operation) }
+        guard let id = operation.write.requestID else { return try await write(proposal, operation) }
+        return try await create(proposal, oncePer: id, operation)
     }
 
     /// Gives an object the namespace of the request. A cluster-scoped object loses the one that it names.
@@ -35,22 +35,25 @@ extension Registry {
 
     /// Decodes the body as an object of the resource, with the client's field validation, and converts it to the stored
     /// type.
-    package func decode(_ operation: Operation) throws(APIError) -> Message {
-        let tree = try decodeServed(operation)
-        operation.audit?.record(request: tree)
-        return operation.conversion?.stored(tree) ?? tree
+    func proposal(in operation: Operation) throws(APIError) -> Proposal {
+        var proposal: Proposal = try decodeServed(operation)
+        operation.audit?.record(request: proposal.object)
+        if let conversion = operation.conversion { proposal.object = conversion.stored(proposal.object) }
+        return proposal
     }
 
-    private func decodeServed(_ operation: Operation) throws(APIError) -> Message {
+    package func decode(_ operation: Operation) throws(APIError) -> Message { try proposal(in: operation).object }
+
+    private func decodeServed(_ operation: Operation) throws(APIError) -> Proposal {
         switch operation.body {
-        case .tree(let tree): return tree
+        case .tree(let tree), .undeleted(let tree): return Proposal(tree)
         case .encoded(let bytes, let mediaType):
-            return try Decoding.object(
+            return try Decoding.proposal(
                 bytes, mediaType: mediaType, type: operation.bodyType,
-                validation: operation.write.fieldValidation, requiresKind: operation.write.requiresKind,
+                validation: operation.write.fieldValidation, requiresKind: operation.channel == .rest,
                 warnings: operation.warnings)
         case .none:
-            return try Decoding.object(
+            return try Decoding.proposal(
                 [], mediaType: "application/json", type: operation.bodyType,
                 validation: operation.write.fieldValidation)
         }
@@ -79,7 +82,7 @@ extension Registry {
                 GroupKind(group: group, kind: kind), tree.metadata.name,
                 errors: errors)
         }
-        guard operation.write.readsWarnings else { return }
+        guard operation.channel != .component else { return }
         for warning in ObjectRules.warnings(for: seen, old: seenBefore, subresource: subresource) {
             operation.warnings.add(warning)
         }

@@ -6,7 +6,7 @@ import Wire
 
 extension Registry {
     /// Deletes an object, or marks it as deleted while it has finalizers, dependents or a grace period.
-    func delete(_ operation: Operation) async throws(APIError) -> Outcome {
+    func delete(_ operation: Operation, from origin: WriteOrigin = .direct) async throws(APIError) -> Outcome {
         let name = operation.name ?? ""
         for _ in 0...Self.retriesMax {
             guard let stored = try find(operation, name: name) else {
@@ -17,7 +17,7 @@ extension Registry {
             try checkPreconditions(tree, operation)
             try await Admission.validate(
                 AdmissionRequest(
-                    verb: .delete, operation: operation, object: tree, old: tree, registry: self))
+                    verb: .delete, operation: operation, object: tree, old: tree, from: origin, registry: self))
             var step = DeletionStep(
                 of: tree, operation.write.delete, now: environment.now().wholeSeconds)
             if case .mark(let marked) = step {
@@ -182,7 +182,7 @@ extension Registry {
         let failure: APIError? = await withTaskGroup(of: APIError?.self) { group in
             for operation in operations {
                 group.addTask {
-                    do throws(APIError) { _ = try await self.delete(operation) } catch {
+                    do throws(APIError) { _ = try await self.delete(operation, from: .collection) } catch {
                         // The object is already deleted.
                         return error.reason == .notFound ? nil : error
                     }
@@ -198,9 +198,8 @@ extension Registry {
 extension Operation {
     /// Returns the operation that deletes one object of a collection.
     fileprivate func deletion(ofObject name: String, in namespace: String) -> Operation {
-        var one = self
-        one.verb = .delete
-        one.write.delete.isOfCollection = true
+        var one: Operation = part(.delete)
+        one.write = write
         one.namespace = namespace.isEmpty ? nil : namespace
         one.name = name
         return one

@@ -19,13 +19,10 @@ extension Registry {
         guard eviction.metadata.name == name else {
             throw .badRequest("name in URL does not match name in Eviction object")
         }
-        var deletion = operation
-        deletion.subresource = nil
-        deletion.verb = .delete
+        var deletion: Operation = operation.part(.delete)
         deletion.write = try WriteParameters(
             deleting: QueryParameters(""), body: eviction.deleteOptions)
         deletion.write.isDryRun = deletion.write.isDryRun || operation.write.isDryRun
-        deletion.write.isAdmitted = true
         let isOfOneVersion = deletion.write.delete.preconditionResourceVersion != nil
         for _ in 0...Self.evictionRetriesMax {
             guard let pod = CoreV1.Pod(try get(deletion).tree()) else { throw .unknownPath }
@@ -64,7 +61,7 @@ extension Registry {
             }
         }
         try budget.checkAllowsDisruption()
-        if !deletion.write.isDryRun { try await count(pod, against: budget) }
+        if writes(deletion) { try await count(pod, against: budget) }
         try await end(pod, deletion)
     }
 
@@ -78,13 +75,13 @@ extension Registry {
         if onlyAsObserved, deletion.write.delete.preconditionResourceVersion == nil {
             deletion.write.delete.preconditionResourceVersion = pod.metadata.resourceVersion
         }
-        if !deletion.write.isDryRun {
+        if writes(deletion) {
             let marked = try await markDisrupted(pod, deletion)
             if deletion.write.delete.preconditionResourceVersion != nil {
                 deletion.write.delete.preconditionResourceVersion = "\(marked.revision)"
             }
         }
-        _ = try await delete(deletion)
+        _ = try await delete(deletion, from: .eviction)
     }
 
     private func markDisrupted(
@@ -96,7 +93,7 @@ extension Registry {
         return try await change(status, name: pod.metadata.name, retries: true) {
             (current: Message) throws(APIError) in
             try checkPreconditions(current, deletion)
-            return CoreV1.Pod(current)?.disrupted(at: now).tree ?? current
+            return Proposal(CoreV1.Pod(unchecked: current).disrupted(at: now).tree)
         }
     }
 
@@ -129,9 +126,9 @@ extension Registry {
             do throws(APIError) {
                 _ = try await change(status, name: name, retries: true) {
                     (current: Message) throws(APIError) in
-                    guard let budget = PolicyV1.PodDisruptionBudget(current) else { return current }
+                    let budget = PolicyV1.PodDisruptionBudget(unchecked: current)
                     try budget.checkAllowsDisruption()
-                    return budget.counting(pod.metadata.name, at: now).tree
+                    return Proposal(budget.counting(pod.metadata.name, at: now).tree)
                 }
                 return
             } catch {

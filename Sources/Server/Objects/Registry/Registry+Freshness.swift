@@ -14,7 +14,7 @@ extension Registry {
     /// an object compares revisions, so an outdated read causes a conflict. A result that depends only on reads is
     /// discarded, and the operation is repeated on the newest state.
     func executeOnNewest(_ action: Action, _ operation: Operation) async throws(APIError) -> Outcome {
-        if operation.verb == .watch, !operation.list.isInProcess, cutOffProblem != nil { throw .cutOff }
+        if operation.verb == .watch, operation.channel != .component, cutOffProblem != nil { throw .cutOff }
         guard storage.mayBeBehind else { return try await executeWithinBudget(action, operation) }
         guard isContent(operation) else {
             try await confirmNewest()
@@ -57,7 +57,7 @@ extension Registry {
 }
 
 extension Operation.Verb {
-    var isChange: Bool {
+    package var isChange: Bool {
         switch self {
         case .get, .list, .watch: false
         case .create, .update, .patch, .delete, .deletecollection: true

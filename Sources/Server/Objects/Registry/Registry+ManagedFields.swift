@@ -15,27 +15,28 @@ extension Operation {
     var ignoredFields: FieldSet { IgnoredFields.of(servedType, subresource: subresource?.name) }
 }
 
+/// What the owners of an object's fields depend on, besides the object and its writer.
+struct OwnedWrite: Sendable {
+    /// Nil if the object is created.
+    var old: Message?
+    var sent: SentDetails = SentDetails()
+    /// Whether a custom object was stored with another schema, which it may not fit.
+    var isOverOtherSchema: Bool = false
+}
+
 extension Registry {
-    /// Records the owners of the fields in `object` after a create or an update. Server-side apply records its own.
-    /// Afterwards, the object shares its unchanged parts with `old`.
+    /// Records the owners of the fields after a create or an update. Server-side apply records its own.
     ///
-    /// - Parameters:
-    ///   - object: With its defaults, which the writer also owns.
-    ///   - old: Nil if the object is created.
-    package func recordOwners(of object: inout Message, replacing old: Message?, _ operation: Operation) async {
-        if let old { object.shareUnchangedParts(with: old) }
-        guard !operation.write.hasOwners, object.type.hasObjectMeta,
-            let manager = operation.fieldManager(.update)
-        else { return }
+    /// - Parameter object: With its defaults, which the writer also owns.
+    func recordOwners(of object: inout Message, _ write: OwnedWrite, _ operation: Operation) async {
+        guard object.type.hasObjectMeta, let manager = operation.fieldManager(.update) else { return }
         var versions = ObjectVersions(of: operation)
-        guard versions.takesWebhook else {
-            return recordOwners(of: &object, replacing: old, operation, manager, &versions)
-        }
+        guard versions.takesWebhook else { return recordOwners(of: &object, write, operation, manager, &versions) }
         let new = object
         do throws(APIError) {
             object = try await withVersions(of: operation) { versions in
                 var object = new
-                recordOwners(of: &object, replacing: old, operation, manager, &versions)
+                recordOwners(of: &object, write, operation, manager, &versions)
                 return object
             }
         } catch {
@@ -45,16 +46,17 @@ extension Registry {
     }
 
     private func recordOwners(
-        of object: inout Message, replacing old: Message?, _ operation: Operation, _ manager: FieldManager,
+        of object: inout Message, _ write: OwnedWrite, _ operation: Operation, _ manager: FieldManager,
         _ versions: inout ObjectVersions
     ) {
+        let old: Message? = write.old
         let known = old?.managedFields
-        let (brought, isGiven) = Self.managedFields(of: object, replacing: old, operation)
+        let (brought, isGiven) = Self.managedFields(of: object, replacing: old, write.sent, operation)
         // A client may write the keys of its fields in ways in which their variables are not found.
         if isGiven { rehearsal?.refuse() }
         var managed = brought
         let ignored = operation.ignoredFields
-        if object.type.isCustom, !canHaveOwners(object, replacing: old, managed, operation, versions) {
+        if object.type.isCustom, !canHaveOwners(object, write, managed, operation, versions) {
             object.managedFields = nil
             return
         }
@@ -65,15 +67,15 @@ extension Registry {
             managed = ManagedFields(
                 creationOf: versions.convert(object, to: manager.apiVersion) ?? object, by: manager,
                 at: environment.now().wholeSeconds, ignoring: ignored)
-            if !object.type.isCustom, let json = operation.document(containing: "[]") {
+            if !object.type.isCustom {
                 managed.add(
-                    emptyLists: json, of: operation.servedType, by: manager, at: environment.now().wholeSeconds,
+                    emptyLists: write.sent, of: operation.servedType, by: manager, at: environment.now().wholeSeconds,
                     ignoring: ignored)
             }
             return managed.write(into: &object)
         }
         let isFitted: Bool =
-            object.type.isCustom && (operation.write.isOverOtherSchema || managed.versions != [manager.apiVersion])
+            object.type.isCustom && (write.isOverOtherSchema || managed.versions != [manager.apiVersion])
             && versions.fit(&managed)
         var changesByVersion: [(version: String, changes: FieldChanges)] = []
         var isUnconvertible: Bool = false
@@ -101,15 +103,16 @@ extension Registry {
 
     /// Whether both states of a custom object fit the schemas of all managers. If not, Kubernetes stores it without any.
     private func canHaveOwners(
-        _ object: Message, replacing old: Message?, _ managed: ManagedFields, _ operation: Operation,
+        _ object: Message, _ write: OwnedWrite, _ managed: ManagedFields, _ operation: Operation,
         _ versions: ObjectVersions
     ) -> Bool {
         // A Scale has managed fields of its own.
-        guard !operation.write.isOfScale, operation.subresource?.name != "scale" else { return true }
+        guard operation.subresource?.name != "scale" else { return true }
+        let old: Message? = write.old
         func fits(_ content: ValueMap) -> Bool {
             SchemaFit.errors(in: content, as: object.type, allowsDuplicates: true).isEmpty
         }
-        if operation.write.isOverOtherSchema, let old, !fits(old.content) { return false }
+        if write.isOverOtherSchema, let old, !fits(old.content) { return false }
         // Validation checks the other parts.
         let isOfStatus: Bool = operation.subresource != nil
         var discarded: ValueMap = object.content
@@ -124,13 +127,13 @@ extension Registry {
     ///
     /// - Returns: Also whether the request changes them, which a subresource can't.
     private static func managedFields(
-        of object: Message, replacing old: Message?, _ operation: Operation
+        of object: Message, replacing old: Message?, _ sent: SentDetails, _ operation: Operation
     ) -> (ManagedFields, isGiven: Bool) {
         // As in Kubernetes, invalid stored managed fields are discarded.
         let stored = old.flatMap { try? ManagedFields(of: $0, isStored: true) } ?? ManagedFields()
         guard operation.subresource == nil, object.managedFields != old?.managedFields else { return (stored, false) }
         guard object.managedFields != nil else {
-            return operation.sendsEmptyManagedFields ? (ManagedFields(), true) : (stored, false)
+            return sent.hasEmptyValue(at: ["metadata", "managedFields"]) ? (ManagedFields(), true) : (stored, false)
         }
         if object.resetsManagedFields { return (ManagedFields(), true) }
         guard let managed = try? ManagedFields(of: object, isStored: false), !managed.isEmpty, managed != stored

@@ -7,36 +7,37 @@ import PKI
 import Wire
 
 // A client that got no response to a create does not know whether there is a new object. If the request has an ID, it can
-// be sent again: the object's uid and generated name follow from the ID, so that the second request finds the object of
-// the first.
+// be sent again: the object's generated name and the first half of its uid follow from the ID, so that the second request
+// finds the object of the first. The other half is random, so that an object that is created again has a new uid.
 
 extension Registry {
     /// Creates an object, or returns the one that an earlier request with the same ID has created.
-    func createOnce(_ wanted: Message, _ operation: Operation) async throws(APIError) -> EncodedObject {
-        let identity = RepeatedCreate(name: wanted.metadata.name, prefix: wanted.metadata.generateName, operation)
-        var operation = operation
-        operation.write.uid = identity.uid
-        operation.write.nameSeed = identity.seed
-        if operation.write.isFirstAttempt { return try await write(wanted, over: nil, operation) }
-        let names: [String] =
-            wanted.needsName
-            ? RepeatedCreate.names(prefix: wanted.metadata.generateName, seed: identity.seed) : [wanted.metadata.name]
+    func create(_ sent: Proposal, oncePer id: RequestID, _ operation: Operation) async throws(APIError) -> EncodedObject
+    {
+        let (name, prefix) = (sent.object.metadata.name, sent.object.metadata.generateName)
+        let identity = RepeatedCreate(id, name: name, prefix: prefix, operation, environment)
+        var proposal: Proposal = sent
+        proposal.uid = identity.uid
+        proposal.nameSeed = identity.seed
+        if id.isNew { return try await write(proposal, operation) }
+        let names: [String] = sent.object.needsName ? RepeatedCreate.names(prefix: prefix, seed: identity.seed) : [name]
         if let found = try created(identity.uid, among: names, operation) { return found }
-        do throws(APIError) { return try await write(wanted, over: nil, operation) } catch {
+        do throws(APIError) { return try await write(proposal, operation) } catch {
             // The first request may have been executed in the meantime, and have used up a quota or an address.
             guard let found = try created(identity.uid, among: names, operation) else { throw error }
             return found
         }
     }
 
-    /// Returns the object with this uid and one of these names.
+    /// Returns the object with one of these names whose uid has the same derived part.
     ///
     /// A free name does not end the search: the object that had it during the first request may be deleted by now.
     func created(_ uid: String, among names: [String], _ operation: Operation) throws(APIError) -> EncodedObject? {
         for name in names where !name.isEmpty {
             guard let found = try find(operation, name: name) else { continue }
             do throws(ProtobufError) {
-                guard try ObjectHeader(found.bytes).uid == uid else { continue }
+                let derived = uid.utf8.prefix(RepeatedCreate.derivedCount)
+                guard try ObjectHeader(found.bytes).uid.utf8.starts(with: derived) else { continue }
             } catch { throw .damaged(found.type, error) }
             return try shown(found, name, operation)
         }
@@ -48,8 +49,8 @@ extension Registry {
     private func shown(
         _ found: EncodedObject, _ name: String, _ operation: Operation
     ) throws(APIError) -> EncodedObject {
-        var reading = operation
-        (reading.verb, reading.name) = (.get, name)
+        var reading: Operation = operation.part(.get)
+        reading.name = name
         do throws(APIError) { try authorizer.permit(Attributes(of: reading), under: policy.current) } catch {
             let metadata = try found.tree().metadata
             var bare = Message(found.type)
@@ -69,19 +70,29 @@ struct RepeatedCreate {
     /// The random bits of the first generated name.
     let seed: UInt64
 
-    init(name: String, prefix: String, _ operation: Operation) {
+    /// The characters of the uid that follow from the request.
+    static let derivedCount: Int = 18
+
+    init(_ id: RequestID, name: String, prefix: String, _ operation: Operation, _ environment: Registry.Environment) {
         // The ID is the last part, since a zero byte in it could otherwise be taken for a border.
         let parts = [
             operation.caller.name, operation.type.group, operation.resource.name, operation.namespace ?? "",
-            name, prefix, operation.write.requestID,
+            name, prefix, id.text,
         ]
         var digest = SHA256.digest(Array(parts.joined(separator: "\0").utf8))
         seed = digest[16..<24].reduce(0) { $0 << 8 | UInt64($1) }
         digest[6] = digest[6] & 0x0f | 0x80
         digest[8] = digest[8] & 0x3f | 0x80
         let digits = Array(Hexadecimal.encode(digest.prefix(16)).utf8)
-        uid = [0..<8, 8..<12, 12..<16, 16..<20, 20..<32].map { String(decoding: digits[$0], as: UTF8.self) }.joined(
-            separator: "-")
+        let derived: String = [0..<8, 8..<12, 12..<16, 16..<20, 20..<32]
+            .map { String(decoding: digits[$0], as: UTF8.self) }.joined(separator: "-")
+        // Versions before 0.3.0 derive the whole uid, and would not find the object with another one.
+        guard environment.otherMembers?.findPartlyRandomUIDs != false else {
+            uid = derived
+            return
+        }
+        let random = environment.makeUID().utf8.dropFirst(Self.derivedCount)
+        uid = String(decoding: Array(derived.utf8.prefix(Self.derivedCount)) + random, as: UTF8.self)
     }
 
     /// All names that a create may give to its object.

@@ -53,7 +53,7 @@ extension Registry {
             let resource = CoreV1.ResourceQuota.messageType.resource
         else { return [] }
         let isLimited = admission.enforcesQuotas && operation.subresource?.name != "status"
-        let resources = deviceResources(of: object, operation)
+        let resources = deviceResources(of: object, isNew: old == nil, operation)
         let before = old.map { QuotaUsage.of($0, now: now, resources: resources) }
         let after = new.map { QuotaUsage.of($0, now: now, resources: resources) }
         return quotas.sorted { $0.metadata.name.precedes($1.metadata.name) }.compactMap { quota in
@@ -76,10 +76,10 @@ extension Registry {
 
     /// The resources that a claim's devices stand for; nil if they are left to the quota's controller. An object that
     /// cannot be read counts as absent, like a quota.
-    private func deviceResources(of object: Message, _ operation: Operation) -> DeviceResources? {
+    private func deviceResources(of object: Message, isNew: Bool, _ operation: Operation) -> DeviceResources? {
         guard let claim = ResourceV1.ResourceClaim(object) else { return nil }
         // What the claim counted beside its pod is not known when the pod has gone.
-        guard claim.podOfResources == nil || operation.verb == .create else { return nil }
+        guard claim.podOfResources == nil || isNew else { return nil }
         return DeviceResources(
             ofClass: { [self] name in
                 let found: ResourceV1.DeviceClass? = try? find(namespace: nil, name: name)

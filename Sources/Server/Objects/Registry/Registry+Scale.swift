@@ -3,27 +3,12 @@ import Kubernetes
 import Validation
 import Wire
 
-extension Operation {
-    /// The operation for an object whose managed fields are already up to date.
-    var withOwners: Operation {
-        var operation = self
-        operation.write.hasOwners = true
-        return operation
-    }
-
-    /// The operation on the object itself. The fields' owners come from the scale.
-    fileprivate var ofObject: Operation {
-        var main = withOwners
-        main.subresource = nil
-        main.write.isOfScale = true
-        return main
-    }
-}
-
 extension Registry {
     /// Executes an operation on the scale subresource of any kind.
     func scale(_ operation: Operation) async throws(APIError) -> Outcome {
-        let main = operation.ofObject
+        var object: Operation = operation
+        object.subresource = nil
+        let main: Operation = object
         switch operation.verb {
         case .get:
             let tree = try await requestedForm(of: get(main), main)
@@ -32,7 +17,7 @@ extension Registry {
             let asked = try decodedScale(operation)
             try Self.checkName(of: asked, operation)
             return try await setScale(main) { (current: Message) async throws(APIError) in
-                try await scaled(current, asked, operation)
+                try await ownedAndScaled(current, asked, operation)
             }
         case .patch where operation.write.patch == .apply:
             let body = try AppliedBody(operation)
@@ -50,7 +35,7 @@ extension Registry {
                 let patched = try patch.applied(to: Self.scale(of: current, main).tree)
                 let wanted = AutoscalingV1.Scale(unchecked: try inNamespace(patched, operation))
                 try Self.checkName(of: wanted, operation)
-                return try await scaled(current, wanted, operation)
+                return try await ownedAndScaled(current, wanted, operation)
             }
         default: throw .methodNotAllowed
         }
@@ -71,15 +56,23 @@ extension Registry {
     private func setScale(
         _ operation: Operation, _ make: @Sendable (Message) async throws(APIError) -> Message
     ) async throws(APIError) -> Outcome {
-        let changed = try await change(operation, name: operation.name ?? "", retries: true, make)
+        let changed = try await change(operation, name: operation.name ?? "", retries: true) {
+            (current: Message) async throws(APIError) in Proposal(try await make(current), from: .scale)
+        }
         let tree = try await requestedForm(of: changed, operation)
         return .tree(try Self.scale(of: tree, operation).tree, status: 200)
     }
 
     /// Returns an object with the replicas of a Scale. The request's manager owns them.
-    func scaled(
+    private func ownedAndScaled(
         _ current: Message, _ wanted: AutoscalingV1.Scale, _ operation: Operation
     ) async throws(APIError) -> Message {
+        var object: Message = try scaled(current, wanted, operation)
+        await recordOwners(of: &object, OwnedWrite(old: current), operation)
+        return object
+    }
+
+    func scaled(_ current: Message, _ wanted: AutoscalingV1.Scale, _ operation: Operation) throws(APIError) -> Message {
         var new = try meant(current, by: wanted, operation)
         let replicas = Value.int(Int64(wanted.spec.replicas))
         if let paths = operation.type.structure?.scale {
@@ -87,7 +80,7 @@ extension Registry {
         } else {
             new["spec"] = new["spec"].map { Self.setting($0, "replicas", replicas) }
         }
-        await recordOwners(of: &new, replacing: current, operation)
+        new.shareUnchangedParts(with: current)
         return new
     }
 

@@ -6,11 +6,9 @@ import Wire
 extension Registry {
     /// Stores a complete object. Writes nothing if the object is unchanged. Deletes the object if this update removes
     /// its last finalizer.
-    ///
-    /// - Parameter current: The object to replace; nil to create one.
-    func store(
-        _ object: Message, over current: CurrentObject?, _ operation: Operation
-    ) async throws(APIError) -> EncodedObject {
+    func store(_ proposal: Proposal, _ operation: Operation) async throws(APIError) -> EncodedObject {
+        var object: Message = proposal.object
+        let current: CurrentObject? = proposal.current
         try Budget.chargeRequest()
         // Kubernetes checks this when it writes, so that the client reads first what validation and admission say.
         if current == nil, !operation.write.isDryRun, !object.metadata.namesNoVersion {
@@ -18,6 +16,7 @@ extension Registry {
         }
         rehearsal?.check(object)
         guard let kind = operation.definition?.custom else { return try await commit(object, over: current, operation) }
+        if case .apply(mayHaveNulls: true) = proposal.origin { try object.removeUnknownFields() }
         return try await store(object, of: kind, over: current, operation)
     }
 
@@ -29,6 +28,7 @@ extension Registry {
         try Budget.chargeRequest()
         if current == nil, operation.write.isDryRun { try checkIsFree(name, operation) }
         let hooks = object.type.hooks
+        var overtaken: APIError { APIError.conflict(operation.qualified, name).triggered(by: .concurrentWrite) }
         for _ in 0...Self.retriesMax {
             var given = object
             let reservation = try hooks?.reserve(for: &given, replacing: current?.tree, operation, self)
@@ -38,12 +38,13 @@ extension Registry {
                 result = try await store(given, over: current, claiming: reservation, lacksDefaults, operation)
             } catch {
                 guard case .conflict = error else { throw APIError(store: error) }
-                guard current == nil else { throw .conflict(operation.qualified, name) }
+                guard current == nil else { throw overtaken }
                 throw try alreadyExists(operation, name)
             }
             switch result {
             case .stored(let written): return written
-            case .exceedsQuota(let why): throw .forbidden(operation.qualified, name, because: why)
+            case .exceedsQuota(let why):
+                throw APIError.forbidden(operation.qualified, name, because: why).triggered(by: .quota)
             case .unreadable(let problem):
                 let why: String =
                     problem.reason == .tooDeep
@@ -52,7 +53,7 @@ extension Registry {
             case .isTaken: try await confirmNewest()
             }
         }
-        throw .conflict(operation.qualified, name)
+        throw overtaken
     }
 
     /// - Throws: 409 if an object has the name.
@@ -100,7 +101,7 @@ extension Registry {
         if let current, new.canBeRemoved, writes(operation) {
             object.revision = try await storage.delete(
                 key, expecting: revision, with: companions(ofDeleted: current.tree, operation))
-            if operation.write.hidesRemoval {
+            if operation.channel == .rest {
                 object.revision = revision
                 object.isRemoved = true
             }
@@ -120,7 +121,7 @@ extension Registry {
             return .stored(EncodedObject(type: new.type, bytes: ObjectCodec.bytes(new), revision: .none))
         }
         let companions = try companions(of: new, replacing: current?.tree, reservation, operation)
-        if operation.write.wantsJSON { object.json = SharedJSON() }
+        if operation.wantsJSON { object.json = SharedJSON() }
         let isApply: Bool = operation.write.patch == .apply
         let result: ObjectStorage.WriteResult
         do throws(StoreError) {

@@ -7,13 +7,14 @@ extension Registry {
     /// Issues a token for a service account, bound to a pod, secret or node if the request names one.
     func requestToken(_ operation: Operation) async throws(APIError) -> Outcome {
         guard operation.verb == .create else { throw .methodNotAllowed }
-        guard var sent = AuthenticationV1.TokenRequest(try inNamespace(decode(operation), operation)) else {
+        var proposal: Proposal = try proposal(in: operation)
+        guard var sent = AuthenticationV1.TokenRequest(try inNamespace(proposal.object, operation)) else {
             throw .badRequest("the body is no TokenRequest")
         }
         sent.spec.expirationSeconds = sent.spec.expirationSeconds ?? TokenRequests.lifetimeSecondsDefault
-        var owned = sent.tree
-        await recordOwners(of: &owned, replacing: nil, operation)
-        var admission = admissionRequest(owned, replacing: nil, operation)
+        proposal.object = sent.tree
+        await recordOwners(of: &proposal.object, OwnedWrite(sent: proposal.sent), operation)
+        var admission = admissionRequest(proposal, operation)
         try await Admission.mutate(&admission)
         var main = operation
         main.subresource = nil

@@ -5,52 +5,43 @@ import Validation
 import StoreCore
 import Wire
 
-extension Operation {
-    fileprivate func applying(_ body: AppliedBody) -> Operation {
-        var operation = withOwners
-        operation.write.mayHaveNulls = body.mayHaveNulls
-        return operation
-    }
-}
-
 extension Registry {
     func update(_ operation: Operation) async throws(APIError) -> Outcome {
-        if operation.subresource?.name == "binding", case .tree(let body) = operation.body,
-            let binding = CoreV1.Binding(body)
-        {
-            return .object(try await assign(binding, operation), status: 200)
-        }
         let name = operation.name ?? ""
-        var tree = try decode(operation)
-        // The body of a bulk operation on a subresource needs neither kind nor name.
-        if tree.metadata.name.isEmpty, operation.subresource != nil, !operation.write.requiresKind {
-            tree.metadata.name = name
+        var proposal: Proposal = try proposal(in: operation)
+        if proposal.object.metadata.name.isEmpty, operation.subresource != nil, operation.channel != .rest {
+            proposal.object.metadata.name = name
         }
-        guard tree.metadata.name == name else {
-            throw .nameMismatch(tree.metadata.name, path: name)
+        guard proposal.object.metadata.name == name else {
+            throw .nameMismatch(proposal.object.metadata.name, path: name)
         }
-        try setNamespace(of: &tree, operation)
-        if tree.metadata.namesNoVersion { tree.metadata.resourceVersion = "" }
+        try setNamespace(of: &proposal.object, operation)
+        if proposal.object.metadata.namesNoVersion { proposal.object.metadata.resourceVersion = "" }
         if operation.subresource == nil, operation.type.traits.contains(.createdByUpdate),
             try find(operation, name: name) == nil
         {
-            guard tree.metadata.uid.isEmpty else {
+            let uid: String = proposal.object.metadata.uid
+            guard uid.isEmpty else {
                 throw .uidMismatch(
-                    operation.qualified, namespace: operation.namespace, name: name,
-                    given: tree.metadata.uid, actual: "")
+                    operation.qualified, namespace: operation.namespace, name: name, given: uid, actual: "")
             }
-            tree.metadata.resourceVersion = ""
-            var creation = operation
-            creation.verb = .create
-            creation.body = .tree(tree)
-            try authorizer.permit(Attributes(of: creation), under: policy.current)
-            return .object(try await create(creation), status: 201)
+            return try await create(missing: proposal, operation)
         }
-        let asked = tree
-        return .object(
-            try await change(operation, name: name, retries: asked.metadata.resourceVersion.isEmpty) {
-                (_: Message) throws(APIError) in asked
-            }, status: 200)
+        let changed = try await change(operation, name: name, retries: proposal.object.metadata.resourceVersion.isEmpty)
+        {
+            [proposal] (_: Message) throws(APIError) in proposal
+        }
+        return .object(changed, status: 200)
+    }
+
+    /// Creates the object that an update or an apply has not found, if the caller may also do that.
+    private func create(missing sent: Proposal, _ operation: Operation) async throws(APIError) -> Outcome {
+        var proposal: Proposal = sent
+        proposal.object.metadata.resourceVersion = ""
+        try authorizer.permit(Attributes(of: operation.part(.create)), under: policy.current)
+        operation.audit?.record(request: proposal.object)
+        if let conversion = operation.conversion { proposal.object = conversion.stored(proposal.object) }
+        return .object(try await create(proposal, operation), status: 201)
     }
 
     func patch(_ operation: Operation) async throws(APIError) -> Outcome {
@@ -62,21 +53,20 @@ extension Registry {
             let patched = try patch.applied(to: conversion?.served(current) ?? current)
             let (given, name) = (patched.metadata.name, current.metadata.name)
             guard given == name else { throw .nameMismatch(given, path: name) }
-            return conversion?.stored(patched) ?? patched
+            return Proposal(conversion?.stored(patched) ?? patched, sent: patch.details)
         }
         return .object(changed, status: 200)
     }
 
     /// Server-side apply: merges a configuration into an object, or creates it.
-    private func apply(_ request: Operation) async throws(APIError) -> Outcome {
-        var body = try AppliedBody(request)
-        let operation = request.applying(body)
+    private func apply(_ operation: Operation) async throws(APIError) -> Outcome {
+        var body = try AppliedBody(operation)
         let name = operation.name ?? ""
         let found: EncodedObject? = try find(operation, name: name)
         body.isOverOtherSchema = found?.original != nil
         let conversion = operation.conversion
         if operation.subresource == nil, found == nil {
-            var tree = try await apply(body, to: nil, operation)
+            let tree = try await apply(body, to: nil, operation)
             guard tree.metadata.name == name else { throw .nameMismatch(tree.metadata.name, path: name) }
             guard tree.metadata.uid.isEmpty else {
                 throw .conflict(
@@ -85,15 +75,7 @@ extension Registry {
                         "uid mismatch: the provided object specified uid \(tree.metadata.uid), and no existing object was found"
                 )
             }
-            tree.metadata.resourceVersion = ""
-            var creation = operation
-            creation.verb = .create
-            creation.body = .tree(tree)
-            creation.write.hasEmptyOverhead = tree.type === CoreV1.Pod.messageType && operation.sendsEmptyOverhead
-            try authorizer.permit(Attributes(of: creation), under: policy.current)
-            do throws(APIError) {
-                return .object(try await create(creation), status: 201)
-            } catch {
+            do throws(APIError) { return try await create(missing: body.proposal(tree), operation) } catch {
                 // Another client has created the object, so merge with it.
                 guard error.reason == .alreadyExists else { throw error }
             }
@@ -102,7 +84,7 @@ extension Registry {
             [body] (current: Message) async throws(APIError) in
             let applied = try await apply(body, to: conversion?.served(current) ?? current, operation)
             guard applied.metadata.name == name else { throw .nameMismatch(applied.metadata.name, path: name) }
-            return conversion?.stored(applied) ?? applied
+            return body.proposal(conversion?.stored(applied) ?? applied)
         }
         return .object(changed, status: 200)
     }

@@ -4,12 +4,6 @@ import StoreCore
 import Validation
 import Wire
 
-/// An object as stored, and decoded in the version of the request.
-struct CurrentObject: Sendable {
-    let stored: EncodedObject
-    let tree: Message
-}
-
 extension Registry {
     /// The number of names to try for `generateName`.
     static let generatedNamesMax = 8
@@ -23,26 +17,20 @@ extension Registry {
     /// Reads an object, calls `propose` for the new content, and writes it.
     ///
     /// - Parameter retries: Whether to retry after a conflict with another write.
-    /// - Parameter isComplete: Whether the proposal is stored as it is, since the caller has admitted and validated it.
     func change(
-        _ operation: Operation, name: String, retries: Bool, isComplete: Bool = false,
-        _ propose: @Sendable (Message) async throws(APIError) -> Message
+        _ operation: Operation, name: String, retries: Bool,
+        _ propose: @Sendable (Message) async throws(APIError) -> Proposal
     ) async throws(APIError) -> EncodedObject {
         let deadline = ContinuousClock.now + Self.changeDurationMax
         while true {
             guard let stored = try find(operation, name: name) else { throw .notFound(operation.qualified, name) }
             let current = CurrentObject(stored: stored, tree: try await requestedForm(of: stored, operation))
             try checkFieldsAreKnown(in: current)
-            var operation = operation
-            operation.write.isOverOtherSchema = stored.original != nil
-            let wanted = try await propose(current.tree)
-            try checkIdentity(wanted, current.tree, operation)
-            do throws(APIError) {
-                if isComplete { return try await store(wanted, over: current, operation) }
-                return try await write(wanted, over: current, operation)
-            } catch {
-                let isOfOthers = error == .conflict(operation.qualified, name)
-                guard retries, isOfOthers, ContinuousClock.now < deadline else { throw error }
+            var proposal = try await propose(current.tree)
+            proposal.current = current
+            try checkIdentity(proposal.object, current.tree, operation)
+            do throws(APIError) { return try await write(proposal, operation) } catch {
+                guard retries, error.trigger == .concurrentWrite, ContinuousClock.now < deadline else { throw error }
                 Budget.refill()
                 try await confirmNewest()
             }
@@ -52,97 +40,84 @@ extension Registry {
     /// Completes, validates and stores a proposal: every create and every change of an object has these steps, in
     /// Kubernetes' order.
     ///
-    /// - Parameters:
-    ///   - proposal: The body of a create or update, or the current object with a patch or an applied configuration.
-    ///   - current: The object to replace; nil to create one.
     /// - Throws: 409 if the current object has changed, or if the object to create exists.
-    func write(
-        _ proposal: Message, over current: CurrentObject?, _ operation: Operation
-    ) async throws(APIError) -> EncodedObject {
-        let old = current?.tree
-        let isSentWithoutLabels = old == nil && proposal.metadata.tree["labels"] == nil
-        let admitted: Message = try await admitted(proposal, replacing: old, operation)
-        let isNameGenerated = old == nil && admitted.needsName
-        for attempt in 1...Self.generatedNamesMax {
-            var object = admitted
-            if isNameGenerated, let seed = operation.write.nameSeed {
-                let prefix: String = object.metadata.generateName
-                object.metadata.name = RepeatedCreate.name(prefix: prefix, seed: seed, attempt: attempt - 1)
+    func write(_ proposal: Proposal, _ operation: Operation) async throws(APIError) -> EncodedObject {
+        if case .binding = proposal.origin { return try await store(proposal, operation) }
+        let isSentWithoutLabels = proposal.current == nil && proposal.object.metadata.tree["labels"] == nil
+        let admitted: Proposal = try await admitted(proposal, operation)
+        let isNameGenerated = admitted.current == nil && admitted.object.needsName
+        for attempt in 0..<Self.generatedNamesMax {
+            var named: Proposal = admitted
+            if isNameGenerated {
+                let prefix: String = named.object.metadata.generateName
+                named.object.metadata.name =
+                    named.nameSeed.map { RepeatedCreate.name(prefix: prefix, seed: $0, attempt: attempt) }
+                    ?? GeneratedName.make(prefix: prefix, random: environment.random())
             }
-            try complete(&object, replacing: old, operation, isSentWithoutLabels)
-            try await Admission.validate(admissionRequest(object, replacing: old, operation))
-            do throws(APIError) {
-                return try await store(object, over: current, operation)
-            } catch {
+            try complete(&named, operation, isSentWithoutLabels)
+            try await Admission.validate(admissionRequest(named, operation))
+            do throws(APIError) { return try await store(named, operation) } catch {
                 guard error.reason == .alreadyExists else { throw error }
-                if !operation.write.requestID.isEmpty, let uid = operation.write.uid,
-                    let found = try created(uid, among: [object.metadata.name], operation)
-                {
+                let name: String = named.object.metadata.name
+                if named.nameSeed != nil, let uid = named.uid, let found = try created(uid, among: [name], operation) {
                     return found
                 }
                 guard isNameGenerated else { throw error }
-                guard attempt < Self.generatedNamesMax else {
-                    throw .generatedNameTaken(operation.qualified, object.metadata.name)
-                }
+                guard attempt + 1 < Self.generatedNamesMax else { throw .generatedNameTaken(operation.qualified, name) }
             }
         }
         preconditionFailure("the last attempt returns or throws")
     }
 
     /// Returns a proposal after its defaults, managed fields and mutating admission.
-    func admitted(
-        _ proposal: Message, replacing old: Message?, _ operation: Operation
-    ) async throws(APIError) -> Message {
-        var admitted = proposal
-        if old == nil { admitted.removeDeletion() }
-        if let kind = operation.definition?.custom, admitted.content == old?.content {
+    private func admitted(_ proposal: Proposal, _ operation: Operation) async throws(APIError) -> Proposal {
+        var admitted: Proposal = proposal
+        let old: Message? = proposal.old
+        if old == nil { admitted.object.removeDeletion() }
+        if let kind = operation.definition?.custom, admitted.object.content == old?.content {
             // As in Kubernetes, an apply that changes nothing adds no defaults.
-            var probe: Message = admitted
+            var probe: Message = admitted.object
             probe.managedFields = old?.managedFields
-            if operation.write.patch != .apply || probe != old { kind.applyDefaults(to: &admitted) }
+            if operation.write.patch != .apply || probe != old { kind.applyDefaults(to: &admitted.object) }
         } else {
-            ObjectRules.applyDefaults(to: &admitted, replacing: old)
+            ObjectRules.applyDefaults(to: &admitted.object, replacing: old)
         }
         try Budget.chargeRequest()
-        await recordOwners(of: &admitted, replacing: old, operation)
-        if operation.write.isUndelete {
-            try await Admission.checkWithoutMutating(admissionRequest(admitted, replacing: old, operation))
+        if let old { admitted.object.shareUnchangedParts(with: old) }
+        if !admitted.origin.hasOwners { await recordOwners(of: &admitted.object, proposal.ownedWrite, operation) }
+        if case .undelete = admitted.origin {
+            try await Admission.checkWithoutMutating(admissionRequest(admitted, operation))
         } else {
-            try await mutate(&admitted, replacing: old, operation)
+            try await mutate(&admitted, operation)
         }
         removeRepeatedOwners(from: &admitted, operation)
         return admitted
     }
 
-    /// Names, prepares and validates an admitted object.
-    func complete(
-        _ object: inout Message, replacing old: Message?, _ operation: Operation, _ isSentWithoutLabels: Bool
+    /// Prepares and validates an admitted object with a name.
+    private func complete(
+        _ proposal: inout Proposal, _ operation: Operation, _ isSentWithoutLabels: Bool
     ) throws(APIError) {
-        if old == nil, object.needsName { object.metadata.name = generatedName(object.metadata.generateName) }
-        var context = rulesContext(operation)
-        context.isSentWithoutLabels = isSentWithoutLabels
-        if object.type === ResourceV1.ResourceSlice.messageType {
-            context.isSentWithFractions = operation.sendsFractions
+        let old: Message? = proposal.old
+        var context = rulesContext(operation, uid: old == nil ? proposal.uid ?? environment.makeUID() : "")
+        context.sent = proposal.sent
+        guard case .undelete(let saved) = proposal.origin else {
+            context.isSentWithoutLabels = isSentWithoutLabels
+            prepare(&proposal.object, replacing: old, operation, context)
+            try Budget.chargeRequest()
+            return try validate(proposal.object, replacing: old, operation, context)
         }
-        prepare(&object, replacing: old, operation, context)
-        try Budget.chargeRequest()
-        guard operation.write.isUndelete, object.type.isCustom else {
-            return try validate(object, replacing: old, operation, context)
-        }
-        // As in an update that changes nothing, the object may be older than its schema.
-        var stored = object
-        stored.metadata.resourceVersion = "1"
-        try validate(stored, replacing: stored, operation, context)
+        prepare(&proposal.object, replacing: nil, operation, context)
+        try validate(undeleted: proposal.object, operation, context)
+        if let saved { keepHistory(of: saved, in: &proposal.object) }
     }
 
     /// Has mutating admission change an object.
-    private func mutate(
-        _ object: inout Message, replacing old: Message?, _ operation: Operation
-    ) async throws(APIError) {
-        let managedFields: Value? = object.managedFields
-        var request = admissionRequest(object, replacing: old, operation)
+    private func mutate(_ proposal: inout Proposal, _ operation: Operation) async throws(APIError) {
+        let managedFields: Value? = proposal.object.managedFields
+        var request = admissionRequest(proposal, operation)
         // Now the request has the only reference, and changes the object without a copy.
-        object = Message(object.type)
+        proposal.object = Message(request.object.type)
         try await Admission.mutate(&request)
         if request.webhookReinvocation.isNeeded || request.policyReinvocation.isNeeded {
             // Webhooks and policies may add fields that a custom kind does not have.
@@ -161,7 +136,7 @@ extension Registry {
         }
         // A webhook or a policy may have changed it.
         try setNamespace(of: &request.object, operation)
-        object = request.object
+        proposal.object = request.object
     }
 
     /// Sets what clients can't: uid, generation, the status of a new object, and the parts that a subresource has.
@@ -177,10 +152,10 @@ extension Registry {
 
     /// Removes owner references that are there twice, with Kubernetes' warning, which differs between patches and other
     /// writes.
-    private func removeRepeatedOwners(from object: inout Message, _ operation: Operation) {
-        let uids = ObjectRules.removeRepeatedOwners(from: &object)
+    private func removeRepeatedOwners(from proposal: inout Proposal, _ operation: Operation) {
+        let uids = ObjectRules.removeRepeatedOwners(from: &proposal.object)
         guard !uids.isEmpty else { return }
-        let moment = operation.verb == .patch ? " after mutating admission happens" : ""
+        let moment = operation.verb == .patch && proposal.current != nil ? " after mutating admission happens" : ""
         operation.warnings.add(
             Diagnostic(
                 .suspicious, field: "metadata.ownerReferences",
@@ -188,10 +163,6 @@ extension Registry {
                     + "owner references in 1.20+, and may reject such requests as early as 1.24; "
                     + "please fix your requests; duplicate UID(s) observed: "
                     + uids.joined(separator: ", ")))
-    }
-
-    private func generatedName(_ prefix: String) -> String {
-        GeneratedName.make(prefix: prefix, random: environment.random())
     }
 }
 

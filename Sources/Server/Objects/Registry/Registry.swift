@@ -35,6 +35,7 @@ public final class Registry: Sendable {
     let summaries: Summaries
     let quotaReserve: QuotaReserve
     let recipes: RecipeBook
+    package let outgoing: OutgoingCalls
     /// Nil if writes are real.
     let rehearsal: Rehearsal?
 
@@ -95,6 +96,7 @@ public final class Registry: Sendable {
         (policy, summaries) = (RBACPolicyCache(), Summaries())
         quotaReserve = QuotaReserve()
         recipes = RecipeBook()
+        outgoing = OutgoingCalls()
         rehearsal = nil
         (priorityClasses, limitRanges, quotas) = (ObservedObjects(), ObservedObjects(), ObservedObjects())
         (flowSchemas, priorityLevels) = (ObservedObjects(), ObservedObjects())
@@ -134,6 +136,7 @@ public final class Registry: Sendable {
         quotas = other.quotas.over(batch)
         quotaReserve = other.quotaReserve
         recipes = other.recipes
+        outgoing = other.outgoing
         self.rehearsal = rehearsal
         self.environment = environment
         (flowSchemas, priorityLevels) = (other.flowSchemas, other.priorityLevels)
@@ -181,7 +184,7 @@ public final class Registry: Sendable {
         case .get: return .object(try get(operation), status: 200)
         case .list: return .list(try await listConverted(operation))
         case .watch: return .watch(try watch(operation))
-        case .create: return .object(try await create(operation), status: 201)
+        case .create: return .object(try await create(proposal(in: operation), operation), status: 201)
         case .update: return try await update(operation)
         case .patch: return try await patch(operation)
         case .delete: return try await delete(operation)
@@ -276,9 +279,10 @@ public final class Registry: Sendable {
         try await confirmNewest()
     }
 
-    func rulesContext(_ operation: Operation) -> ValidationContext {
+    /// - Parameter uid: Of a new object.
+    func rulesContext(_ operation: Operation, uid: String = "") -> ValidationContext {
         var context = ValidationContext(
-            now: environment.now(), uid: operation.verb == .create ? operation.write.uid ?? environment.makeUID() : "",
+            now: environment.now(), uid: uid,
             requester: ValidationContext.Requester(
                 name: operation.caller.name, uid: operation.caller.uid,
                 groups: operation.caller.groups, extra: operation.caller.extra),
@@ -298,34 +302,5 @@ public final class Registry: Sendable {
     package func key(_ operation: Operation, name: String) -> [UInt8] {
         layout.key(
             operation.type, operation.resource, namespace: operation.namespace, name: name)
-    }
-}
-
-extension APIError {
-    /// The error for a client when the store fails: the one that kube-apiserver returns for etcd's error.
-    ///
-    /// Only the error of a busy store has a retry time. With one, clients would retry for a minute before they report
-    /// the error.
-    init(store error: StoreError) {
-        switch error {
-        case .compacted:
-            self = .expiredList
-        case .future(let requested, let current):
-            self = .futureResourceVersion(requested.number, current: current.number)
-        case .overloaded: self = .tooManyRequests("the store is busy, please try again later", retryAfterSeconds: 1)
-        case .notEncrypted(let reason), .upstream(let reason): self = .failure(reason)
-        case .tooLarge:
-            self = APIError(code: 413, reason: .requestEntityTooLarge, message: "etcdserver: request is too large")
-        case .noSpace: self = .failure("etcdserver: mvcc: database space exceeded")
-        case .noLeader: self = .failure("etcdserver: no leader")
-        // Unlike without a leader, the write may have succeeded.
-        case .outcomeUnknown: self = .failure("etcdserver: request timed out")
-        case .unsupported:
-            self = .serviceUnavailable(
-                "a member of the cluster has an earlier version, which cannot store atomic batches: upgrade it first")
-        case .closed: self = .failure("etcdserver: server stopped")
-        case .conflict, .duplicateKey, .unusableKey, .locked, .damaged, .differs, .removed, .system:
-            self = .internalError("the store cannot do this: \(error)")
-        }
     }
 }

@@ -44,7 +44,7 @@ extension ObjectRules {
         keepOthersFields(&new, old, subresource, rules)
         var isSentChanged: Bool = false
         if case .sentChanges = rules.generation {
-            isSentChanged = context.isSentWithFractions || rules.generation.grows(from: old, to: new)
+            isSentChanged = context.sent.hasFraction(in: "timeAdded") || rules.generation.grows(from: old, to: new)
         }
         context.disabledFields.remove(from: &new, old: old)
         rules.prepareForUpdate?(&new, old, subresource, context)

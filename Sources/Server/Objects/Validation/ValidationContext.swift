@@ -39,8 +39,8 @@ public struct ValidationContext: Sendable {
     public var disabledFields = DisabledFields.standard
     /// Whether a new object had no labels before its defaults were applied.
     public var isSentWithoutLabels = false
-    /// Whether a taint of a ResourceSlice had a time with a fraction of a second, which decoding has removed.
-    public var isSentWithFractions: Bool = false
+    /// What decoding has removed from the body.
+    public var sent: SentDetails = SentDetails()
 
     public init(
         now: Timestamp, uid: String = "", requester: Requester = Requester(),

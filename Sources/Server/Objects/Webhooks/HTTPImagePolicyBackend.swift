@@ -21,6 +21,7 @@ public struct HTTPImagePolicyBackend: ImagePolicyBackend {
         } catch {
             var failure = WebhookFailure("the call to the image policy backend failed: \(error)")
             failure.isDisconnection = error == .disconnected
+            failure.isLocalLimit = error == .tooManyConnections
             throw failure
         }
     }

@@ -45,7 +45,9 @@ public final class HTTPWebhookClient: WebhookClient {
     ) async -> Result<WebhookAnswer, WebhookFailure> {
         let response: HTTPClientResponse
         do throws(HTTPClientError) { response = try await client.send(request) } catch {
-            return .failure(WebhookFailure(error.text(host: server.host, port: server.port, name: server.name)))
+            var failure = WebhookFailure(error.text(host: server.host, port: server.port, name: server.name))
+            failure.isLocalLimit = error == .tooManyConnections
+            return .failure(failure)
         }
         do throws(RequestBodyError) {
             return .success(

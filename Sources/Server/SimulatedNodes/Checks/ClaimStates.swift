@@ -23,7 +23,7 @@ struct ClaimStates {
                 guard error.isNotFound else { throw error }
                 lacksVolumes = true
                 // The claim of an ephemeral volume is created after its pod.
-                if error.message.hasPrefix("persistentvolumeclaims"), volume.volumeSource.ephemeral == nil {
+                if error.details?.kind == "persistentvolumeclaims", volume.volumeSource.ephemeral == nil {
                     problems.append(checks.missingClaim(name, of: volume.name))
                 }
             }

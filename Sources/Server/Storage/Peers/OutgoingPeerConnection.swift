@@ -207,6 +207,7 @@ extension FrameChannel.End {
         case .tls(.handshakeFailed(let reason)), .tls(.connectionFailed(let reason)),
             .tls(.unusableIdentity(let reason)):
             "TLS failed (\(reason))"
+        case .tls(.handshakeTimedOut(let limit)): "TLS failed (no end within \(limit))"
         case .frameTooLarge(let byteCount): "it sent a frame of \(byteCount) bytes, too large"
         }
     }

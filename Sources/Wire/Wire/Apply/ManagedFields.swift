@@ -89,12 +89,12 @@ public struct ManagedFields: Sendable {
 
     /// Gives the creator of an object the lists that its JSON has as `[]`, where an empty object has null.
     public mutating func add(
-        emptyLists json: Value, of type: MessageType, by manager: FieldManager, at now: Timestamp,
+        emptyLists sent: SentDetails, of type: MessageType, by manager: FieldManager, at now: Timestamp,
         ignoring ignored: FieldSet
     ) {
+        guard !sent.emptyPaths.isEmpty else { return }
         var changes = FieldChanges()
-        changes.changed = FieldSet(
-            paths: type.nullLists.filter { $0.reduce(json) { $0.asMap?[$1] ?? .null } == .list([]) })
+        changes.changed = FieldSet(paths: type.nullLists.filter(sent.hasEmptyValue))
         changes.ignore(ignored)
         record(updateBy: manager, at: now) { _ in changes }
     }

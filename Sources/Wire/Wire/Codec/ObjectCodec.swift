@@ -8,6 +8,7 @@ public struct DecodedObject: Sendable {
     public var issues: [DecodingIssue]
     /// Whether a JSON or YAML body has its own kind and apiVersion.
     public var names: (kind: Bool, apiVersion: Bool) = (true, true)
+    public var details: SentDetails = SentDetails()
 }
 
 /// Why a body is not an object.
@@ -221,7 +222,7 @@ extension ObjectCodec {
             let read = try JSONReader.read(body, as: type, bytesMax: bytesMax)
             return DecodedObject(
                 object: read.message, apiVersion: apiVersion, kind: kind, issues: read.issues,
-                names: (!header.kind.isEmpty, !header.apiVersion.isEmpty))
+                names: (!header.kind.isEmpty, !header.apiVersion.isEmpty), details: read.details)
         } catch {
             throw .malformed(error.description, apiVersion: apiVersion, kind: kind)
         }
@@ -236,7 +237,7 @@ extension ObjectCodec {
             guard found.type === type else { return nil }
             return DecodedObject(
                 object: read.message, apiVersion: found.apiVersion, kind: found.kind,
-                issues: read.issues, names: (!read.kind.isEmpty, !read.apiVersion.isEmpty))
+                issues: read.issues, names: (!read.kind.isEmpty, !read.apiVersion.isEmpty), details: read.details)
         } catch {
             return nil  // the caller decodes it again and reports errors in Kubernetes' order
         }

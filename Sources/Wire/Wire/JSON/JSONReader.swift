@@ -20,12 +20,14 @@ struct JSONReader {
         var issues: [DecodingIssue]
         var apiVersion: String
         var kind: String
+        var details: SentDetails
     }
 
     private var syntax: JSONSyntax
     private var apiVersion = ""
     private var kind = ""
     private(set) var issues: [DecodingIssue] = []
+    private var details = SentDetails()
     private var notesLeft = 10 * InputLimits.issuesMax
     private var returnsLeft = InputLimits.returnsMax
     private var steps: [Step] = []
@@ -64,7 +66,7 @@ struct JSONReader {
         try reader.syntax.end()
         return Result(
             message: message.message, issues: reader.issues, apiVersion: reader.apiVersion,
-            kind: reader.kind)
+            kind: reader.kind, details: reader.details)
     }
 
     /// Reads one value of a field, or one element of its list or map; nil if there is an error or an issue.
@@ -193,14 +195,18 @@ struct JSONReader {
         if kind == .null {
             try syntax.literal("null")
             _ = message.removeValue(field.number)
+            note(isEmpty: false)
         } else if field.isList {
             guard kind == .array else { throw mismatch(kind, "[]\(field.goElement)") }
-            message.set(field, .list(try list(of: field)))
+            let list = try list(of: field)
+            note(isEmpty: list.isEmpty)
+            message.set(field, .list(list))
         } else if field.isMap {
             guard kind == .object else { throw mismatch(kind, field.goMap) }
             var map = ValueMap()
             if case .map(let there)? = message.removeValue(field.number) { map = there }
             try entries(of: field, into: &map)
+            note(isEmpty: map.isEmpty)
             message.set(field, .map(map))
         } else if field.kind == .message, let type = field.type {
             var inner = message.reopen(field.number, as: type)
@@ -215,6 +221,21 @@ struct JSONReader {
             }
         }
     }
+
+    /// Notes whether the current field is an empty list or map. The last of duplicate fields applies.
+    private mutating func note(isEmpty: Bool) {
+        guard isEmpty || !details.emptyPaths.isEmpty, steps.count <= Self.notedDepthMax else { return }
+        var path: [String] = []
+        for step in steps {
+            guard case .field(let name) = step else { return }
+            path.append(name.text)
+        }
+        details.emptyPaths.removeAll { $0 == path }
+        if isEmpty, details.emptyPaths.count < InputLimits.issuesMax { details.emptyPaths.append(path) }
+    }
+
+    /// No rule asks about deeper fields, and a recursive schema has any number of them.
+    private static let notedDepthMax: Int = 6
 
     private mutating func list(of field: Field) throws(JSONError) -> [Value] {
         var list: [Value] = []
@@ -327,7 +348,12 @@ extension JSONReader {
         case (.quantity, _):
             try syntax.skipValue()
             return .string(try quantity(start..<syntax.cursor.position))
-        case (_, .string): return try Self.timeOrDuration(field, try string(), start)
+        case (_, .string):
+            let text = try string()
+            if field.kind == .time, Timestamp.hasFraction(text), !details.fractionalFields.contains(field.name) {
+                details.fractionalFields.append(field.name)
+            }
+            return try Self.timeOrDuration(field, text, start)
         default: throw plainMismatch(kind, "string")
         }
     }

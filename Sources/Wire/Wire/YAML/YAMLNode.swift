@@ -37,6 +37,8 @@ struct YAMLComposer: ~Copyable {
     private var repeated: [String] = []
     private var nodes = 0
     var nodesMax = InputLimits.yamlNodesMax
+    /// Limits the entries of all mappings. An alias costs nothing, but a merge key copies entries.
+    var entriesLeft: Int = .max
 
     /// - Parameter endsLine: Whether to add a line end to a last line without one.
     init(_ bytes: RawSpan, linesBefore: Int = 0, endsLine: Bool = false) {
@@ -133,6 +135,8 @@ struct YAMLComposer: ~Copyable {
                 ? YAMLComposer.merged(value, isAlias: next.isAlias)
                 : [(YAMLComposer.name(key, event.line), value)]
             for entry in added {
+                entriesLeft -= 1 + entry.key.utf8.count / 32
+                guard entriesLeft >= 0 else { throw YAMLError("document contains excessive aliasing", line: 0) }
                 let isNew = keys.insert(entry.key).inserted
                 guard !isNew, repeated.count < InputLimits.issuesMax else { continue }
                 let name = goQuoted(entry.key.utf8)

@@ -22,6 +22,18 @@ public struct YAMLAsJSON: Sendable {
         return try YAMLAsJSON(document)
     }
 
+    /// Reads only the apiVersion, the kind, the name and the namespace of the first document.
+    ///
+    /// - Complexity: O(`bytes`), whatever its aliases would expand to.
+    public static func identity(of bytes: RawSpan) throws(YAMLError) -> YAMLAsJSON {
+        try check(bytes)
+        var composer = YAMLComposer(bytes)
+        composer.entriesLeft = 1024 + 4 * bytes.byteCount
+        guard let document = try composer.document() else { return try first(of: bytes) }
+        let root: YAMLNode = document.root.keeping([["apiVersion", "kind", "metadata"], ["name", "namespace"]])
+        return try YAMLAsJSON(YAMLDocument(root: root, line: document.line, repeated: document.repeated))
+    }
+
     /// Reads all documents, except empty ones. As in kubectl, lines that begin with `---` separate them, each is
     /// parsed separately, and the last line may lack its end.
     public static func all(of bytes: RawSpan) throws(YAMLError) -> [YAMLAsJSON] {
@@ -130,6 +142,21 @@ public struct YAMLAsJSON: Sendable {
                 throw YAMLError("json: unsupported value: \(double)", line: 0)
             }
             writer.append(json: double)
+        }
+    }
+}
+
+extension YAMLNode {
+    /// Returns the node with only these keys on each level, and without the elements of sequences.
+    fileprivate func keeping(_ levels: ArraySlice<[String]>) -> YAMLNode {
+        switch content {
+        case .scalar: return self
+        case .sequence: return YAMLNode(content: .sequence([]), count: 1, height: 0, line: line)
+        case .mapping(let entries):
+            let kept: [(key: String, value: YAMLNode)] = (levels.first ?? []).compactMap { key in
+                entries.last { $0.key == key }.map { (key, $0.value.keeping(levels.dropFirst())) }
+            }
+            return YAMLNode(content: .mapping(kept), count: count, height: height, line: line)
         }
     }
 }

@@ -24,6 +24,8 @@ _OPTIONS: list[tuple[str, int | str]] = [
     ("grpc.keepalive_timeout_ms", 15_000),
     ("grpc.http2.ping_timeout_ms", 15_000),
     ("grpc.http2.max_pings_without_data", 0),
+    # The JSON of a single object can exceed gRPC's usual limit.
+    ("grpc.max_receive_message_length", 32 << 20),
 ]
 #: How long a call is repeated if none has reached the server. Enough for a load balancer to notice a failed member.
 _FIRST_CONTACT_SECONDS = 15

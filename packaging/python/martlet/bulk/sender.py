@@ -16,8 +16,12 @@ from martlet.bulk.operations import Outcome, decode
 
 #: How long the kinds of a new CustomResourceDefinition may still be unknown.
 _DEFINITION_SECONDS = 10
-#: A leader change at a server that neither repeats operations nor reports effects.
-_INTERRUPTION = re.compile("etcdserver: (no leader|leader changed|request timed out|server stopped|unavailable)")
+#: How servers before 0.3.0, which report no cause, begin their messages.
+_EARLIER_CAUSES = {
+    pb.CAUSE_STORE_INTERRUPTED: "etcdserver: (no leader|leader changed|request timed out|server stopped|unavailable)",
+    pb.CAUSE_WEBHOOK: "admission webhook ",
+    pb.CAUSE_UNKNOWN_KIND: "no matches for kind",
+}
 
 
 @dataclass
@@ -35,6 +39,7 @@ class _Attempted:
     #: Whether it is safe to send it again if it may have taken effect.
     is_repeatable: bool
     latest: Outcome | None = None
+    cause: int = pb.CAUSE_UNSPECIFIED
     may_have_taken_effect: bool = False
 
 
@@ -121,7 +126,9 @@ class Sender:
             one.latest = decode(outcome)
             if one.latest.ok:
                 continue
-            is_interrupted = outcome.effect == pb.EFFECT_UNSPECIFIED and _INTERRUPTION.match(outcome.message)
+            one.cause = _cause(outcome)
+            # Such a server neither repeats operations nor reports effects.
+            is_interrupted = outcome.effect == pb.EFFECT_UNSPECIFIED and one.cause == pb.CAUSE_STORE_INTERRUPTED
             if not self._settings.dry_run and (is_interrupted or one.latest.unknown):
                 one.may_have_taken_effect = True
             if self._is_early(outcome, sent_at) or is_interrupted and one.is_repeatable:
@@ -131,7 +138,7 @@ class Sender:
 
     def _is_early(self, outcome: pb.Outcome, sent_at: float) -> bool:
         """Whether an operation may succeed later, and is safe to send again."""
-        if outcome.code == 404 and outcome.message.startswith("no matches for kind"):
+        if _cause(outcome) == pb.CAUSE_UNKNOWN_KIND:
             return sent_at < self._definitions.written_at + _DEFINITION_SECONDS
         return bool(outcome.retry_after_seconds > 0 or outcome.code == 429)
 
@@ -145,10 +152,15 @@ class Sender:
         if not attempted.may_have_taken_effect or not outcome.rejected:
             return outcome
         # A webhook can deny with any code.
-        is_gone = outcome.code == 404 and not outcome.message.startswith("admission webhook ")
+        is_gone = outcome.code == 404 and attempted.cause != pb.CAUSE_WEBHOOK
         if is_gone and attempted.message.HasField("delete") and not self._settings.atomic:
             return Outcome(outcome.index, 200)
         return _unknown(outcome.index, outcome.message)
+
+
+def _cause(outcome: pb.Outcome) -> int:
+    earlier = (cause for cause, start in _EARLIER_CAUSES.items() if re.match(start, outcome.message))
+    return outcome.cause or next(earlier, pb.CAUSE_OTHER)
 
 
 def _failed_dependency(index: int) -> Outcome:

@@ -44,7 +44,7 @@ enum BulkMessages {
                 case 2: outcome.code = Int(clamping: try inner.number(field))
                 case 3: outcome.reason = try inner.text(field)
                 case 4: outcome.message = try inner.text(field)
-                case 5: outcome.causes = try causes(inStatus: inner.array(field))
+                case 5: outcome.add(try details(inStatus: inner.array(field)))
                 case 6: outcome.retryAfterSeconds = Int(clamping: try inner.number(field))
                 case 13: outcome.warnings.append(try inner.text(field))
                 case 14: effect = try inner.number(field)
@@ -61,10 +61,10 @@ enum BulkMessages {
         return outcomes
     }
 
-    private static func causes(inStatus bytes: [UInt8]) throws(FieldReader.Failure) -> [APIError.Cause] {
+    private static func details(inStatus bytes: [UInt8]) throws(FieldReader.Failure) -> APIError.Details? {
         do {
             let status = try ObjectCodec.message(bytes, as: MetaV1.Status.messageType)
-            return APIError(MetaV1.Status(unchecked: status)).details?.causes ?? []
+            return APIError(MetaV1.Status(unchecked: status)).details
         } catch { throw FieldReader.Failure("\(error)") }
     }
 

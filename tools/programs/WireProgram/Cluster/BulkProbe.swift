@@ -40,7 +40,7 @@ enum BulkProbe {
             // Without TLS, a server that lacks HTTP/2 closes the connection too.
             case .disconnected where configuration.tls != nil: answer = .interrupted
             // The server has stalled, after or during the handshake.
-            case .unreachable(let reason) where client != nil || reason == "the server does not answer":
+            case .unreachable(_, let obstacle) where client != nil || obstacle == .silence:
                 answer = .interrupted
             default: break
             }

@@ -27,6 +27,8 @@ struct WriteOutcome: Sendable {
     var reason = ""
     var message = ""
     var causes: [APIError.Cause] = []
+    /// The resource that the error is about, if it names one.
+    var subject: String = ""
     /// If it is positive, the object can be sent again. The REST client follows `Retry-After` by itself.
     var retryAfterSeconds = 0
     var warnings: [String] = []
@@ -38,14 +40,17 @@ struct WriteOutcome: Sendable {
 
     /// For servers that do not report the effect: kube-apiserver, and earlier versions of Martlet.
     mutating func inferEffect(isRepeatable: Bool) {
-        let isInterrupted: Bool = code == 500 && Self.interruptions.contains { message.hasPrefix("etcdserver: \($0)") }
+        let isInterrupted: Bool = APIError.Trigger(code: code, message: message) == .storeOutcomeUnknown
         isUnknown = isInterrupted || code == 504
         if isInterrupted, isRepeatable { retryAfterSeconds = 1 }
     }
 
-    private static let interruptions: [String] = [
-        "no leader", "leader changed", "request timed out", "server stopped", "unavailable",
-    ]
+    var lacksNamespace: Bool { code == 404 && subject == "namespaces" }
+
+    mutating func add(_ details: APIError.Details?) {
+        causes = details?.causes ?? []
+        subject = details?.kind ?? ""
+    }
 }
 
 /// A call of the bulk service has ended early. The objects without an outcome can be sent again.
@@ -155,7 +160,7 @@ extension Cluster {
             guard error.code != 0 else { throw Failure(.unavailable, "\(kubeconfig.authority): \(error.message)") }
             outcome.reason = error.reason.rawValue
             outcome.message = error.message
-            outcome.causes = error.details?.causes ?? []
+            outcome.add(error.details)
             outcome.inferEffect(isRepeatable: settings.applies)
         }
         return outcome

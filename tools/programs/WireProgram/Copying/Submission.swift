@@ -70,7 +70,14 @@ struct Submission {
 
     // MARK: Sending
 
+    /// As ``Cluster/write(_:_:receive:)``.
+    typealias Writer = ([Cluster.Write], _ receive: ([WriteOutcome]) -> Void) async throws -> Void
+
     mutating func send(to cluster: Cluster) async throws {
+        try await send { [settings] in try await cluster.write($0, settings, receive: $1) }
+    }
+
+    mutating func send(by write: Writer) async throws {
         guard !settings.isAtomic || !hasRejections else { return }
         let unsent: [Int] = manifests.indices.filter { results[$0] == .unsent }
         let stages: [[Int]] = Dictionary(grouping: unsent) { CreationOrder(of: manifests[$0].identity) }
@@ -79,7 +86,7 @@ struct Submission {
         defer { progress.clear() }
         do {
             for stage in settings.isAtomic ? [stages.flatMap { $0 }] : stages.flatMap(rounds(of:)) {
-                try await send(stage, to: cluster, progress)
+                try await send(stage, by: write, progress)
             }
         } catch let failure as Failure where failure.code == .unavailable {
             let done: Int = unsent.count { results[$0] != .unsent }
@@ -111,7 +118,7 @@ struct Submission {
         return rounds
     }
 
-    private mutating func send(_ indices: [Int], to cluster: Cluster, _ progress: ProgressBar) async throws {
+    private mutating func send(_ indices: [Int], by write: Writer, _ progress: ProgressBar) async throws {
         var waiting: [Int] = indices
         var pause: Duration = Self.firstPause
         var deadline: ContinuousClock.Instant?
@@ -121,7 +128,7 @@ struct Submission {
             var later: [Int: WriteOutcome] = [:]
             var lost: LostConnection?
             do {
-                try await cluster.write(waiting.map { ($0, manifests[$0]) }, settings) { outcomes in
+                try await write(waiting.map { ($0, manifests[$0]) }) { outcomes in
                     let isPostponed: Bool = settings.isAtomic && outcomes.contains(where: isTemporary)
                     for outcome in outcomes where manifests.indices.contains(outcome.id) {
                         if outcome.isUnknown, !settings.isDryRun { doubtful.insert(outcome.id) }
@@ -145,7 +152,9 @@ struct Submission {
                 pause = Self.firstPause
             } else if isLast {
                 if let lost { throw lost.failure }
-                guard later.count == left.count else { throw cluster.unreadable("a batch") }
+                guard later.count == left.count else {
+                    throw Failure(.unavailable, "the server has left objects without a result")
+                }
                 for outcome in later.values { record(outcome) }
                 return
             }
@@ -161,7 +170,7 @@ struct Submission {
         // What an atomic batch or a dry run defines is not served.
         let isServedSoon: Bool = isOfNewKind && !settings.isAtomic && !settings.isDryRun
         return outcome.retryAfterSeconds > 0
-            || isServedSoon && outcome.code == 404 && !outcome.message.hasPrefix("namespaces ")
+            || isServedSoon && outcome.code == 404 && !outcome.lacksNamespace
     }
 
     private mutating func record(_ outcome: WriteOutcome) {
@@ -190,8 +199,9 @@ struct Submission {
         guard !settings.isAtomic else { return .rejected(outcome.code == 424 ? "" : outcome.message) }
         let namespace: String = manifest.identity.namespace.isEmpty ? settings.namespace : manifest.identity.namespace
         if settings.isDryRun, outcome.code == 404 {
-            let isOfNamespace: Bool = outcome.message.hasPrefix("namespaces ")
-            if isOfNamespace ? newNamespaces.contains(namespace) : newKinds.contains(manifest.identity.qualifiedKind) {
+            if outcome.lacksNamespace
+                ? newNamespaces.contains(namespace) : newKinds.contains(manifest.identity.qualifiedKind)
+            {
                 return .unchecked
             }
         }

@@ -1,13 +1,16 @@
 import APIErrors
 import Authentication
 import ByteText
+import Registry
 import Synchronization
 
 /// Charges a connection to its first authenticated user, until the connection is closed.
 package final class ConnectionShare: Sendable {
     private let share: Mutex<UserPool.Share?> = Mutex(nil)
 
-    package init() {}
+    private let onCharge: @Sendable () -> Void
+
+    package init(onCharge: @escaping @Sendable () -> Void = {}) { self.onCharge = onCharge }
 
     /// Of the default of 20,000, a DaemonSet's service account can have one for each of 6,000 nodes, and a namespace can
     /// have two such DaemonSets beside 5,000 kubelets.
@@ -22,7 +25,9 @@ package final class ConnectionShare: Sendable {
     /// Returns false if the connection is charged to nobody, and the user has too many.
     func charge(to account: @autoclosure () -> UserAccount, in pool: UserPool) -> Bool {
         share.withLock { share in
-            share = share ?? pool.take(1, for: account())
+            guard share == nil else { return true }
+            share = pool.take(1, for: account())
+            if share != nil { onCharge() }
             return share != nil
         }
     }
@@ -32,8 +37,8 @@ extension APIServer {
     /// Anonymous connections are not charged. The transport closes such connections first if it has too many.
     ///
     /// - Throws: 429 if the user has too many connections.
-    package func charge(_ connection: ConnectionShare?, to user: UserInfo) throws(APIError) {
-        guard let connection, user.name != UserInfo.Name.anonymous,
+    func charge(_ connection: ConnectionShare, to user: UserInfo) throws(APIError) {
+        guard user.name != UserInfo.Name.anonymous,
             !connection.charge(to: UserAccount(user), in: connections)
         else { return }
         throw .tooManyRequests("\(user.name) has too many open connections: close unused watches, or use HTTP/2")

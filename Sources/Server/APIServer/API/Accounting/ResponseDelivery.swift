@@ -15,6 +15,8 @@ package final class ResponseDelivery: Sendable {
     private struct State {
         var reservation: UserPool.Share?
         var part: UserPool.Share?
+        /// Of a request whose body may arrive for as long as the response lasts.
+        var unread: UserPool.Share?
         weak var slot: (any RequestSlot)?
     }
 
@@ -42,6 +44,8 @@ package final class ResponseDelivery: Sendable {
         let share = partBytes < Self.countedBytesMin ? nil : memory.charge(partBytes, to: account)
         state.withLock { $0.part = share }
     }
+
+    fileprivate func hold(unread: UserPool.Share) { state.withLock { $0.unread = unread } }
 
     func endReservation() { state.withLock { $0.reservation = nil } }
 }
@@ -71,6 +75,7 @@ extension APIResponse {
         let delivery = delivery ?? ResponseDelivery(memory, place.account, reservation: reservation, slot: place.slot)
         self.delivery = delivery
         guard case .stream(let write) = body else { return }
+        if let unread = place.unread { delivery.hold(unread: unread) }
         body = .stream { try await write(CountingWriter(body: $0, delivery: delivery)) }
     }
 

@@ -1,3 +1,4 @@
+import APIErrors
 import Registry
 import Threads
 
@@ -30,4 +31,9 @@ public struct SlowUpload: Sendable {
         guard let share = memory.take(max(bytes, Self.chargedBytesMin), for: account) else { return nil }
         return Pause(share, slot)
     }
+}
+
+extension APIError {
+    package static let tooManyBodies: APIError = .tooManyRequests(
+        "too many request bodies of this user wait or arrive slowly: send fewer at a time")
 }

@@ -1,5 +1,6 @@
 import ByteText
 import DequeModule
+import Registry
 import Synchronization
 import Threads
 

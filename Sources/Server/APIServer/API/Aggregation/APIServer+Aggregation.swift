@@ -13,10 +13,9 @@ extension APIServer {
     static let discoveryTimeout = Duration.seconds(5)
 
     /// Sends a request on to the server of a remote API, with the user in its header.
-    func forward(
-        _ context: RequestContext, to api: RemoteAPI
-    ) async -> APIResponse {
-        let request = context.request
+    func forward(_ request: APIRequest, _ context: RequestContext, to api: RemoteAPI) async throws(APIError)
+        -> APIResponse
+    {
         guard api.isAvailable else { return Self.unavailable("service unavailable") }
         let query = request.query.isEmpty ? "" : "?\(request.query)"
         let server: RemoteServer
@@ -26,13 +25,13 @@ extension APIServer {
         var forwarded = ForwardedRequest(server, method: request.method, target: "\(request.path)\(query)")
         forwarded.headers = ForwardedHeaders.passed(request) + ForwardedHeaders.user(context.caller)
         forwarded.headers += ForwardedHeaders.place(request, host: server.authority, path: String(request.path))
-        if let audit = request.audit, request.header("audit-id").isEmpty {
+        if let audit = context.audit, request.header("audit-id").isEmpty {
             forwarded.headers.append(("audit-id", audit.id))
         }
         forwarded.stream = request.stream()
+        let result: Result<APIResponse, ForwardingFailure> = try await forward(forwarded, for: context.caller)
         do throws(ForwardingFailure) {
-            guard let forwarder = forwarding.forwarder else { throw ForwardingFailure("no client") }
-            var response = try await forwarder.forward(forwarded)
+            var response: APIResponse = try result.get()
             if forwarded.stream?.isUpgrade == true, response.status != 101, response.status < 400 {
                 return Self.unavailable("invalid upgrade response: status code \(response.status)")
             }

@@ -9,8 +9,25 @@ import Wire
 
 extension APIServer {
     /// Passes a request on.
-    func connect(_ route: Router.Route, _ context: RequestContext) async throws(APIError) -> APIResponse {
-        let (request, target, query, caller) = (context.request, context.target, context.query, context.caller)
+    func connect(_ route: Router.Route, _ request: APIRequest, _ context: RequestContext) async throws(APIError)
+        -> APIResponse
+    {
+        try await NodeConnector(api: self, caller: context.caller).connect(route, request, context)
+    }
+}
+
+/// Connects one user.
+private struct NodeConnector {
+    let api: APIServer
+    let caller: UserInfo
+
+    private var registry: Registry { api.registry }
+    private var forwarding: ForwardingSettings { api.forwarding }
+
+    func connect(_ route: Router.Route, _ request: APIRequest, _ context: RequestContext) async throws(APIError)
+        -> APIResponse
+    {
+        let (target, query) = (context.target, context.query)
         let subresource = route.subresource?.name ?? ""
         let name = target.name ?? ""
         let namespace = target.namespace ?? ""
@@ -18,13 +35,13 @@ extension APIServer {
             // With a WebSocket, the method is GET, and the right to read a pod must not be enough.
             var creation = target
             creation.verb = "create"
-            try await permit(creation, caller, context.slot)
+            try await api.permit(Attributes(of: creation, by: caller), context.slot)
         }
         try await registry.confirmNewest()
         guard subresource != "log" else { return try await log(of: pod(name, namespace), LogOptions(query, pod: name)) }
         let path = ProxiedPath(request.path, isNamespaced: target.namespace != nil).rest.drop { $0 == "/" }
         let admitted = try await registry.admitConnection(
-            route, target, query, path: String(path), by: caller, request.audit?.ifLogged)
+            route, target, query, path: String(path), by: caller, context.audit?.ifLogged)
         var passed = request
         if admitted.isChanged, let path = admitted.path {
             let asked = ProxiedPath(request.path, isNamespaced: target.namespace != nil)
@@ -71,10 +88,7 @@ extension APIServer {
     private func forward(
         _ request: ForwardedRequest, or failure: (String) -> APIError
     ) async throws(APIError) -> APIResponse {
-        guard let forwarder = forwarding.forwarder else { throw failure("this server has no client for others") }
-        do throws(ForwardingFailure) { return try await forwarder.forward(request) } catch {
-            throw failure(error.reason)
-        }
+        try await api.forward(request, for: caller).mapError { failure($0.reason) }.get()
     }
 
     // MARK: Logs
@@ -86,7 +100,7 @@ extension APIServer {
         }
         let text = "text/plain"
         guard case .server(let host, let port) = try kubelet(of: pod.spec.nodeName) else {
-            return try simulatedLog(of: pod, container, options)
+            return try api.simulatedLog(of: pod, container, options)
         }
         let server = RemoteServer(host: host, port: port, tls: .kubelet(host, isChecked: !options.trustsAnyKubelet))
         let path = "/containerLogs/\(pod.metadata.namespace)/\(pod.metadata.name)/\(container)\(options.query)"

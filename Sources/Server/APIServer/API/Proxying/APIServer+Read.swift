@@ -26,19 +26,13 @@ extension APIServer {
     ///
     /// - Throws: A timeout if the response does not begin in time.
     package func respond(to request: APIRequest, as caller: UserInfo) async throws(APIError) -> APIResponse {
-        var context = RequestContext(request)
-        context.caller = caller
-        context.slot = try await place(for: context.target, by: caller, listLimit: nil)
-        defer { context.slot?.release() }
-        try await permit(context.target, caller, context.slot)
-        let answer = await within(Self.readTimeout) { [context] () -> Result<APIResponse, APIError> in
-            var context = context
-            do throws(APIError) { return .success(try await self.response(to: &context)) } catch {
-                return .failure(error)
-            }
+        let response: APIResponse? = await within(Self.readTimeout) {
+            var context = RequestContext(request, from: nil)
+            context.user = caller
+            return await self.respond(to: request, nil, &context)
         }
-        guard let answer else { throw .timeout() }
-        return try answer.get()
+        guard let response else { throw .timeout() }
+        return response
     }
 
     /// Whether an extension API server has the objects of a kind.

@@ -13,6 +13,8 @@ public protocol RequestForwarder: Sendable {
 /// Why there is no response, with the messages of Go's HTTP client: `dial tcp 10.0.0.1:443: connect: connection refused`.
 public struct ForwardingFailure: Error, Equatable, Sendable {
     public var reason: String
+    /// Whether this server had no connection left, so that the other one has not failed.
+    public var isLocalLimit: Bool = false
 
     public init(_ reason: String) { self.reason = reason }
 }
@@ -85,6 +87,14 @@ public struct ClientStream: Sendable {
 
     public init(_ kind: Kind, next: @escaping @Sendable () async throws -> [UInt8]?) {
         (self.kind, self.next) = (kind, next)
+    }
+
+    /// Bodies up to this size are read before they are sent, so that their connections can be used again.
+    public static let wholeBodyBytesMax: Int = 1_048_576
+
+    /// The most bytes of a body that are in memory at a time.
+    var heldBytes: Int {
+        if case .body(let count) = kind { min(count ?? .max, Self.wholeBodyBytesMax) } else { 0 }
     }
 
     var isUpgrade: Bool {

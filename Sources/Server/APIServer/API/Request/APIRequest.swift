@@ -18,14 +18,12 @@ public struct APIRequest: Sendable {
     public var remoteAddress = ""
     /// Nil if the request has no socket.
     package var connection: ConnectionShare?
-    /// Nil if the request is not logged.
-    var audit: AuditRecord?
     /// What follows the head, for requests that are passed on to another server; nil if nothing does.
     public var stream: @Sendable () -> ClientStream? = { nil }
     /// Returns the whole body, or throws why there is none. Called only if the operation reads a body.
     public var body: @Sendable () async throws(APIError) -> [UInt8]
     /// Replaces ``body`` once the request has seats, if the body may still be arriving.
-    package var upload: (@Sendable (SlowUpload) async throws(APIError) -> [UInt8])?
+    package var upload: Upload?
 
     public init(
         method: String, target: String, headers: any RequestHeaders, credentials: Credentials,
@@ -41,6 +39,18 @@ public struct APIRequest: Sendable {
     }
 
     func header(_ name: String) -> String { headers.joined(name) }
+}
+
+/// A body that may still be arriving.
+package struct Upload: Sendable {
+    /// What can arrive before it is read.
+    let unreadBytes: Int
+    let read: @Sendable (SlowUpload) async throws(APIError) -> [UInt8]
+
+    package init(unreadBytes: Int, read: @escaping @Sendable (SlowUpload) async throws(APIError) -> [UInt8]) {
+        self.unreadBytes = unreadBytes
+        self.read = read
+    }
 }
 
 /// The header fields of a request. Their names are in lower case.
@@ -90,9 +100,8 @@ public struct APIResponse: Sendable {
     /// Whether the client is not authenticated. Its HTTP/2 connection then ends with the response, since requests over it
     /// cost the server more than the client.
     public var isForUnauthenticated = false
-    /// Whether the client should connect again, so that a load balancer can choose another member.
-    public var asksToReconnect: Bool = false
-    /// Whether the connection ends with the response, over any version of HTTP.
+    /// Whether the connection ends with the response, over any version of HTTP. A load balancer can then choose another
+    /// member.
     public var closesConnection: Bool = false
     /// Whether another server wrote the body, which is passed on unchanged.
     public var isForwarded = false

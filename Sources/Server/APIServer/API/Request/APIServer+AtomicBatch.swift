@@ -26,35 +26,43 @@ extension APIServer {
     /// Each object gets a revision of its own. Webhooks are called for each attempt. Together, the requests count as one
     /// in flight: the first one.
     public func respond(toAtomic requests: [ObjectRequest], isDryRun: Bool) async -> AtomicResponse {
-        var requests = requests
-        if let first = requests.first {
-            let place = first.place == nil ? await admitted(first).place : first.place
-            for index in requests.indices { requests[index].place = place }
-        }
+        await respond(toAtomic: requests, isDryRun: isDryRun, at: nil)
+    }
+
+    /// - Parameter given: Nil unless the requests are part of one that has a place.
+    func respond(toAtomic requests: [ObjectRequest], isDryRun: Bool, at given: RequestPlace?) async -> AtomicResponse {
+        var place: RequestPlace? = given
         for _ in 0..<Self.attemptsMax {
-            if let response = await attempt(requests, isDryRun: isDryRun) { return response }
+            let batch = AtomicBatch(over: registry.storage, registry.layout, isDryRun: isDryRun)
+            defer { batch.end() }
+            if let response = await attempt(requests, in: batch, at: &place) { return response }
         }
         return .refused(index: nil, .overtaken)
     }
 
     /// Returns nil if others have changed the same objects meanwhile.
-    private func attempt(_ requests: [ObjectRequest], isDryRun: Bool) async -> AtomicResponse? {
-        let batch = AtomicBatch(over: registry.storage, registry.layout)
-        defer { batch.end() }
+    private func attempt(_ requests: [ObjectRequest], in batch: AtomicBatch, at place: inout RequestPlace?) async
+        -> AtomicResponse?
+    {
         var executed: [ExecutedRequest] = []
+        var results = HeldResults(memory: responseMemory)
+        defer { extendLifetime(results) }
         do throws(APIError) {
             try await registry.confirmNewest()
             for (index, request) in requests.enumerated() {
                 if Task.isCancelled { throw .timeout() }
-                let result = await execute(request, in: batch)
+                let result = await execute(request, in: batch, at: place)
+                place = result.context.place
                 if case .failure(let error) = result.result {
                     _ = await response(to: result)
                     await refuse(executed, .failedDependency)
                     return .refused(index: index, error)
                 }
                 executed.append(result)
+                try batch.checkSize()
+                try results.add(result)
             }
-            guard let revisions = try await isDryRun ? AtomicBatch.StoredRevisions.none : batch.commit() else {
+            guard let revisions = try await batch.commit() else {
                 await refuse(executed, .overtaken)
                 return nil
             }
@@ -70,9 +78,36 @@ extension APIServer {
     /// Ends requests that would have been executed, for the audit log and metrics.
     private func refuse(_ requests: [ExecutedRequest], _ error: APIError) async {
         for var request in requests {
-            request.record?.replace(with: error)
+            request.context.audit?.replace(with: error)
             request.result = .failure(error)
             _ = await response(to: request)
+        }
+    }
+}
+
+/// The objects that the requests of an atomic batch have returned, which stay in memory until it ends.
+private struct HeldResults {
+    /// A request that changes nothing returns its object too, so the store's limit does not bound them.
+    private static let bytesMax: Int = 4 * StoreLimits.transactionBytesMax
+
+    let memory: UserPool
+    var bytes: Int = 0
+    var share: UserPool.Share?
+
+    /// - Throws: 413 above the limit of a batch, and 429 above that of its user.
+    mutating func add(_ request: ExecutedRequest) throws(APIError) {
+        guard case .success(.object(let object, _)) = request.result, let account = request.context.place?.account
+        else { return }
+        bytes += object.bytes.count
+        guard bytes <= Self.bytesMax else {
+            throw APIError(
+                code: 413, reason: .requestEntityTooLarge,
+                message: "the objects of the atomic batch exceed \(Self.bytesMax >> 20) MiB: divide it")
+        }
+        guard bytes >= ResponseDelivery.countedBytesMin else { return }
+        share = memory.charge(bytes, to: account)
+        guard !memory.isOverdrawn(account) else {
+            throw .tooManyRequests("this user has too many unread responses and open batches: send fewer at a time")
         }
     }
 }
@@ -88,7 +123,7 @@ extension ExecutedRequest {
         guard case .success(.object(var object, let status)) = result else { return self }
         object.revision = revisions[object.revision]
         object.json = nil
-        record?.record(response: &object)
+        context.audit?.record(response: &object)
         var stored = self
         stored.result = .success(.object(object, status: status))
         return stored

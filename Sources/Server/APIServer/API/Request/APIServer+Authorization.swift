@@ -1,5 +1,5 @@
-public import APIErrors
-public import Authentication
+import APIErrors
+import Authentication
 import Authorization
 import Encodings
 import Kubernetes
@@ -8,92 +8,91 @@ import Threads
 import Wire
 
 extension APIServer {
-    /// Returns the user of a request, or the user that it is allowed to impersonate.
-    ///
-    /// - Throws: 401, or 403 for an impersonation that is not allowed.
-    public func identity(of request: APIRequest) async throws(APIError) -> UserInfo {
-        try await identity(of: request, path: PercentEncoding.decode(request.path), request.impersonation)
-    }
-
-    /// - Parameter path: The decoded path of the request.
-    func identity(
-        of request: APIRequest, path: String, _ impersonation: [(name: String, value: String)]
-    ) async throws(APIError) -> UserInfo {
-        let caller: UserInfo
-        do throws(APIError) {
-            caller = try await authenticator.identity(
-                of: request.credentials, path: path, now: registry.environment.now())
-        } catch {
-            request.audit?.refuse(request.credentials)
-            throw error
-        }
-        try await request.audit?.begin(by: caller)
-        guard !impersonation.isEmpty, let wanted = try Impersonation(headers: impersonation) else { return caller }
-        let (user, constraint) = try await impersonated(wanted, by: caller, request)
-        request.audit?.record(impersonated: user, constraint: constraint)
-        return user
-    }
-
-    /// Returns the impersonated user, and the verb of the mode that allows it if that is for certain requests only.
-    ///
-    /// - Throws: 403 with the reason of the first mode.
-    private func impersonated(
-        _ wanted: Impersonation, by caller: UserInfo, _ request: APIRequest
-    ) async throws(APIError) -> (UserInfo, constraint: String?) {
-        let target = RequestTarget(
-            method: request.method, path: String(request.path), query: QueryParameters(request.query))
-        var problem: APIError?
-        for mode in wanted.constrainedModes(for: caller) {
-            guard let found = await self.problem(of: mode, target, caller) else { return (mode.user, mode.verb) }
-            problem = problem ?? found
-        }
-        do throws(APIError) {
-            for check in wanted.checks { try await permit(Attributes(check, by: caller)) }
-        } catch { throw problem ?? error }
-        return (wanted.user, nil)
-    }
-
-    /// Returns why the caller may not impersonate a user in a mode.
-    private func problem(
-        of mode: Impersonation.Mode, _ target: RequestTarget, _ caller: UserInfo
-    ) async -> APIError? {
-        var asked = Attributes(of: target, by: caller)
-        asked.verb = "impersonate-on:\(mode.name):\(asked.verb)"
-        do throws(APIError) {
-            try await permit(asked)
-            if let refusal = mode.refusal {
-                throw Attributes(refusal.check, by: caller).forbidden(reason: refusal.reason)
+    /// - Throws: 401.
+    func authenticate(_ request: RequestContext) async throws(APIError) -> UserInfo {
+        switch request.sender?.identity {
+        case nil: return request.user
+        case .authenticated(let user): return user
+        case .credentials(let credentials):
+            let now: Timestamp = registry.environment.now()
+            let user: UserInfo
+            do throws(APIError) {
+                user = try await traced(as: request.isPrepared ? nil : request.activity) { () async throws(APIError) in
+                    try await authenticator.identity(
+                        of: credentials, path: PercentEncoding.decode(request.target.path[...]), now: now)
+                }
+            } catch {
+                request.audit?.refuse(credentials)
+                throw error
             }
-            for check in mode.checks { try await permit(Attributes(check, by: caller)) }
-            return nil
-        } catch { return error }
+            if let end = credentials.certificate?.notAfterSeconds {
+                metrics.observeCertificate(secondsLeft: end - now.seconds)
+            }
+            return user
+        }
+    }
+
+    /// Returns the user that a request may act as: its own, unless it asks for another.
+    ///
+    /// - Throws: 403 with the reason of the first mode of impersonation.
+    func impersonate(_ request: RequestContext) async throws(APIError) -> UserInfo {
+        guard let fields = request.sender?.impersonation, !fields.isEmpty,
+            let wanted = try Impersonation(headers: fields)
+        else { return request.user }
+        var problem: APIError?
+        for mode in wanted.constrainedModes(for: request.user) {
+            do throws(APIError) { try await permit(mode, request) } catch {
+                problem = problem ?? error
+                continue
+            }
+            request.audit?.record(impersonated: mode.user, constraint: mode.verb)
+            return mode.user
+        }
+        do throws(APIError) {
+            for check in wanted.checks { try await permit(Attributes(check, by: request.user)) }
+        } catch { throw problem ?? error }
+        request.audit?.record(impersonated: wanted.user, constraint: nil)
+        return wanted.user
+    }
+
+    private func permit(_ mode: Impersonation.Mode, _ request: RequestContext) async throws(APIError) {
+        if !request.opensCall {
+            var asked = Attributes(of: request.target, by: request.user)
+            asked.verb = "impersonate-on:\(mode.name):\(asked.verb)"
+            try await permit(asked)
+        }
+        if let refusal = mode.refusal {
+            throw Attributes(refusal.check, by: request.user).forbidden(reason: refusal.reason)
+        }
+        for check in mode.checks { try await permit(Attributes(check, by: request.user)) }
     }
 
     /// Checks that the caller may do this. The audit log has the decision with its reason.
     ///
-    /// - Parameter record: Nil if the request is not logged, so that no reason is needed.
     /// - Throws: 403; 500 if that could not be decided.
-    func authorize(
-        _ target: RequestTarget, _ caller: UserInfo, _ record: AuditRecord?, _ slot: (any RequestSlot)?
-    ) async throws(APIError) {
-        guard let record else { return try await permit(target, caller, slot) }
-        let asked = Attributes(of: target, by: caller)
-        let decision = await registry.authorizer.decision(on: asked, under: registry.policy.current, pausing: slot)
-        record.record(decision)
-        try asked.check(decision)
-    }
-
-    /// - Throws: 403; 500 if that could not be decided.
-    func permit(_ target: RequestTarget, _ caller: UserInfo, _ slot: (any RequestSlot)?) async throws(APIError) {
+    func authorize(_ request: RequestContext) async throws(APIError) {
+        guard !request.opensCall else { return }
+        let record: AuditRecord? = request.audit?.ifLogged
         // Building the attributes costs more than the decision.
-        guard !caller.isMaster else { return }
-        try await permit(Attributes(of: target, by: caller), slot)
+        guard record != nil || !request.caller.isMaster else { return }
+        try await permit(Attributes(of: request.target, by: request.caller), request.slot, record)
     }
 
-    private func permit(_ asked: Attributes, _ slot: (any RequestSlot)? = nil) async throws(APIError) {
+    /// - Parameter record: Nil if the decision needs no reason.
+    /// - Throws: 403; 500 if that could not be decided; 429 if the user waits for too many decisions of webhooks.
+    func permit(_ asked: Attributes, _ slot: (any RequestSlot)? = nil, _ record: AuditRecord? = nil)
+        async throws(APIError)
+    {
         let (authorizer, policy) = (registry.authorizer, registry.policy.current)
-        if authorizer.allowsAtOnce(asked, under: policy) { return }
-        try asked.check(await authorizer.decision(on: asked, under: policy, pausing: slot))
+        if record == nil, authorizer.allowsAtOnce(asked, under: policy) { return }
+        var call: OutgoingCalls.Call?
+        defer { extendLifetime(call) }
+        if authorizer.mayWait {
+            call = try await registry.outgoing.begin(to: "authorization", by: asked.user, patience: .zero)
+        }
+        let decision = await authorizer.decision(on: asked, under: policy, pausing: slot)
+        record?.record(decision)
+        try asked.check(decision)
     }
 
     /// Evaluates a review, which is not stored.
@@ -108,9 +107,7 @@ extension APIServer {
     private func outcome(ofReview operation: Operation) async throws(APIError) -> Outcome {
         guard operation.verb == .create else { throw .methodNotAllowed }
         let registry = operation.batch.map(registry.over) ?? registry
-        var sent = try registry.decode(operation)
-        await registry.recordOwners(of: &sent, replacing: nil, operation)
-        let review = try await registry.admitted(sent: sent, operation)
+        let review = try await registry.review(in: operation)
         let now = registry.environment.now()
         let answer: Message?
         if let review = AuthenticationV1.TokenReview(review) {
@@ -126,11 +123,5 @@ extension APIServer {
         }
         guard let answer else { throw .unknownPath }
         return .tree(answer, status: 201)
-    }
-}
-
-extension APIRequest {
-    var impersonation: [(name: String, value: String)] {
-        headers.fields(prefix: "impersonate-")
     }
 }

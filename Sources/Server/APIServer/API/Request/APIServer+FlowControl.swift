@@ -21,7 +21,7 @@ private final class WatchSlot: RequestSlot {
     func release() { seats.release() }
 }
 
-/// The place of an HTTP request among those in flight.
+/// The place of a request among those in flight.
 struct RequestPlace {
     let account: UserAccount
     /// Nil for a request that does not count, or is refused.
@@ -32,53 +32,79 @@ struct RequestPlace {
     var retryAfterSeconds: Int?
     /// The memory of the response, until its size is known.
     var reservation: UserPool.Share?
+    /// The memory of the request's body, until it is read or discarded.
+    var unread: UserPool.Share?
 }
 
 extension APIServer {
-    /// Returns when a request may be executed, or is refused.
+    /// Returns when a request may be executed.
     ///
+    /// - Throws: 429.
+    func admit(_ request: inout RequestContext) async throws(APIError) {
+        if let connection = request.sender?.connection,
+            request.target.isResource || !HealthCheck.isAsked(by: request.target)
+        {
+            try charge(connection, to: request.caller)
+        }
+        guard request.place == nil, !request.opensCall else { return }
+        var unread: UserPool.Share?
+        if request.unreadBytes >= ResponseDelivery.countedBytesMin {
+            unread = uploadMemory.take(request.unreadBytes, for: UserAccount(request.caller))
+            if unread == nil { throw .tooManyBodies }
+        }
+        let queued: ContinuousClock.Instant? = request.arrival == nil ? nil : .now
+        request.place = await place(for: request)
+        request.place?.unread = unread
+        if let queued { request.arrival?.waiting.add(since: queued) }
+        guard let seconds = request.place?.retryAfterSeconds else { return }
+        if request.arrival != nil { metrics.recordTermination(requestClass(of: request), code: 429) }
+        throw APIError.tooManyRequests(retryAfterSeconds: seconds).triggered(by: .flowControl)
+    }
+
     /// Lists and watches also need response memory, as do all requests of a user that is far above its limit. A request
     /// waits for memory without seats, and then queues for seats again.
-    func admit(_ target: RequestTarget, by caller: UserInfo, _ query: QueryParameters) async -> RequestPlace {
-        var place = await seat(target, by: caller, query)
-        let account = place.account
-        let isLong = target.verb == "list" || target.verb == "watch" || target.verb == "deletecollection"
-        guard place.retryAfterSeconds == nil, isLong || responseMemory.isOverdrawn(account) else { return place }
+    private func place(for request: RequestContext) async -> RequestPlace {
+        var place = await seat(request)
+        guard request.waitsForMemory, place.retryAfterSeconds == nil else { return place }
+        let (account, verb) = (place.account, request.target.verb)
+        guard verb == "list" || verb == "watch" || verb == "deletecollection" || responseMemory.isOverdrawn(account)
+        else {
+            return place
+        }
         place.reservation = responseMemory.take(ResponseDelivery.reservedBytes, for: account)
         guard place.reservation == nil else { return place }
         place.slot.take()?.release()
-        let waited = await within(.nanoseconds(query.waitNanosecondsMax)) { [responseMemory] in
+        let waited = await within(.nanoseconds(request.query.waitNanosecondsMax)) { [responseMemory] in
             await responseMemory.wait(toTake: ResponseDelivery.reservedBytes, for: account)
         }
         guard case let reservation?? = waited else {
             place.retryAfterSeconds = 1
             return place
         }
-        place = await seat(target, by: caller, query)
+        place = await seat(request)
         place.reservation = reservation
         return place
     }
 
-    private func seat(_ target: RequestTarget, by caller: UserInfo, _ query: QueryParameters) async -> RequestPlace {
+    private func seat(_ request: RequestContext) async -> RequestPlace {
         // Connections to pods last as long as their clients like.
-        guard let flow = limits.flow, !target.isLongRunning || target.verb == "watch" else {
-            let account = UserAccount(caller)
-            let slot = limits.slot(for: target, of: caller)
+        guard let flow = limits.flow, !request.target.isLongRunning || request.target.verb == "watch" else {
+            let account = UserAccount(request.caller)
+            // Without priority and fairness, there are no queues to wait in.
+            guard !request.isPatient else { return RequestPlace(account: account) }
+            let slot = limits.slot(for: request.target, of: request.caller)
             return RequestPlace(account: account, slot: slot, retryAfterSeconds: slot == nil ? 1 : nil)
         }
-        let digest = RequestDigest(target, by: caller, listLimit: target.listLimit(query))
-        let admission = await flow.admit(digest, waitNanosecondsMax: query.waitNanosecondsMax)
-        let account = UserAccount(user: caller.name, isExempt: admission.isExempt)
+        let digest = RequestDigest(request.target, by: request.caller, listLimit: request.listLimit)
+        let admission = await flow.admit(
+            digest, waitNanosecondsMax: request.isPatient ? nil : request.query.waitNanosecondsMax)
+        let account = UserAccount(user: request.caller.name, isExempt: admission.isExempt)
         switch admission.result {
         case .refused(let seconds):
             return RequestPlace(account: account, admission: admission, retryAfterSeconds: seconds)
         case .admitted(let seats):
-            return RequestPlace(account: account, slot: slot(seats, flow, target, digest), admission: admission)
+            return RequestPlace(account: account, slot: slot(seats, flow, request.target, digest), admission: admission)
         }
-    }
-
-    func slowUpload(at place: RequestPlace) -> SlowUpload {
-        SlowUpload(memory: uploadMemory, account: place.account, slot: place.slot)
     }
 
     private func slot(
@@ -88,32 +114,6 @@ extension APIServer {
         // An index leads the changes of pods to the watches of their nodes.
         let isIndexed = target.resource == "pods" && target.fieldSelector.contains("spec.nodeName=")
         return WatchSlot(seats, isIndexed ? nil : flow.count(watch: digest))
-    }
-
-    /// Returns the place of a request whose client limits the number of its requests, and so waits as long as it takes.
-    ///
-    /// - Throws: 429 if the priority level has no queues.
-    func place(
-        for target: RequestTarget, by caller: UserInfo, listLimit: Int?
-    ) async throws(APIError) -> (any RequestSlot)? {
-        guard let flow = limits.flow, !target.isLongRunning || target.verb == "watch" else { return nil }
-        let digest = RequestDigest(target, by: caller, listLimit: listLimit)
-        switch await flow.admit(digest, waitNanosecondsMax: nil).result {
-        case .admitted(let seats): return slot(seats, flow, target, digest)
-        case .refused(let seconds):
-            throw .tooManyRequests("Too many requests, please try again later.", retryAfterSeconds: seconds)
-        }
-    }
-
-    /// Returns the place of an operation by a component of this process.
-    func place(for operation: Operation) async throws(APIError) -> (any RequestSlot)? {
-        let list = operation.list
-        let isLong =
-            operation.verb == .list
-            || operation.verb == .watch
-                && (list.sendsInitialEvents == true || ["", "0"].contains(list.resourceVersion))
-        return try await place(
-            for: operation.target, by: operation.caller, listLimit: isLong && operation.name == nil ? list.limit : nil)
     }
 }
 
@@ -160,11 +160,13 @@ extension QueryParameters {
 
 extension APIResponse {
     /// 429, with Kubernetes' message.
-    static func refusal(retryAfterSeconds seconds: Int) -> APIResponse {
+    static func refusal(_ error: APIError) -> APIResponse {
         APIResponse(
             status: 429, contentType: "text/plain; charset=utf-8",
-            headers: [("retry-after", "\(seconds)"), ("x-content-type-options", "nosniff")],
-            body: .bytes(Array("Too many requests, please try again later.\n".utf8)))
+            headers: [
+                ("retry-after", "\(error.details?.retryAfterSeconds ?? 1)"), ("x-content-type-options", "nosniff"),
+            ],
+            body: .bytes(Array("\(error.message)\n".utf8)))
     }
 
     /// Adds which flow schema and priority level a request had. Their names would tell clients how they are seen.

@@ -11,12 +11,12 @@ extension APIServer {
     private static let inspectionPath: String = "/martlet/store/undelete/inspect"
 
     /// Returns nil for a request that is not part of an undelete.
-    func undeleteResponse(to context: RequestContext) async throws(APIError) -> APIResponse? {
+    func undeleteResponse(to request: APIRequest, _ context: RequestContext) async throws(APIError) -> APIResponse? {
         let path = context.target.path
         guard path == Self.undeletePath || path == Self.inspectionPath else { return nil }
         guard context.target.verb == "post" else { throw .methodNotAllowed }
         try await requireAdministrator(context)
-        let entries = try SnapshotEntry.all(in: try await context.request.body())
+        let entries = try SnapshotEntry.all(in: try await body(of: request, context))
         try await registry.confirmNewest()
         return try await longRequests.run(for: context.caller, holding: context.slot) { [self] () throws(APIError) in
             guard path == Self.inspectionPath else { return try Self.json(await undelete(entries, context)) }
@@ -30,7 +30,7 @@ extension APIServer {
     private func requireAdministrator(_ context: RequestContext) async throws(APIError) {
         let everything = RequestTarget(
             verb: "*", group: "*", version: "*", resource: "*", namespace: nil, name: nil, subresource: nil)
-        do throws(APIError) { try await permit(everything, context.caller, context.slot) } catch {
+        do throws(APIError) { try await permit(Attributes(of: everything, by: context.caller), context.slot) } catch {
             guard error.code == 403 else { throw error }
             throw APIError(
                 code: 403, reason: .forbidden,
@@ -43,6 +43,7 @@ extension APIServer {
     private func undelete(_ entries: [SnapshotEntry], _ context: RequestContext) async -> UndeleteResult {
         let dryRun: String? = context.query["dryRun"]
         let parameters = QueryParameters(dryRun.map { [(name: "dryRun", value: $0)] } ?? [])
+        let sender = RequestSender(ofOperationsBy: context.user, as: context.sender, userAgent: "martlet-undelete")
         var requests: [ObjectRequest] = []
         for (index, entry) in entries.enumerated() {
             let object: Message
@@ -53,14 +54,12 @@ extension APIServer {
                 verb: "create", group: object.type.group, version: object.type.version,
                 resource: object.type.resource?.name ?? "",
                 namespace: entry.key.namespace.isEmpty ? nil : entry.key.namespace, name: nil, subresource: nil)
-            var request = ObjectRequest(caller: context.caller, target: target, parameters: parameters)
-            request.userAgent = "martlet-undelete"
+            var request = ObjectRequest(from: sender, target: target, parameters: parameters)
             request.mediaType = "application/json"
             request.undeleted = object
-            request.place = .success(context.slot)
             requests.append(request)
         }
-        switch await respond(toAtomic: requests, isDryRun: dryRun != nil) {
+        switch await respond(toAtomic: requests, isDryRun: dryRun != nil, at: context.place) {
         case .executed(let responses): return .created(warnings: responses.map(\.warnings))
         case .refused(let index, let error): return UndeleteResult(error, at: index)
         }

@@ -22,14 +22,6 @@ final class AuditRecord: OperationAudit {
         var lastStage: AuditPolicy.Stage? = .responseComplete
     }
 
-    /// What the client gives to the request, beside its target.
-    struct Source: Sendable {
-        /// Without the question mark.
-        var query: Substring = ""
-        var sourceIPs: [String] = []
-        var userAgent = ""
-    }
-
     /// Larger objects in responses are left out, with an annotation that says so.
     private static let responseBytesMax = 16 << 20
     /// Requests that take longer have their time in an annotation.
@@ -39,17 +31,26 @@ final class AuditRecord: OperationAudit {
     let id: String
     private let log: AuditLog
     private let target: RequestTarget
-    private let source: Source
+    private let sender: RequestSender?
+    /// Without the question mark; empty if the request has not come over HTTP.
+    private let queryText: Substring
+    private let query: QueryParameters
+    /// Whether only the last stage is written, since the request may be discarded.
+    private let isProvisional: Bool
     private let now: @Sendable () -> Timestamp
     private let received: Timestamp
     private let state = Mutex(State())
 
-    init(
-        _ log: AuditLog, id: String, _ target: RequestTarget, _ source: Source,
-        now: @escaping @Sendable () -> Timestamp
-    ) {
-        (self.log, self.id, self.target, self.source, self.now) = (log, id, target, source, now)
-        received = now()
+    init(_ log: AuditLog, of request: borrowing RequestContext, _ environment: Registry.Environment) {
+        self.log = log
+        id = request.auditID ?? environment.makeUID()
+        target = request.target
+        sender = request.sender
+        queryText = request.queryText
+        query = request.query
+        isProvisional = request.opensCall
+        now = environment.now
+        received = environment.now()
     }
 
     deinit { if let event = takeLastEvent() { log.enqueue(event) } }
@@ -70,8 +71,11 @@ final class AuditRecord: OperationAudit {
     /// - Throws: 500 if requests must not go on without the log.
     func begin(by user: UserInfo) async throws(APIError) {
         decide(user)
+        guard !isProvisional else { return }
         guard await write(.requestReceived) else { throw .internalError("failed to store audit event") }
     }
+
+    func discard() { state.withLock { $0.lastStage = nil } }
 
     /// Logs a request whose credentials are refused, when it is answered.
     func refuse(_ credentials: Credentials) {
@@ -86,11 +90,13 @@ final class AuditRecord: OperationAudit {
         let asked = Attributes(of: target, by: user ?? UserInfo(name: ""))
         let decision = log.decision(on: asked)
         guard decision.level > .none else { return }
+        let uri: String = target.uri(query: queryText.isEmpty ? query.text[...] : queryText)
         state.withLock { state in
             var event = AuditEvent(
-                level: decision.level, id: id, requestURI: target.uri(query: source.query), asked, by: user,
+                level: decision.level, id: id, requestURI: uri, asked, by: user,
                 received: received)
-            (event.sourceIPs, event.userAgent) = (source.sourceIPs, source.userAgent)
+            event.sourceIPs = sender?.sourceIPs ?? []
+            event.userAgent = sender?.userAgent ?? ""
             state.event = event
             state.decision = decision
         }
@@ -116,7 +122,7 @@ final class AuditRecord: OperationAudit {
         }
     }
 
-    /// Logs the result of a request of this process. A watch holds the record.
+    /// Logs the result of a request that has not come over HTTP. A watch holds the record.
     func answer(_ result: Result<Outcome, APIError>) async {
         record(status: result.httpStatus)
         guard case .success(.watch) = result else { return await complete() }
@@ -305,7 +311,8 @@ extension RequestTarget {
         var parts = group.isEmpty ? ["", "api", version] : ["", "apis", group, version]
         if let namespace, resource != "namespaces" { parts += ["namespaces", namespace] }
         parts += [resource] + [name, subresource].compactMap { $0 }
-        return parts.joined(separator: "/") + (verb == "watch" ? "?watch=true" : "")
+        let all: String = [query, verb == "watch" ? "watch=true" : ""].filter { !$0.isEmpty }.joined(separator: "&")
+        return parts.joined(separator: "/") + (all.isEmpty ? "" : "?\(all)")
     }
 }
 

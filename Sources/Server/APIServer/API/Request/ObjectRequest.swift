@@ -1,41 +1,38 @@
 public import APIErrors
 public import Authentication
-import Authorization
-import Crashes
+public import Authorization
 import Kubernetes
 public import Registry
 public import Threads
 public import Wire
 
-/// A request of an authenticated client that needs no HTTP, such as one operation of a batch.
+/// A request that needs no HTTP, such as one operation of a batch.
 public struct ObjectRequest: Sendable {
-    public var caller: UserInfo
+    public let sender: RequestSender
     public var target: RequestTarget
     /// As in the query of an HTTP request.
     public var parameters: QueryParameters
-    /// The default field manager is made of it.
-    public var userAgent = ""
     /// The media type of `body`. A protobuf body may lack the envelope.
     public var mediaType = ""
     public var body: [UInt8] = []
-    /// Identifies a create that the client may repeat; empty if it will not.
-    public var requestID = ""
-    /// Whether no earlier request can have had this ID, so that there is no object to look for.
-    public var isFirstAttempt: Bool = false
+    /// Whether a patch whose media type says JSON is written in YAML.
+    public var isPatchInYAML: Bool = false
+    public var requestID: RequestID?
+    /// Whether it waits while its user has too many unread responses.
+    public var waitsForMemory: Bool = false
+    /// Returns when the request, which has its seats, may be executed. The result is paused and released with them.
+    package var turn: (@Sendable () async -> any RequestSlot)?
     /// The object of a create that undeletes it, in place of `body`.
     var undeleted: Message?
-    /// Shared by the requests of a stream.
-    public var prepared: PreparedOperation?
-    /// Its place among the requests in flight, or why it has none; nil until ``APIServer/admitted(_:)`` decides.
-    var place: Result<(any RequestSlot)?, APIError>?
 
-    public init(caller: UserInfo, target: RequestTarget, parameters: QueryParameters) {
-        (self.caller, self.target, self.parameters) = (caller, target, parameters)
+    public init(from sender: RequestSender, target: RequestTarget, parameters: QueryParameters) {
+        self.sender = sender
+        self.target = target
+        self.parameters = parameters
     }
 
-    /// Makes the pauses of an admitted request apply to `other` too.
-    package mutating func hold(_ other: any Pausable) {
-        place = place?.map { JointSlot($0, other) }
+    public init(caller: UserInfo, target: RequestTarget, parameters: QueryParameters) {
+        self.init(from: RequestSender(ofOperationsBy: caller), target: target, parameters: parameters)
     }
 
     /// The HTTP method of the verb.
@@ -48,22 +45,14 @@ public struct ObjectRequest: Sendable {
         default: "GET"
         }
     }
-
-    fileprivate var http: APIRequest {
-        let body = body
-        return APIRequest(
-            method: method, target: "",
-            headers: HeaderFields([("content-type", mediaType), ("user-agent", userAgent)]),
-            credentials: Credentials(), body: { () throws(APIError) in body })
-    }
 }
 
-/// A slot that pauses something else with it.
+/// Two slots that are paused and released together.
 private final class JointSlot: RequestSlot {
     private let slot: (any RequestSlot)?
-    private let other: any Pausable
+    private let other: any RequestSlot
 
-    init(_ slot: (any RequestSlot)?, _ other: any Pausable) {
+    init(_ slot: (any RequestSlot)?, _ other: any RequestSlot) {
         self.slot = slot
         self.other = other
     }
@@ -78,7 +67,10 @@ private final class JointSlot: RequestSlot {
         slot?.resume()
     }
 
-    func release() { slot?.release() }
+    func release() {
+        other.release()
+        slot?.release()
+    }
 }
 
 /// The result of an ``ObjectRequest``. A pause leaves its seats to others.
@@ -86,16 +78,9 @@ public struct ObjectResponse: Pausable {
     public let result: Result<Outcome, APIError>
     public let warnings: [String]
     /// Counts the request when the response is released.
-    private let observation: Metrics.Observation
+    fileprivate let observation: Metrics.Observation?
     /// Held until the response is released.
-    private let slot: (any RequestSlot)?
-
-    fileprivate init(
-        _ result: Result<Outcome, APIError>, warnings: [String], _ observation: Metrics.Observation,
-        _ slot: (any RequestSlot)?
-    ) {
-        (self.result, self.warnings, self.observation, self.slot) = (result, warnings, observation, slot)
-    }
+    fileprivate let slot: (any RequestSlot)?
 
     public func pause() { slot?.pause() }
     public func resume() { slot?.resume() }
@@ -115,109 +100,81 @@ extension Result<Outcome, APIError> {
 
 /// A request without its response: neither the audit log nor the metrics have its result.
 struct ExecutedRequest {
+    let context: RequestContext
     var result: Result<Outcome, APIError>
-    fileprivate let warnings: [String]
-    fileprivate let counted: RequestClass
-    fileprivate let arrival: Metrics.RequestStart
-    let record: AuditRecord?
-    fileprivate let slot: (any RequestSlot)?
 }
 
 extension APIServer {
-    /// Returns the request when it may be executed, or is refused. The caller limits the number of requests that wait.
-    public func admitted(_ request: ObjectRequest) async -> ObjectRequest {
-        var request = request
-        do throws(APIError) {
-            request.place = .success(
-                try await place(
-                    for: request.target, by: request.caller, listLimit: request.target.listLimit(request.parameters)))
-        } catch { request.place = .failure(error) }
-        return request
-    }
-
-    /// Returns the response to a request of a client that is authenticated.
     public func respond(to request: ObjectRequest) async -> ObjectResponse { await response(to: execute(request)) }
 
+    /// Executes an operation for a component of this process, which is not authenticated, and which metrics leave out.
+    public func execute(_ operation: Operation) async throws(APIError) -> Outcome {
+        var context = RequestContext(from: nil, operation.target, method: "", query: QueryParameters([]))
+        context.user = operation.caller
+        context.listLimit = operation.listLimit
+        let result: Result<Outcome, APIError> = await process(&context) { _ in
+            .operation(operation, OperationHandler(operation.type, operation.subresource)) { outcome, _ in outcome }
+        }
+        await context.audit?.answer(result)
+        guard case .success(.list(var list)) = result else { return try result.get() }
+        list.slot = context.slot
+        return .list(list)
+    }
+
     func response(to request: ExecutedRequest) async -> ObjectResponse {
-        await request.record?.answer(request.result)
+        let context: RequestContext = request.context
+        await context.audit?.answer(request.result)
         return ObjectResponse(
-            request.result, warnings: request.warnings,
-            metrics.observe(request.counted, code: request.result.httpStatus, since: request.arrival), request.slot)
+            result: request.result, warnings: context.warnings?.shortened ?? [],
+            observation: observe(context, code: request.result.httpStatus), slot: context.slot)
     }
 
-    /// - Parameter batch: Nil for a request of its own.
-    func execute(_ request: ObjectRequest, in batch: AtomicBatch? = nil) async -> ExecutedRequest {
-        let request = request.place == nil ? await admitted(request) : request
-        return await RequestActivity(request.target, by: request.caller).run {
-            await execute(admitted: request, in: batch)
-        }
-    }
-
-    private func execute(admitted request: ObjectRequest, in batch: AtomicBatch?) async -> ExecutedRequest {
-        let arrival = metrics.begin(method: request.method)
-        var slot: (any RequestSlot)?
-        var counted = RequestClass(path: "", method: request.method)
-        var warnings: Warnings?
-        let result: Result<Outcome, APIError>
-        var record: AuditRecord?
-        do throws(APIError) {
-            let target = request.target
-            record = try await beginAudit(of: target, by: request.caller, userAgent: request.userAgent)
-            slot = try request.place?.get()  // 429
-            try await authorize(target, request.caller, record, slot)  // 403
-            let routed = try await routed(request, &counted)
-            var operation = routed.operation
-            (operation.audit, operation.batch, operation.slot) = (record, batch, slot)
-            warnings = operation.warnings
-            operation.webhookTime = arrival.waiting
-            operation.write.requestID = request.requestID
-            operation.write.isFirstAttempt = request.isFirstAttempt
-            operation.write.requiresKind = false
-            operation.write.hidesRemoval = false
-            operation.write.wantsJSON = record?.hasResponseObject == true
-            if let object = request.undeleted {
-                operation.body = .tree(object)
-                operation.write.isUndelete = true
+    /// - Parameter place: Nil for a request that needs one of its own.
+    func execute(_ request: ObjectRequest, in batch: AtomicBatch? = nil, at place: RequestPlace? = nil) async
+        -> ExecutedRequest
+    {
+        var context = RequestContext(
+            from: request.sender, request.target, method: request.method, query: request.parameters)
+        context.arrival = metrics.begin(method: context.method)
+        context.waitsForMemory = request.waitsForMemory
+        context.batch = batch
+        context.place = place
+        let result: Result<Outcome, APIError> = await process(&context) { (context) async throws(APIError) in
+            // Seats come first. In the other order, each could wait for the other.
+            if place == nil, let turn = request.turn {
+                let slot = JointSlot(context.slot, await turn())
+                context.place?.slot = slot
             }
-            try operation.decodePlainProtobuf()
-            operation.adjustReading(request.parameters)
-            let handler = routed.handler
-            result = .success(
-                registry.mayTakeLong(operation)
-                    ? try await longRequests.run(for: request.caller, holding: slot) {
-                        [self, operation, record] () throws(APIError) in
-                        try await execute(operation, by: handler, record)
-                    }
-                    : try await execute(operation, by: handler, record))
-        } catch {
-            record?.record(error)
-            result = .failure(error)
+            return try await decode(request, &context)
         }
-        return ExecutedRequest(
-            result: result, warnings: warnings?.shortened ?? [], counted: counted, arrival: arrival, record: record,
-            slot: slot)
+        return ExecutedRequest(context: context, result: result)
     }
 
-    /// - Parameter counted: Becomes the request's class as soon as its route is known.
-    private func routed(
-        _ request: ObjectRequest, _ counted: inout RequestClass
-    ) async throws(APIError) -> PreparedOperation.Routed {
-        let target = request.target
-        let generation = registry.hub.generation
-        if let routed = request.prepared?.routed(request, generation: generation) {
-            counted = routed.counted
-            return routed
+    private func decode(_ request: ObjectRequest, _ context: inout RequestContext) async throws(APIError) -> Work<
+        Outcome
+    > {
+        let router = Router(try await registry.catalog(for: request.target, registry.resources.current))
+        var route: Router.Route = try route(&context, by: router)
+        // A list of one object or none can be read at the revision of other lists.
+        if route.verb == .get { route.verb = .list }
+        var operation = try await Operation(
+            route, context, contentType: request.mediaType, userAgent: request.sender.userAgent
+        ) { [caller = context.caller] () async throws(APIError) in
+            guard request.isPatchInYAML else { return request.body }
+            return try await longRequests.run(for: caller) { () throws(APIError) in try Self.json(ofPatch: request.body)
+            }
         }
-        let router = Router(try await registry.catalog(for: target, registry.resources.current))
-        let route = try router.route(target)  // 404, 405
-        counted = RequestClass(route, target)
-        if route.definition.deprecationWarning != nil { metrics.record(deprecated: counted) }
-        let operation = try await Operation(  // 400, 413, 415, 422
-            route, target, by: request.caller, request: request.http, query: request.parameters)
-        counted.add(operation.write)
-        let routed = PreparedOperation.Routed(handler: route.handler, counted: counted, operation: operation)
-        request.prepared?.keep(routed, of: request, generation: generation)
-        return routed
+        operation.write.requestID = request.requestID
+        operation.list.timeoutSeconds = nil
+        if let object = request.undeleted { operation.body = .undeleted(object) }
+        try operation.decodePlainProtobuf()
+        return .operation(operation, route.handler) { outcome, _ in outcome }
+    }
+
+    private static func json(ofPatch patch: [UInt8]) throws(APIError) -> [UInt8] {
+        do throws(YAMLError) {
+            return try patch.withRawSpan { (span) throws(YAMLError) in try YAMLAsJSON.first(of: span) }.json
+        } catch { throw .badRequest("the patch is not valid YAML: \(error)") }
     }
 
     /// Returns a served resource by its plural name or its kind; nil if there is none.
@@ -235,8 +192,6 @@ extension APIServer {
         else { return nil }
         return try? registry.uid(of: definition, namespace: target.namespace, name: name)
     }
-
-    package var isShuttingDown: Bool { isStopping.isSet }
 }
 
 extension Operation {
@@ -255,15 +210,11 @@ extension Operation {
 
     private static let envelopeStart = Array("k8s\0".utf8)
 
-    /// Makes a get return a list of one object or none, so that it can be read at the revision of other lists. Watches
-    /// have no time limit.
-    fileprivate mutating func adjustReading(_ parameters: QueryParameters) {
-        if verb == .get {
-            verb = .list
-            list.resourceVersionMatch = parameters["resourceVersionMatch"] ?? ""
-            list.labelSelector = parameters["labelSelector"] ?? ""
-            list.fieldSelector = parameters["fieldSelector"] ?? ""
-        }
-        if verb == .watch { list.timeoutSeconds = nil }
+    /// As ``RequestTarget/listLimit(_:)``.
+    fileprivate var listLimit: Int? {
+        let hasObjects: Bool =
+            verb == .list
+            || verb == .watch && (list.sendsInitialEvents == true || ["", "0"].contains(list.resourceVersion))
+        return hasObjects && name == nil ? list.limit : nil
     }
 }

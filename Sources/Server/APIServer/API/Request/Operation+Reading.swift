@@ -7,24 +7,39 @@ import Tables
 import Wire
 
 extension Operation {
+    /// Parses the parameters and the body of a request over HTTP.
+    init(
+        _ route: Router.Route, _ context: RequestContext, _ request: APIRequest,
+        body: () async throws(APIError) -> [UInt8]
+    ) async throws(APIError) {
+        var included: IncludedObject?
+        if let text = context.query["includeObject"], request.header("accept").contains("as=Table") {
+            included = try IncludedObject(parameter: text)
+        }
+        let isWrite: Bool = route.verb != .get && route.verb != .list && route.verb != .watch
+        try await self.init(
+            route, context, contentType: isWrite ? request.header("content-type") : "",
+            userAgent: isWrite ? request.header("user-agent") : "", body: body)
+        channel = .rest
+        if let included { list.tableObjects = included }
+    }
+
     /// Parses the parameters and the body of a routed request.
     ///
+    /// - Parameter userAgent: Its first part is the default field manager.
     /// - Throws: 400, 413, 415 or 422.
     init(
-        _ route: Router.Route, _ target: RequestTarget, by caller: UserInfo, request: APIRequest,
-        query: QueryParameters
+        _ route: Router.Route, _ context: RequestContext, contentType: String, userAgent: String,
+        body read: () async throws(APIError) -> [UInt8]
     ) async throws(APIError) {
-        let isNamespaces = route.type === Registry.namespaceType
+        let query: QueryParameters = context.query
         self.init(
-            caller: caller, verb: route.verb, type: route.type, resource: route.resource,
-            subresource: route.subresource, namespace: isNamespaces ? nil : target.namespace,
-            name: target.name)
+            caller: context.caller, verb: route.verb, type: route.type, resource: route.resource,
+            subresource: route.subresource,
+            namespace: route.type === Registry.namespaceType ? nil : context.target.namespace,
+            name: context.target.name)
         definition = route.definition
-        audit = request.audit?.ifLogged
         if let advice = route.definition.deprecationWarning { warnings.add(advice) }
-        if let included = query["includeObject"], request.header("accept").contains("as=Table") {
-            list.tableObjects = try IncludedObject(parameter: included)
-        }
         switch verb {
         case .get:
             if query.flag("export") {
@@ -32,64 +47,43 @@ extension Operation {
             }
             list.resourceVersion = query["resourceVersion"] ?? ""
         case .list, .watch: try list.read(query, isWatch: verb == .watch)
-        case .create, .update: try await readObject(request, query)
-        case .patch: try await readPatch(request, query)
-        case .delete, .deletecollection: try await readDeletion(request, query)
+        case .create, .update, .patch:
+            let type: String = mediaType(contentType)
+            write = try verb == .patch ? parameters(ofPatch: type, query) : parameters(ofObject: type, query)
+            if write.fieldManager.isEmpty { write.fieldManager = FieldManager.name(userAgent: userAgent) }
+            body = .encoded(try await read(), mediaType: type.isEmpty ? "application/json" : type)
+        case .delete, .deletecollection: try readDeletion(try await read(), mediaType(contentType), context)
         }
-        write.hidesRemoval = true
     }
 
-    private mutating func readObject(
-        _ request: APIRequest, _ query: QueryParameters
-    ) async throws(APIError) {
-        let mediaType = mediaType(request.header("content-type"))
-        guard
-            ["", "application/json", "application/yaml", "application/vnd.kubernetes.protobuf"]
-                .contains(mediaType)
+    private func parameters(ofObject mediaType: String, _ query: QueryParameters) throws(APIError) -> WriteParameters {
+        guard ["", "application/json", "application/yaml", "application/vnd.kubernetes.protobuf"].contains(mediaType)
         else { throw .unsupportedMediaType() }
-        write = try WriteParameters(query, kind: verb == .create ? "CreateOptions" : "UpdateOptions")
-        write.requiresKind = true
-        nameFieldManager(request)
-        body = .encoded(
-            try await request.body(), mediaType: mediaType.isEmpty ? "application/json" : mediaType)
+        return try WriteParameters(query, kind: verb == .create ? "CreateOptions" : "UpdateOptions")
     }
 
-    private mutating func readPatch(
-        _ request: APIRequest, _ query: QueryParameters
-    ) async throws(APIError) {
-        let mediaType = mediaType(request.header("content-type"))
+    private func parameters(ofPatch mediaType: String, _ query: QueryParameters) throws(APIError) -> WriteParameters {
         guard let kind = PatchKind(rawValue: mediaType) else { throw .unsupportedMediaTypeOfPath }
         if kind == .strategic, type.isCustom {
             throw .unsupportedMediaType(accepted: [
                 PatchKind.json.rawValue, PatchKind.merge.rawValue, PatchKind.apply.rawValue,
             ])
         }
-        write = try WriteParameters(query, kind: "PatchOptions", patch: kind)
-        nameFieldManager(request)
-        body = .encoded(try await request.body(), mediaType: mediaType)
+        return try WriteParameters(query, kind: "PatchOptions", patch: kind)
     }
 
-    /// Sets the default field manager: the first part of the User-Agent.
-    private mutating func nameFieldManager(_ request: APIRequest) {
-        if write.fieldManager.isEmpty {
-            write.fieldManager = FieldManager.name(userAgent: request.header("user-agent"))
-        }
-    }
-
-    private mutating func readDeletion(
-        _ request: APIRequest, _ query: QueryParameters
-    ) async throws(APIError) {
-        let bytes = try await request.body()
+    private mutating func readDeletion(_ bytes: [UInt8], _ mediaType: String, _ context: RequestContext)
+        throws(APIError)
+    {
         var options: MetaV1.DeleteOptions?
         if !bytes.isEmpty {
-            let type = mediaType(request.header("content-type"))
             let tree = try Decoding.options(
-                bytes, mediaType: type.isEmpty ? "application/json" : type,
+                bytes, mediaType: mediaType.isEmpty ? "application/json" : mediaType,
                 type: MetaV1.DeleteOptions.messageType)
             options = MetaV1.DeleteOptions(tree)
-            audit?.record(request: tree)
+            context.audit?.ifLogged?.record(request: tree)
         }
-        write = try WriteParameters(deleting: query, body: options)
+        write = try WriteParameters(deleting: context.query, body: options)
         if type === BatchV1.Job.messageType, write.delete.propagation == nil {
             warnings.add(
                 "child pods are preserved by default when jobs are deleted; set "
@@ -97,7 +91,7 @@ extension Operation {
                     + "suppress this warning")
         }
         guard verb == .deletecollection else { return }
-        try list.read(query, isWatch: false)
+        try list.read(context.query, isWatch: false)
         // The query's resourceVersion is that of the list.
         if options == nil { write.delete.preconditionResourceVersion = nil }
     }

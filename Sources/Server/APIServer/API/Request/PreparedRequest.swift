@@ -1,4 +1,4 @@
-public import APIErrors
+import APIErrors
 import Authentication
 import Authorization
 import Registry
@@ -10,20 +10,16 @@ import Wire
 /// It has no decision about the client. Each request is authenticated, queued, authorized and audited as any other.
 public final class PreparedRequest: Sendable {
     /// The name in the request from which it was made; nil for a create.
-    public var name: String? { target.name }
-    public var hasSubresource: Bool { target.subresource != nil }
+    public var name: String? { context.target.name }
+    public var hasSubresource: Bool { context.target.subresource != nil }
 
     fileprivate let generation: UInt64
     /// Has an empty body.
-    let request: APIRequest
-    let options: RequestContext.Options
-    let source: AuditRecord.Source
-    let accept: String
-    let query: QueryParameters
-    let target: RequestTarget
+    fileprivate let request: APIRequest
+    fileprivate let context: RequestContext
+    let wantsIndentation: Bool
     let handler: OperationHandler
     let form: ResponseFormat
-    let counted: RequestClass
     /// Has no caller, and an empty body.
     let operation: Operation
 
@@ -34,26 +30,20 @@ public final class PreparedRequest: Sendable {
         request.upload = nil
         request.stream = { nil }
         generation = registry.hub.generation
-        let context: RequestContext = RequestContext(request)
+        var context = RequestContext(request, from: RequestSender(request, isAudited: true))
         let catalog: ResourceCatalog = registry.resources.current
-        guard case .resource = Endpoint(context.target, catalog), context.options.auditID == nil,
+        guard Endpoint(context.target, catalog) == nil, context.auditID == nil,
             let route = try? Router(catalog).route(context.target), route.handler != .connection,
             let form = try? ResponseFormat(request, for: route),
-            let operation = try? await Operation(
-                route, context.target, by: context.caller, request: request, query: context.query),
-            operation.isReusable
+            let operation = try? await Operation(route, context, request, body: request.body), operation.isReusable
         else { return nil }
-        var counted: RequestClass = RequestClass(route, context.target)
-        counted.add(operation.write)
-        options = context.options
-        source = AuditRecord.Source(request)
-        accept = request.header("accept")
-        query = context.query
-        target = context.target
+        context.counted = RequestClass(route, context.target)
+        context.isPrepared = true
+        wantsIndentation = request.wantsIndentation(context.query)
         handler = route.handler
+        self.context = context
         self.request = request
         self.form = form
-        self.counted = counted
         self.operation = operation
     }
 }
@@ -68,12 +58,17 @@ extension APIServer {
     /// Returns what ``respond(to:)-(APIRequest)`` would.
     ///
     /// - Parameter name: Needs no percent-decoding.
-    public func respond(
-        to prepared: PreparedRequest, name: String?, path: String,
-        body: @escaping @Sendable (SlowUpload) async throws(APIError) -> [UInt8]
-    ) async -> APIResponse {
-        var context = RequestContext(prepared, name: name, path: path)
-        if case .encoded = prepared.operation.body { context.request.upload = body }
-        return await respond(in: &context)
+    package func respond(to prepared: PreparedRequest, name: String?, path: String, upload: Upload?) async
+        -> APIResponse
+    {
+        var context: RequestContext = prepared.context
+        context.target.name = name
+        context.target.path = path
+        guard case .encoded = prepared.operation.body else {
+            return await respond(to: prepared.request, prepared, &context)
+        }
+        var request: APIRequest = prepared.request
+        request.upload = upload
+        return await respond(to: request, prepared, &context)
     }
 }

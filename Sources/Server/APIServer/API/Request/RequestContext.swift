@@ -1,95 +1,85 @@
 import Authentication
 import Authorization
-import ByteText
+import Crashes
 import Registry
 
-/// What is known of an HTTP request while it is answered.
+/// What is known of a request, over any protocol, on its way through ``APIServer/process(_:decode:)``.
 struct RequestContext: Sendable {
-    /// What the headers and the query ask for, on any path.
-    struct Options: Sendable {
-        /// The ID that the client has chosen.
-        let auditID: String?
-        let wantsIndentation: Bool
-        let impersonation: [(name: String, value: String)]
-    }
+    // MARK: From the entry point
 
-    var request: APIRequest
-    let options: Options
-    /// Nil if the request's route, parameters and formats still have to be parsed.
-    let prepared: PreparedRequest?
-    private(set) var target: RequestTarget
+    /// Nil for a component of this process, which is ``user`` without authentication.
+    let sender: RequestSender?
+    var target: RequestTarget
+    /// The HTTP method that the request has, or would have.
+    let method: String
     let query: QueryParameters
-    /// Has no name until the request is authenticated.
-    var caller = UserInfo(name: "")
-    /// Nil for a request that does not count.
-    var slot: (any RequestSlot)?
-    /// Nil before the request is admitted or refused, and for requests of this process.
+    /// The query as it was sent over HTTP.
+    var queryText: Substring = ""
+    /// The audit ID that the client has chosen.
+    var auditID: String?
+    /// As ``RequestTarget/listLimit(_:)``.
+    var listLimit: Int?
+    /// Whether its sender limits the number of its requests, so that it may wait for a seat as long as it takes.
+    var isPatient: Bool = true
+    /// Whether it waits while its user has too many unread responses.
+    var waitsForMemory: Bool = false
+    /// What can arrive of its body before it is read.
+    var unreadBytes: Int = 0
+    /// Whether its path and its credentials have been read before, so that they cannot end the process.
+    var isPrepared: Bool = false
+    /// Whether it only opens a call of the bulk service, whose operations are queued, authorized and logged one by one.
+    var opensCall: Bool = false
+    var batch: AtomicBatch?
+    /// Nil if metrics do not count it.
+    var arrival: Metrics.RequestStart?
+
+    // MARK: From the steps
+
+    /// Nil if there is no audit log.
+    var audit: AuditRecord?
+    /// As authenticated. Has no name before.
+    var user: UserInfo = UserInfo(name: "")
+    /// ``user``, or whom it impersonates. Has no name before that is decided.
+    var caller: UserInfo = UserInfo(name: "")
+    /// Nil before the request is admitted or refused. The operations of an atomic batch share one.
     var place: RequestPlace?
-    /// The time that the request has spent in queues and webhooks; nil for a request of this process.
-    var waiting: WaitingTime?
-    /// How metrics count the request; nil until its resource is known.
+    /// Nil until its resource is known.
     var counted: RequestClass?
+    /// Nil until it has an operation.
+    var warnings: Warnings?
 
-    init(_ request: APIRequest) {
-        self.request = request
-        query = QueryParameters(request.query)
-        target = RequestTarget(method: request.method, path: String(request.path), query: query)
-        options = Options(
-            auditID: request.headers.values("audit-id").first.flatMap { $0.isEmpty ? nil : $0 },
-            wantsIndentation: request.wantsIndentation(query), impersonation: request.impersonation)
-        prepared = nil
+    init(from sender: RequestSender?, _ target: RequestTarget, method: String, query: QueryParameters) {
+        self.sender = sender
+        self.target = target
+        self.method = method
+        self.query = query
+        listLimit = target.listLimit(query)
     }
 
-    init(_ prepared: PreparedRequest, name: String?, path: String) {
-        target = prepared.target
-        self.prepared = prepared
-        request = prepared.request
-        options = prepared.options
-        query = prepared.query
-        counted = prepared.counted
-        request.path = path[...]
-        target.name = name
-        target.path = path
+    var slot: (any RequestSlot)? { place?.slot }
+
+    /// Nil for a component, which has an activity of its own. Has no user during authentication.
+    var activity: RequestActivity? {
+        guard sender != nil else { return nil }
+        return RequestActivity(
+            verb: target.verb, user: caller.name, group: target.group,
+            resource: target.isResource ? target.resource : target.path, subresource: target.subresource ?? "",
+            namespace: target.namespace ?? "", name: target.name ?? "")
     }
 
-    /// Gives an operation the seats and the audit record of this request.
-    func attach(to operation: inout Operation, _ form: ResponseFormat) {
-        let record: AuditRecord? = request.audit?.ifLogged
+    /// Gives an operation the seats, the batch and the audit record of this request.
+    ///
+    /// - Returns: The record; nil if the request is not logged.
+    mutating func attach(to operation: inout Operation) -> AuditRecord? {
+        let record: AuditRecord? = audit?.ifLogged
         operation.audit = record
-        operation.slot = slot
-        operation.webhookTime = waiting
-        if form.shape != .object { record?.show(form) }
-        operation.write.wantsJSON = form == .json || record?.hasResponseObject == true
-    }
-}
-
-/// Who answers an authorized request.
-enum Endpoint {
-    /// Another module: the paths below `/martlet/`.
-    case operators
-    /// An aggregated API server.
-    case remote(RemoteAPI)
-    /// The resources of this server: ``Router``.
-    case resource
-    case health
-    case debuggingPage(DebuggingPage)
-    case flowControlPage(FlowControlPage)
-    /// Discovery, OpenAPI, metrics, keys and the version.
-    case document
-
-    init(_ target: RequestTarget, _ catalog: ResourceCatalog) {
-        if target.path.hasPrefix("/martlet/") {
-            self = .operators
-        } else if let api = catalog.remote.api(path: target.path) {
-            self = .remote(api)
-        } else if target.isResource {
-            self = .resource
-        } else if HealthCheck.isAsked(by: target) {
-            self = .health
-        } else if let page = FlowControlPage(path: target.path) {
-            self = .flowControlPage(page)
-        } else {
-            self = DebuggingPage(path: target.path).map { .debuggingPage($0) } ?? .document
-        }
+        operation.batch = batch
+        operation.webhookTime = arrival?.waiting
+        // A component's watch has begun when there is one: its reader may wait for another request.
+        if operation.verb != .watch || operation.channel != .component { operation.slot = slot }
+        if record?.hasResponseObject == true { operation.wantsJSON = true }
+        counted?.add(operation.write)
+        warnings = operation.warnings
+        return record
     }
 }

@@ -3,7 +3,9 @@ import GRPC
 
 struct Batch: Sendable {
     var id: UInt64 = 0
+    /// Has no more than a batch may have.
     var operations: [BulkOperation] = []
+    var operationCount: Int = 0
     var defaults = Target()
     var encoding = ObjectEncoding.protobuf
     var view = View.metadata
@@ -13,6 +15,13 @@ struct Batch: Sendable {
     var fieldValidation = ""
     var isDryRun = false
 
+    var sharedTexts: [String] {
+        [
+            defaults.apiVersion, defaults.resource, defaults.namespace, defaults.subresource, fieldManager,
+            fieldValidation,
+        ]
+    }
+
     init() {}
 
     init(_ bytes: [UInt8]) throws(FieldReader.Failure) {
@@ -20,7 +29,10 @@ struct Batch: Sendable {
         while let field = try reader.next() {
             switch field.number {
             case 1: id = try reader.number(field)
-            case 2: operations.append(try BulkOperation(try reader.message(field)))
+            case 2:
+                operationCount += 1
+                guard operationCount <= BulkService.batchOperationsMax else { break }
+                operations.append(try BulkOperation(try reader.message(field)))
             case 3: defaults = try Target(try reader.message(field))
             case 4: encoding = try reader.choice(field, unspecified: .protobuf)
             case 5: view = try reader.choice(field, unspecified: .metadata)

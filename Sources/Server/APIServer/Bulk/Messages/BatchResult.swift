@@ -10,6 +10,23 @@ enum Effect: UInt64, Sendable {
     case unknown = 3
 }
 
+enum FailureCause: UInt64, Sendable {
+    case other = 1
+    case storeInterrupted = 2
+    case webhook = 3
+    case unknownKind = 4
+
+    init(_ error: APIError) {
+        self =
+            switch error.trigger {
+            case .storeUnavailable, .storeOutcomeUnknown: .storeInterrupted
+            case .webhook: .webhook
+            case .unknownKind: .unknownKind
+            default: .other
+            }
+    }
+}
+
 /// What became of one operation.
 struct BulkOutcome: Equatable, Sendable {
     var id: UInt64
@@ -35,6 +52,9 @@ struct BulkOutcome: Equatable, Sendable {
         code = error.code == 0 ? 500 : error.code
     }
 
+    /// About the size of what can be large. An error repeats its message in its status, and in its causes.
+    var byteCount: Int { warnings.reduce(object.count + 3 * (error?.message.utf8.count ?? 0)) { $0 + $1.utf8.count } }
+
     var message: [UInt8] {
         var writer = FieldWriter()
         writer.add(1, id)
@@ -45,6 +65,7 @@ struct BulkOutcome: Equatable, Sendable {
             writer.add(5, ObjectCodec.bytes(error.status.tree))
             writer.add(6, UInt64(max(0, error.details?.retryAfterSeconds ?? 0)))
             writer.add(7, blamedID)
+            writer.add(15, FailureCause(error).rawValue)
         }
         writer.add(8, namespace)
         writer.add(9, name)
@@ -77,6 +98,8 @@ extension [BulkOutcome] {
 struct BatchResult: Sendable {
     var batchID: UInt64
     var outcomes: [BulkOutcome]
+    /// False if further outcomes of the batch follow.
+    var isLast: Bool = true
 
     /// Returns messages of `bytesMax` bytes at most, the last of which is marked.
     ///
@@ -94,7 +117,7 @@ struct BatchResult: Sendable {
             }
             writer.addElement(2, bytes)
         }
-        writer.add(3, true)
+        writer.add(3, isLast)
         return messages + [writer.bytes]
     }
 
@@ -136,6 +159,11 @@ struct BatchResult: Sendable {
 }
 
 extension BulkOutcome {
+    /// The outcome without what makes it larger than `bytesMax`.
+    func reduced(to bytesMax: Int) -> BulkOutcome {
+        withoutObject.byteCount > bytesMax ? withoutObject.shortened : withoutObject
+    }
+
     fileprivate var withoutObject: BulkOutcome {
         guard !object.isEmpty else { return self }
         var smaller = self
@@ -150,7 +178,9 @@ extension BulkOutcome {
         shorter.warnings = []
         shorter.error = error.map {
             let beginning = String($0.message.unicodeScalars.prefix(Self.shortCharactersMax))
-            return APIError(code: $0.code, reason: $0.reason, message: beginning)
+            var short = APIError(code: $0.code, reason: $0.reason, message: beginning)
+            short.trigger = $0.trigger
+            return short
         }
         return shorter
     }

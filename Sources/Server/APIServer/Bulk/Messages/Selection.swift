@@ -13,7 +13,7 @@ struct Selection: Sendable {
         while let field = try reader.next() {
             switch field.number {
             case 1: target = try Target(try reader.message(field))
-            case 2: names.append(try reader.text(field))
+            case 2 where names.count <= SelectedResource.countMax: names.append(try reader.text(field))
             case 3: labelSelector = try reader.text(field)
             case 4: fieldSelector = try reader.text(field)
             default: break
@@ -31,9 +31,14 @@ struct SelectionRequest: Sendable {
 
     init(_ bytes: [UInt8]) throws(FieldReader.Failure) {
         var reader = FieldReader(bytes)
+        var count: Int = 0
         while let field = try reader.next() {
             switch field.number {
-            case 1: selections.append(try Selection(try reader.message(field)))
+            // One more than the limit is enough to reject the request.
+            case 1 where count <= SelectedResource.countMax:
+                let selection = try Selection(try reader.message(field))
+                count += max(1, selection.names.count)
+                selections.append(selection)
             case 2: encoding = try reader.choice(field, unspecified: .protobuf)
             case 3: view = try reader.choice(field, unspecified: .metadata)
             case 4: resourceVersion = try reader.text(field)

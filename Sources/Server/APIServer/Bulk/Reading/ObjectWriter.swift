@@ -29,8 +29,8 @@ struct ObjectWriter {
 
     /// Adds an object, or a change if there is a kind.
     ///
-    /// - Returns: The message that has to be sent first, if the object does not fit in it.
-    /// - Throws: RESOURCE_EXHAUSTED for an object that fits in no message.
+    /// - Returns: The message that has to be sent first, if the object does not fit in it. An object that exceeds the
+    ///   usual limit by itself gets a message of its own.
     mutating func add(
         _ object: EncodedObject, of selection: Int, _ kind: ChangeKind? = nil
     ) throws(GRPCStatus) -> FieldWriter? {
@@ -41,15 +41,7 @@ struct ObjectWriter {
             change.addElement(2, element)
             element = change.bytes
         }
-        var full: FieldWriter?
-        if overflows(with: element) {
-            full = take()
-            guard !overflows(with: element) else {
-                throw GRPCStatus(
-                    .resourceExhausted,
-                    "an object of selection \(selection) has \(element.count) bytes in this encoding")
-            }
-        }
+        let full: FieldWriter? = overflows(with: element) ? take() : nil
         writer.addElement(1, element)
         return full.flatMap { $0.bytes.isEmpty ? nil : $0 }
     }

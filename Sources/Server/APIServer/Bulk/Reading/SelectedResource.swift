@@ -1,6 +1,5 @@
 import API
 import APIErrors
-import Authentication
 import Authorization
 import ByteText
 import GRPC
@@ -53,16 +52,16 @@ struct SelectedResource: Sendable {
     }
 
     /// A list at a revision, or at the newest one if that is empty. A named object is authorized as a get.
-    func listing(at resourceVersion: String, by caller: UserInfo) -> ObjectRequest {
+    func listing(at resourceVersion: String, from sender: RequestSender) -> ObjectRequest {
         var parameters = selectors
         if !resourceVersion.isEmpty {
             parameters += [("resourceVersion", resourceVersion), ("resourceVersionMatch", "Exact")]
         }
-        return request(name == nil ? "list" : "get", name: name, parameters, caller)
+        return request(name == nil ? "list" : "get", name: name, parameters, sender)
     }
 
     /// A watch of the changes after a revision, or of all objects and then their changes if that is empty.
-    func watching(after resourceVersion: String, by caller: UserInfo) -> ObjectRequest {
+    func watching(after resourceVersion: String, from sender: RequestSender) -> ObjectRequest {
         var parameters = selectors + [("allowWatchBookmarks", "true")]
         if let name {
             let fields = ["metadata.name=\(name)", fieldSelector].filter { !$0.isEmpty }.joined(separator: ",")
@@ -73,7 +72,7 @@ struct SelectedResource: Sendable {
         } else {
             parameters.append(("resourceVersion", resourceVersion))
         }
-        return request("watch", name: nil, parameters, caller)
+        return request("watch", name: nil, parameters, sender)
     }
 
     private var selectors: [(name: String, value: String)] {
@@ -82,11 +81,11 @@ struct SelectedResource: Sendable {
     }
 
     private func request(
-        _ verb: String, name: String?, _ parameters: [(name: String, value: String)], _ caller: UserInfo
+        _ verb: String, name: String?, _ parameters: [(name: String, value: String)], _ sender: RequestSender
     ) -> ObjectRequest {
         let query = QueryParameters(parameters)
         return ObjectRequest(
-            caller: caller,
+            from: sender,
             target: RequestTarget(
                 verb: verb, apiVersion: target.apiVersion, resource: target.resource,
                 namespace: target.namespace.isEmpty ? nil : target.namespace, name: name, subresource: nil,
@@ -106,9 +105,10 @@ extension GRPCStatus {
             case 404: .notFound
             case 409: .aborted
             case 410: .outOfRange
+            case 429 where error.trigger == .cutOff: .unavailable
             case 413, 429: .resourceExhausted
             case 503, 504: .unavailable
-            case 500 where StoreInterruption(error) != nil: .unavailable
+            case 500 where error.isStoreInterruption: .unavailable
             default: .internalError
             }
         self.init(code, error.message)

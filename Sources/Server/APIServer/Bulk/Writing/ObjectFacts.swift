@@ -41,7 +41,7 @@ struct ObjectFacts: Equatable, Sendable {
     var namespace = ""
     var name = ""
 
-    /// Reads an object's kind and names, and nothing else if it is JSON or protobuf.
+    /// Reads an object's kind and names, and nothing else. Its sender is not authorized yet.
     ///
     /// - Throws: 400 for bytes that are not an object.
     init(of object: [UInt8], _ form: ObjectForm) throws(APIError) {
@@ -50,7 +50,7 @@ struct ObjectFacts: Equatable, Sendable {
         case .yaml:
             let document: YAMLAsJSON
             do throws(YAMLError) {
-                document = try object.withRawSpan { (span) throws(YAMLError) in try YAMLAsJSON.first(of: span) }
+                document = try object.withRawSpan { (span) throws(YAMLError) in try YAMLAsJSON.identity(of: span) }
             } catch { throw .badRequest("the object is not valid YAML: \(error)") }
             try readJSON(document.json)
         case .envelope, .plain:

@@ -1,4 +1,5 @@
 import DequeModule
+import Registry
 import Synchronization
 import Threads
 
@@ -41,10 +42,11 @@ final class OperationLimit: Sendable {
     private let state = Mutex(State())
 
     /// The share of one operation. The operation does not count while it waits for a webhook.
-    private final class Share: Pausable {
+    private final class Share: RequestSlot {
         private let limit: OperationLimit
         private let bytes: Int
-        private let pauseCount = Mutex(0)
+        /// Nil after the release.
+        private let pauseCount: Mutex<Int?> = Mutex(0)
 
         init(of limit: OperationLimit, bytes: Int) {
             self.limit = limit
@@ -54,20 +56,26 @@ final class OperationLimit: Sendable {
         func pause() {
             pauseCount.withLock { count in
                 if count == 0 { limit.finish(bytes: bytes) }
-                count += 1
+                count? += 1
             }
         }
 
         func resume() {
             pauseCount.withLock { count in
-                count -= 1
+                count? -= 1
                 if count == 0 { limit.state.withLock { $0.running.add(bytes: bytes) } }
             }
         }
+
+        func release() {
+            if pauseCount.withLock({ $0.take() }) == 0 { limit.finish(bytes: bytes) }
+        }
+
+        deinit { release() }
     }
 
-    /// Runs `work` when there is space for an operation with this many bytes.
-    func run<Value>(bytes: Int, _ work: (any Pausable) async -> Value) async -> Value {
+    /// Returns when there is space for an operation with this many bytes.
+    func turn(bytes: Int) async -> any RequestSlot {
         await withCheckedContinuation { continuation in
             let isAdmitted = state.withLock { state in
                 if state.waiters.isEmpty, state.running.admit(bytes: bytes) { return true }
@@ -76,10 +84,7 @@ final class OperationLimit: Sendable {
             }
             if isAdmitted { continuation.resume() }
         }
-        let share = Share(of: self, bytes: bytes)
-        // A pause that never ends, so that later ones have no effect.
-        defer { share.pause() }
-        return await work(share)
+        return Share(of: self, bytes: bytes)
     }
 
     private func finish(bytes: Int) {

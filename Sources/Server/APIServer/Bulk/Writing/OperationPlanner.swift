@@ -1,6 +1,5 @@
 import API
 import APIErrors
-import Authentication
 import Authorization
 import Kubernetes
 import Registry
@@ -16,6 +15,7 @@ struct ObjectKey: Hashable, Sendable {
 
 /// An operation, ready to be executed.
 struct PlannedOperation: Sendable {
+    var id: UInt64 = 0
     var request: ObjectRequest
     /// Nil if the server chooses the object's name.
     let key: ObjectKey?
@@ -24,6 +24,11 @@ struct PlannedOperation: Sendable {
     var repeatedBody: [UInt8]?
     /// Of a delete without preconditions.
     var unconditional: (deletion: BulkOperation.Deletion, isDryRun: Bool)?
+
+    mutating func prepareRepetition(_ attempts: Repetition) {
+        request.requestID?.isNew = false
+        if attempts.mayHaveTakenEffect, let repeatedBody { request.body = repeatedBody }
+    }
 
     /// Makes a delete without preconditions repeatable. Its repetitions get the uid of the object that has the name before
     /// the first attempt, so that they cannot delete a later one.
@@ -51,16 +56,17 @@ struct OperationPlanner: Sendable {
     typealias Lookup = @Sendable (_ apiVersion: String, _ name: String, _ kind: String) -> Resource?
 
     private let batch: Batch
-    private let caller: UserInfo
-    private let userAgent: String
+    private let sender: RequestSender
     private let lookup: Lookup
     /// The parameters of every write of the batch.
     private let parameters: [(name: String, value: String)]
     /// Begins the request IDs that the service chooses.
     private let batchName: String = "\(UInt64.random(in: 0 ... .max))-\(UInt64.random(in: 0 ... .max))"
 
-    init(_ batch: Batch, caller: UserInfo, userAgent: String, lookup: @escaping Lookup) {
-        (self.batch, self.caller, self.userAgent, self.lookup) = (batch, caller, userAgent, lookup)
+    init(_ batch: Batch, from sender: RequestSender, lookup: @escaping Lookup) {
+        self.batch = batch
+        self.sender = sender
+        self.lookup = lookup
         parameters =
             [
                 (name: "fieldManager", value: batch.fieldManager),
@@ -75,7 +81,8 @@ struct OperationPlanner: Sendable {
         switch operation.action {
         case .create(let object, let requestID):
             var planned = try plan("create", operation.target, object)
-            planned.request.requestID = requestID.isEmpty ? "\(batchName)/\(index)" : requestID
+            planned.request.requestID =
+                requestID.isEmpty ? RequestID("\(batchName)/\(index)", isNew: true) : RequestID(requestID)
             // Evictions and bindings create no object that a repetition could find.
             let isStored: Bool = planned.request.target.subresource == nil
             return finished(planned, isStored ? .idempotent : .never, isRepeatableByClient: !requestID.isEmpty)
@@ -92,7 +99,8 @@ struct OperationPlanner: Sendable {
         case .patch(let type, let patch):
             var planned = try plan("patch", operation.target, nil)
             planned.request.mediaType = type.kind.rawValue
-            planned.request.body = try json(patch)
+            planned.request.body = patch
+            planned.request.isPatchInYAML = batch.encoding == .yaml
             return finished(planned, type == .json ? .never : .idempotent)
         case .delete(let deletion):
             var planned = try plan("delete", operation.target, nil)
@@ -153,13 +161,12 @@ struct OperationPlanner: Sendable {
         let isNamed = verb != "create" || !target.subresource.isEmpty
         guard !isNamed || !target.name.isEmpty else { throw .badRequest("the operation names no object") }
         var request = ObjectRequest(
-            caller: caller,
+            from: sender,
             target: RequestTarget(
                 verb: verb, apiVersion: target.apiVersion, resource: target.resource,
                 namespace: target.namespace.isEmpty ? nil : target.namespace, name: isNamed ? target.name : nil,
                 subresource: target.subresource.isEmpty ? nil : target.subresource, query: QueryParameters([])),
             parameters: QueryParameters(parameters))
-        request.userAgent = userAgent
         if let object, let form { (request.body, request.mediaType) = (object, form.mediaType.rawValue) }
         let key = ObjectKey(
             group: request.target.group, resource: target.resource, namespace: target.namespace, name: target.name)
@@ -177,18 +184,11 @@ struct OperationPlanner: Sendable {
         guard let resource = lookup(target.apiVersion, "", kind) else {
             throw APIError(
                 code: 404, reason: .notFound,
-                message: "no matches for kind \(kind.quoted) in version \(target.apiVersion.quoted)")
+                message: "no matches for kind \(kind.quoted) in version \(target.apiVersion.quoted)"
+            ).triggered(by: .unknownKind)
         }
         target.resource = resource.name
         return resource
-    }
-
-    /// Returns a patch as JSON.
-    private func json(_ patch: [UInt8]) throws(APIError) -> [UInt8] {
-        guard batch.encoding == .yaml else { return patch }
-        do throws(YAMLError) {
-            return try patch.withRawSpan { (span) throws(YAMLError) in try YAMLAsJSON.first(of: span) }.json
-        } catch { throw .badRequest("the patch is not valid YAML: \(error)") }
     }
 }
 

@@ -1,6 +1,4 @@
 import APIErrors
-import ByteText
-import Registry
 
 /// What happens if an operation is executed again after it has taken effect.
 enum Repeatability: Equatable, Sendable {
@@ -60,8 +58,8 @@ struct Repetition: Sendable {
     ///   - mayWait: Whether there is time for another attempt. Is only called after an interruption.
     mutating func verdict(after error: APIError?, mayWait: () -> Bool) -> Verdict {
         guard let error else { return .asResponded }
-        guard let interruption = StoreInterruption(error) else { return verdict(afterRejection: error) }
-        if !isDryRun, interruption == .outcomeUnknown || hasSeveralWrites { mayHaveTakenEffect = true }
+        guard error.isStoreInterruption else { return verdict(afterRejection: error) }
+        if !isDryRun, error.trigger == .storeOutcomeUnknown || hasSeveralWrites { mayHaveTakenEffect = true }
         if mayHaveTakenEffect, repeatability == .never { return .unknown(.unknownOutcome(error)) }
         if mayWait() {
             defer { pause = min(pause * 2, Self.pauseMax) }
@@ -76,7 +74,7 @@ struct Repetition: Sendable {
     private func verdict(afterRejection error: APIError) -> Verdict {
         guard mayHaveTakenEffect else { return .asResponded }
         // A webhook can deny with any code.
-        let isGone: Bool = error.code == 404 && !error.message.hasPrefix("admission webhook ")
+        let isGone: Bool = error.code == 404 && error.trigger != .webhook
         return repeatability == .findsNothing && isGone ? .deleted : .unknown(.unknownOutcome(error))
     }
 }
@@ -84,7 +82,10 @@ struct Repetition: Sendable {
 extension APIError {
     /// Has the code of a timeout, which also tells clients without ``Effect`` that the operation may have taken effect.
     fileprivate static func unknownOutcome(_ cause: APIError) -> APIError {
-        APIError(code: 504, reason: .timeout, message: "the operation may have taken effect: \(cause.message)")
+        var error = APIError(
+            code: 504, reason: .timeout, message: "the operation may have taken effect: \(cause.message)")
+        error.trigger = cause.trigger
+        return error
     }
 
     fileprivate var askingForRetry: APIError {

@@ -191,7 +191,7 @@ final class ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         let timeout = configuration.connectTimeout
         context.eventLoop.scheduleTask(in: TimeAmount(timeout)) { [weak self] in
             guard let self, let tls = self.tls, !tls.isEstablished else { return }
-            fail(.tls(.handshakeFailed("no end within \(timeout)")))
+            fail(.tls(.handshakeTimedOut(timeout)))
         }
     }
 

@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import NIOPosix
 
@@ -9,5 +10,21 @@ package func describe(_ error: any Error) -> String {
     case ChannelError.connectTimeout(let time):
         "no answer within \(time.nanoseconds / 1_000_000) ms"
     default: ListenError(error).reason
+    }
+}
+
+extension HTTPClientError {
+    init(connecting error: any Error) {
+        switch error {
+        case let error as NIOConnectionError:
+            self =
+                error.connectionErrors.first.map { Self(connecting: $0.error) }
+                ?? .unreachable(describe(error), .unknownName)
+        case ChannelError.connectTimeout: self = .unreachable(describe(error), .connectTimeout)
+        // That says nothing about the server.
+        case let error as IOError where error.errnoCode == EMFILE || error.errnoCode == ENFILE:
+            self = .tooManyConnections
+        default: self = .unreachable(describe(error))
+        }
     }
 }

@@ -58,7 +58,7 @@ public final class HTTP2Client: Sendable {
                     .channelOption(.tcpOption(.init(rawValue: TCP_KEEPINTVL)), value: keepAliveSeconds)
                     .connect(host: proxy?.host ?? configuration.host, port: proxy?.port ?? configuration.port).get()
             }
-        } catch { throw .unreachable(describe(error)) }
+        } catch { throw HTTPClientError(connecting: error) }
         do throws(HTTPClientError) { try await connection.onLoop { await $0.handshake() }.get() } catch {
             throw tunnel?.failure.map { .proxy($0) } ?? error
         }

@@ -70,7 +70,7 @@ final class HTTP2ClientConnection: ChannelInboundHandler, @unchecked Sendable {
         if output.readableBytes > 0 { context.writeAndFlush(wrapOutboundOut(output), promise: nil) }
         context.eventLoop.scheduleTask(in: TimeAmount(handshakeTimeout)) { [weak self] in
             guard let self, !isReady else { return }
-            executor.turn { self.fail(.unreachable("the server does not answer")) }
+            executor.turn { self.fail(.unreachable("the server does not answer", .silence)) }
         }
         executor.turn {
             wakeWaiters()
@@ -144,7 +144,8 @@ final class HTTP2ClientConnection: ChannelInboundHandler, @unchecked Sendable {
 
 extension HTTPClientError {
     /// The server has not executed the request, since the connection is closed or closing. Another one may be tried.
-    public static let refusedRequest = HTTPClientError.unreachable("the connection accepts no more requests")
+    public static let refusedRequest = HTTPClientError.unreachable(
+        "the connection accepts no more requests", .refusedRequest)
 }
 
 extension HTTP2ClientConnection: EventLoopExecutor.Flushable {

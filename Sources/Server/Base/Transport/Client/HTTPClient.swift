@@ -150,8 +150,8 @@ public final class HTTPClient: Sendable {
         } catch {
             closed(connectionBox.withLockedValue { $0 })
             if let failure = error as? HTTPClientError { throw failure }
-            let failure = HTTPClientError.unreachable(describe(error))
-            guard let proxy else { throw failure }
+            let failure = HTTPClientError(connecting: error)
+            guard let proxy, failure != .tooManyConnections else { throw failure }
             throw .proxy("proxyconnect tcp: \(failure.text(host: proxy.host, port: proxy.port, name: proxy.host))")
         }
         guard let connection = connectionBox.withLockedValue({ $0 }) else {

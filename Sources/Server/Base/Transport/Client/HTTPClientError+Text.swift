@@ -9,9 +9,9 @@ extension HTTPClientError {
     public func text(host: String, port: Int, name: String) -> String {
         let dial = "dial tcp \(host.contains(":") ? "[\(host)]" : host):\(port)"
         switch self {
-        case .unreachable(let reason):
-            if reason.hasPrefix("no answer within") { return "\(dial): i/o timeout" }
-            if reason == "its name is not known" { return "dial tcp: lookup \(host): no such host" }
+        case .unreachable(_, .connectTimeout): return "\(dial): i/o timeout"
+        case .unreachable(_, .unknownName): return "dial tcp: lookup \(host): no such host"
+        case .unreachable(let reason, _):
             return "\(dial): connect: \(reason.prefix(1).lowercased())\(reason.dropFirst())"
         case .proxy(let reason): return reason
         case .tls(let error): return error.text(name: name)
@@ -29,7 +29,7 @@ extension TLSError {
         switch self {
         case .untrustedServer(let reason):
             "tls: failed to verify certificate: x509: \(Self.verdict(reason, name))"
-        case .handshakeFailed(let reason) where reason.hasPrefix("no end within"): "net/http: TLS handshake timeout"
+        case .handshakeTimedOut: "net/http: TLS handshake timeout"
         case .handshakeFailed("wrong version number"), .handshakeFailed("packet length too long"):
             "http: server gave HTTP response to HTTPS client"
         case .handshakeFailed(let reason), .connectionFailed(let reason), .unusableIdentity(let reason):

@@ -95,8 +95,16 @@ public struct HTTPClientResponse: Sendable {
 }
 
 public enum HTTPClientError: Error, Equatable, CustomStringConvertible {
+    public enum Obstacle: Sendable {
+        case other, unknownName, connectTimeout
+        /// The server has accepted the connection, and then says nothing.
+        case silence
+        /// The server has not begun the request, so that it can be sent again.
+        case refusedRequest
+    }
+
     /// The connection could not be made. The text gives the reason.
-    case unreachable(String)
+    case unreachable(String, Obstacle = .other)
     /// The proxy could not be reached, or refuses to connect to the server. The text gives the reason.
     case proxy(String)
     /// TLS failed: an invalid certificate, or a peer that does not use TLS.
@@ -107,14 +115,14 @@ public enum HTTPClientError: Error, Equatable, CustomStringConvertible {
     case timedOut(Duration)
     /// The response is not valid HTTP/1.1.
     case malformedResponse(String)
-    /// The number of concurrent requests is at its limit.
+    /// The number of concurrent requests, or of the open files of this process, is at its limit.
     case tooManyConnections
     /// The task was cancelled, or the client was shut down.
     case cancelled
 
     public var description: String {
         switch self {
-        case .unreachable(let reason), .proxy(let reason): reason
+        case .unreachable(let reason, _), .proxy(let reason): reason
         case .tls(let error): "\(error)"
         case .disconnected: "the connection ended before there was an answer"
         case .timedOut(let limit): "no response within \(limit)"

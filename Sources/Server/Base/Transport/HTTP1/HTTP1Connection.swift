@@ -206,6 +206,11 @@ final class HTTP1Connection: ProtocolDriver {
         return exchange?.nextCheck
     }
 
+    var hasTimedRequest: Bool { exchange?.hasTimeLimit == true }
+
+    /// HTTP/1.1 can say so only in a response. Closing an idle connection could lose a request that is on its way.
+    func askToReconnect() {}
+
     func shutDown() {
         isShuttingDown = true
         isKeepAlive = false

@@ -38,6 +38,7 @@ final class HTTP2Connection: ProtocolDriver {
     private var resets: ResetBudget
     private var isShuttingDown = false
     private var hasFailed = false
+    private var hasWindowOfAllStreams: Bool = false
 
     init(_ scope: ConnectionScope, host: any DriverHost) {
         self.scope = scope
@@ -98,6 +99,13 @@ final class HTTP2Connection: ProtocolDriver {
         guard let deadline = stream.deadline else { return }
         earliestDeadline = min(earliestDeadline ?? deadline, deadline)
         host.checkDeadlines(by: deadline)
+    }
+
+    var hasTimedRequest: Bool { streams.values.contains { $0.exchange?.hasTimeLimit == true } }
+
+    func askToReconnect() {
+        session.goAway(.none)
+        host.outputIsReady()
     }
 
     func shutDown() {
@@ -247,6 +255,8 @@ extension HTTP2Connection: HTTP2Session.Delegate {
 extension HTTP2Connection: Exchange.Owner {
     func send(_ head: ResponseHead, bodyCount: Int?, of exchange: Exchange) {
         guard streams[exchange.streamID]?.exchange === exchange else { return }
+        // Nobody will read the rest of the request, which must not stay in memory while its client delays the response.
+        if exchange.output.isEnded || exchange.hasFeed { exchange.incoming?.discard() }
         let hasBody = !exchange.output.isEnded || !exchange.output.isEmpty
         session.respond(
             exchange.streamID,
@@ -285,6 +295,14 @@ extension HTTP2Connection: Exchange.Owner {
 }
 
 extension HTTP2Connection {
+    fileprivate func bodyIsWanted() {
+        guard !hasWindowOfAllStreams, host.info.isClaimed else { return }
+        hasWindowOfAllStreams = true
+        // nghttp2 reopens the window when half of it is consumed, so that half must suffice.
+        session.setConnectionWindow(bytes: 2 * scope.limits.streamsPerConnectionMax * scope.limits.streamWindowBytes)
+        host.outputIsReady()
+    }
+
     fileprivate func bodyWasTaken(_ id: Int32, count: Int) {
         defer { host.outputIsReady() }
         guard let stream = streams[id] else {
@@ -308,7 +326,7 @@ private final class StreamFlowControl: IncomingBody.FlowControl {
         self.stream = stream
     }
 
-    func bodyIsWanted() {}
+    func bodyIsWanted() { connection?.bodyIsWanted() }
     func bodyWasConsumed(count: Int) { connection?.bodyWasTaken(stream, count: count) }
 }
 

@@ -62,9 +62,11 @@ internal import CNghttp2
             (NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, limits.headerBytesMax),
         ].map { nghttp2_settings_entry(settings_id: Int32($0.rawValue), value: UInt32($1)) }
         unsafe nghttp2_submit_settings(raw, noFlags, settings, settings.count)
-        unsafe nghttp2_session_set_local_window_size(
-            raw, noFlags, 0,
-            Int32(limits.connectionWindowBytes))
+        setConnectionWindow(bytes: limits.connectionWindowBytes)
+    }
+
+    func setConnectionWindow(bytes: Int) {
+        unsafe nghttp2_session_set_local_window_size(raw, noFlags, 0, Int32(clamping: bytes))
     }
 
     // MARK: In

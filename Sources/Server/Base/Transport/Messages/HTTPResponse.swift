@@ -29,6 +29,9 @@ public struct HTTPResponse: Sendable {
     public var isLastOverHTTP2 = false
     /// The same for both versions.
     public var isLast: Bool = false
+    /// Whether the head of a response with trailers waits for the first write, which may be empty. Without any, the
+    /// trailer fields are sent in the head. For HTTP/2 only.
+    public var joinsHeadAndTrailers: Bool = false
     /// Released when the client has received the response or has gone.
     public var observer: (any ResponseObserver)?
 

@@ -15,7 +15,7 @@ final class IncomingBody: @unchecked Sendable {
 
     let executor: EventLoopExecutor
     /// Content-Length, if present.
-    private let bytesAnnounced: Int?
+    let bytesAnnounced: Int?
     private let flowControl: any FlowControl
     private var received: [UInt8] = []
     private var end = End.open

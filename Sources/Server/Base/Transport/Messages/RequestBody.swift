@@ -22,6 +22,14 @@ public struct RequestBody: Sendable {
         source = .incoming(incoming)
     }
 
+    /// The length that the client has announced; nil if it has not.
+    public var count: Int? {
+        switch source {
+        case .bytes(let bytes): bytes.count
+        case .incoming(let incoming): incoming.bytesAnnounced
+        }
+    }
+
     /// Returns the whole body.
     ///
     /// - Parameter whenSlow: Called if the body is not complete after ``ServerLimits/slowClientDelay``.

@@ -256,6 +256,10 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     // MARK: Ending
 
+    var hasTimedRequest: Bool { driver?.hasTimedRequest == true }
+
+    func askToReconnect() { driver?.askToReconnect() }
+
     func shutDown() {
         isShuttingDown = true
         switch stage {

@@ -40,6 +40,8 @@ final class Exchange: @unchecked Sendable {
     private var isHead = false
     private var isShuttingDown = false
     private var isStreaming = false
+    /// The head of a response with trailers, until the body begins.
+    private var heldHead: ResponseHead?
     private var task: Task<Void, Never>?
     /// The source of the rest of the response, if it is a feed.
     private var feed: (any ResponseFeed)?
@@ -78,6 +80,9 @@ final class Exchange: @unchecked Sendable {
             if self.feed == nil { self.finish() }
         }
     }
+
+    var hasFeed: Bool { feed != nil }
+    var hasTimeLimit: Bool { deadline != nil && !isGone }
 
     private func removeTimeLimit() { (deadline, timeoutResponse) = (nil, nil) }
 
@@ -210,9 +215,14 @@ final class Exchange: @unchecked Sendable {
         case .streamWithTrailers(let produce):
             isStreaming = true
             if isShuttingDown { task?.cancel() }
-            sendHead(head)
-            trailers = await produce(PlainWriter(exchange: self))
-            end()
+            if response.joinsHeadAndTrailers { heldHead = head } else { sendHead(head) }
+            let fields: HTTPHeaders = await produce(PlainWriter(exchange: self))
+            guard var whole = heldHead.take() else {
+                trailers = fields
+                return end()
+            }
+            for (name, value) in fields { whole.headers.add(name, value) }
+            if !isGone, !isTimedOut { finish(whole, pieces: [], count: nil) }
         case .feed(let feed): begin(feed, head)
         }
     }
@@ -319,6 +329,7 @@ final class Exchange: @unchecked Sendable {
             return
         }
         guard !isGone, !isTimedOut else { throw .disconnected }
+        if let head = heldHead.take() { sendHead(head) }
         output.append(bytes)
         owner?.outputGrew(of: self)
         while output.count >= limits.responseBytesWaitingMax && !isGone {

@@ -116,9 +116,16 @@ public final class HTTPServer: Sendable {
         try tls.replace(by: configuration)
     }
 
+    /// Has all clients of HTTP/2 connect again for their next requests, so that a load balancer can choose another server.
+    public func askClientsToReconnect() {
+        for loop in loops { loop.executor.eventLoop.execute { loop.askToReconnect() } }
+    }
+
     /// Stops listening, requests that clients disconnect, ends streamed responses, and waits for the requests
     /// in flight. After `grace`, closes the remaining connections.
-    public func shutdown(grace: Duration) async {
+    ///
+    /// - Parameter timedGrace: Applies instead to connections that still have a request with a time limit, if it is longer.
+    public func shutdown(grace: Duration, timedGrace: Duration = .zero) async {
         let channel = listener.withLockedValue { listener in
             defer { listener = nil }
             return listener
@@ -128,8 +135,12 @@ public final class HTTPServer: Sendable {
         let emptied = loops.map { loop in
             loop.executor.eventLoop.flatSubmit { loop.shutDown() }
         }
-        let timers = loops.map { loop in
-            loop.executor.eventLoop.scheduleTask(in: TimeAmount(grace)) { loop.closeAll() }
+        let timers = loops.flatMap { loop in
+            let eventLoop = loop.executor.eventLoop
+            return [
+                eventLoop.scheduleTask(in: TimeAmount(grace)) { loop.closeAll { !$0.hasTimedRequest } },
+                eventLoop.scheduleTask(in: TimeAmount(max(grace, timedGrace))) { loop.closeAll { _ in true } },
+            ]
         }
         for future in emptied { await future.getIgnoringErrors() }
         for timer in timers { timer.cancel() }

@@ -83,7 +83,8 @@ public struct ServerLimits: Sendable {
     public var streamsPerConnectionMax = 250
     /// Flow-control window for one HTTP/2 request body; kube-apiserver's.
     public var streamWindowBytes = 262_144
-    /// Flow-control window for all bodies of an HTTP/2 connection.
+    /// Flow-control window for all bodies of an HTTP/2 connection, until it is claimed. It then
+    /// has room for the windows of all its streams, so that no unread body blocks another.
     public var connectionWindowBytes = 1_048_576
     /// Buffered bytes of an HTTP/1.1 body or of pipelined requests.
     public var requestBytesWaitingMax = 262_144

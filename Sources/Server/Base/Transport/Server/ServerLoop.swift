@@ -128,9 +128,15 @@ final class ServerLoop: @unchecked Sendable {
         return promise.futureResult
     }
 
-    func closeAll() {
+    func closeAll(where isClosed: (Connection) -> Bool) {
         executor.turn {
-            for connection in Array(connections.values) { connection.close() }
+            for connection in Array(connections.values) where isClosed(connection) { connection.close() }
+        }
+    }
+
+    func askToReconnect() {
+        executor.turn {
+            for connection in Array(connections.values) { connection.askToReconnect() }
         }
     }
 

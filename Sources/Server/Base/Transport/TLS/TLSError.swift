@@ -7,6 +7,7 @@ public enum TLSError: Error, Equatable, CustomStringConvertible {
     case unusableIdentity(String)
     /// The peer violated the protocol, or the negotiation failed. The text is OpenSSL's.
     case handshakeFailed(String)
+    case handshakeTimedOut(Duration)
     /// The connection broke after the handshake.
     case connectionFailed(String)
     /// The client does not trust the server's certificate.
@@ -16,6 +17,7 @@ public enum TLSError: Error, Equatable, CustomStringConvertible {
         switch self {
         case .unusableIdentity(let reason): reason
         case .handshakeFailed(let reason), .connectionFailed(let reason): "TLS failed: \(reason)"
+        case .handshakeTimedOut(let limit): "TLS failed: no end within \(limit)"
         case .untrustedServer(let reason): "the server's certificate is not trusted: \(reason)"
         }
     }

@@ -133,5 +133,6 @@ extension APIError {
         self.init(
             code: status.code, reason: StatusReason(rawValue: status.reason) ?? .unknown,
             message: status.message, details: details)
+        trigger = Trigger(code: code, message: message)
     }
 }

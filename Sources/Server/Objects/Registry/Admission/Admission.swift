@@ -9,7 +9,7 @@ import Wire
 enum Admission {
     /// All plugins in Kubernetes' order. A new plugin needs its own file and an entry here. The flags accept only these names.
     ///
-    /// Writes that follow a ``Recipe`` skip them, except for each ``PerWritePlugin``.
+    /// Writes that follow a ``Recipe`` skip each ``ReusablePlugin``.
     static let plugins: [any AdmissionPlugin] = [
         AlwaysAdmit(),
         NamespaceAutoProvision(),

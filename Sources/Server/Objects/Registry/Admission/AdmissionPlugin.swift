@@ -13,6 +13,8 @@ protocol AdmissionPlugin: Sendable {
     func validate(_ request: AdmissionRequest) async throws(APIError)
     /// Whether ``validate(_:)`` belongs in the plan for some writes of a kind that it handles. The default is true.
     func validates(_ write: WriteClass) -> Bool
+    /// Whether it may act on any write that is similar to this one. The default is true.
+    func mayAct(onWritesLike request: AdmissionRequest) -> Bool
 }
 
 extension AdmissionPlugin {
@@ -24,6 +26,8 @@ extension AdmissionPlugin {
     func validate(_ request: AdmissionRequest) throws(APIError) {}
 
     func validates(_ write: WriteClass) -> Bool { true }
+
+    func mayAct(onWritesLike request: AdmissionRequest) -> Bool { true }
 }
 
 /// A plugin that runs only if `--enable-admission-plugins` names it.
@@ -43,19 +47,13 @@ extension MutatingPlugin {
     func mutates(_ write: WriteClass) -> Bool { true }
 }
 
-/// A plugin whose result a ``Recipe`` cannot reuse: it has effects, or distinguishes callers or the values of a
-/// ``RecipeKind``'s variables. It validates each write that follows a recipe.
-protocol PerWritePlugin: AdmissionPlugin {
-    /// Whether it may act on any write that is similar to this one. The default is true.
-    func mayAct(onWritesLike request: AdmissionRequest) -> Bool
-}
-
-extension PerWritePlugin {
-    func mayAct(onWritesLike request: AdmissionRequest) -> Bool { true }
-}
+/// A plugin whose result a ``Recipe`` may reuse: it has no effects, and distinguishes neither callers nor the values of a
+/// ``RecipeKind``'s variables. Any other plugin validates each write that follows a recipe, and prevents recipes if it
+/// mutates.
+protocol ReusablePlugin: AdmissionPlugin {}
 
 /// A plugin that runs the cluster's policies or webhooks.
-protocol DynamicPlugin: PerWritePlugin {
+protocol DynamicPlugin: AdmissionPlugin {
     /// The scopes of those that a plan has.
     func scopes(in matched: WritePlan.Matched) -> [RequestScope]
 }

@@ -16,19 +16,27 @@ struct AdmissionRequest: Sendable {
     var object: Message
     /// The stored object; nil for a create.
     let old: Message?
+    let origin: WriteOrigin
+    let sent: SentDetails
     /// For lookups of other objects.
     let registry: Registry
     var webhookReinvocation = Reinvocation()
     var policyReinvocation = Reinvocation()
     let plan: WritePlan
 
-    init(verb: Verb, operation: Operation, object: Message, old: Message?, registry: Registry) {
+    init(
+        verb: Verb, operation: Operation, object: Message, old: Message?, from origin: WriteOrigin = .direct,
+        sent: SentDetails = SentDetails(), registry: Registry
+    ) {
         self.verb = verb
         self.operation = operation
         self.object = object
         self.old = old
         self.registry = registry
-        plan = registry.admission.plan(for: WriteClass(verb, operation, objectType: object.type), registry)
+        self.origin = origin
+        self.sent = sent
+        let write = WriteClass(verb, operation, objectType: object.type, isOfScale: origin.isScale)
+        plan = registry.admission.plan(for: write, registry)
     }
 
     var subresource: String? { operation.subresource?.name }
@@ -58,11 +66,18 @@ struct AdmissionRequest: Sendable {
 extension Registry {
     /// Returns the body of a subresource that is not the object itself, such as a binding, after webhooks have admitted
     /// it.
-    package func admitted(sent object: Message, _ operation: Operation) async throws(APIError) -> Message {
-        var request = admissionRequest(try inNamespace(object, operation), replacing: nil, operation)
+    func admitted(sent object: Message, _ operation: Operation) async throws(APIError) -> Message {
+        var request = admissionRequest(Proposal(try inNamespace(object, operation)), operation)
         try await Admission.mutate(&request)
         try await Admission.validate(request)
         return request.object
+    }
+
+    /// Returns the body of a review with its managed fields, after webhooks have admitted it.
+    package func review(in operation: Operation) async throws(APIError) -> Message {
+        var proposal: Proposal = try proposal(in: operation)
+        await recordOwners(of: &proposal.object, OwnedWrite(sent: proposal.sent), operation)
+        return try await admitted(sent: proposal.object, operation)
     }
 
     /// Returns the body of a subresource with the namespace of the path.
@@ -74,12 +89,9 @@ extension Registry {
         return object
     }
 
-    /// Returns the admission request for a create, or for an update if there is an `old` object.
-    func admissionRequest(
-        _ object: Message, replacing old: Message?, _ operation: Operation
-    ) -> AdmissionRequest {
+    func admissionRequest(_ proposal: Proposal, _ operation: Operation) -> AdmissionRequest {
         AdmissionRequest(
-            verb: old == nil ? .create : .update, operation: operation, object: object, old: old,
-            registry: self)
+            verb: proposal.current == nil ? .create : .update, operation: operation, object: proposal.object,
+            old: proposal.old, from: proposal.origin, sent: proposal.sent, registry: self)
     }
 }

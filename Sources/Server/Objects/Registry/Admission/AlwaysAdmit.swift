@@ -1,6 +1,6 @@
 import Wire
 
 /// Admits everything, as in Kubernetes.
-struct AlwaysAdmit: OptionalPlugin {
+struct AlwaysAdmit: OptionalPlugin, ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { false }
 }

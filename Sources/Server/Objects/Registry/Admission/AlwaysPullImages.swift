@@ -6,7 +6,7 @@ import Wire
 /// Has kubelets pull each image, so that a pod cannot use a private image that another pod has left on its node.
 ///
 /// - Source: plugin/pkg/admission/alwayspullimages.
-struct AlwaysPullImages: MutatingPlugin, OptionalPlugin {
+struct AlwaysPullImages: MutatingPlugin, OptionalPlugin, ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Adds tolerations to pods for some minutes on a node that is not ready or not reachable.
-struct DefaultTolerationSeconds: MutatingPlugin {
+struct DefaultTolerationSeconds: MutatingPlugin, ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
     func mutates(_ write: WriteClass) -> Bool { write.subresource == nil }

@@ -7,7 +7,7 @@ import Wire
 /// Rejects events above the rates of its configuration, with 429.
 ///
 /// - Source: plugin/pkg/admission/eventratelimit.
-struct EventRateLimit: OptionalPlugin, PerWritePlugin, ConfigurablePlugin {
+struct EventRateLimit: OptionalPlugin, ConfigurablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Event.messageType }
 
     func read(_ configuration: Value, into settings: inout AdmissionSettings) throws(ConfigurationError) {

@@ -4,7 +4,7 @@ import Validation
 import Wire
 
 /// Lets a pod tolerate the `NoSchedule` taints that are named after the extended resources that it requests.
-struct ExtendedResourceToleration: MutatingPlugin, OptionalPlugin {
+struct ExtendedResourceToleration: MutatingPlugin, OptionalPlugin, ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
     func mutate(_ request: inout AdmissionRequest) throws(APIError) {

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Refuses to change the parallelism of a Job whose pods are placed together.
-struct JobValidation: AdmissionPlugin {
+struct JobValidation: ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type === BatchV1.Job.messageType }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Rejects required anti-affinity for domains other than a node, with which one pod can keep others out of a zone.
-struct LimitPodHardAntiAffinityTopology: OptionalPlugin {
+struct LimitPodHardAntiAffinityTopology: OptionalPlugin, ReusablePlugin {
     private static let allowedKey: String = "kubernetes.io/hostname"
 
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Applies the defaults of the namespace's limit ranges to new pods, and refuses pods and claims outside of the ranges.
-struct LimitRanger: MutatingPlugin {
+struct LimitRanger: MutatingPlugin, ReusablePlugin {
     private static let annotation = "kubernetes.io/limit-ranger"
 
     func handles(_ type: MessageType) -> Bool {

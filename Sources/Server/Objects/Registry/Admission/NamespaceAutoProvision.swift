@@ -4,7 +4,7 @@ import Kubernetes
 import Wire
 
 /// Creates the namespace of a new object if it does not exist.
-struct NamespaceAutoProvision: MutatingPlugin, OptionalPlugin {
+struct NamespaceAutoProvision: MutatingPlugin, OptionalPlugin, ReusablePlugin {
     /// Differs from ``UserInfo/system``, which webhooks and policies do not see: a client chooses the name.
     private static let creator: UserInfo = UserInfo(
         name: UserInfo.system.name, uid: "namespace-auto-provision", groups: UserInfo.system.groups)

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Rejects writes in a namespace that does not exist.
-struct NamespaceExists: OptionalPlugin {
+struct NamespaceExists: OptionalPlugin, ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type.resource?.isNamespaced != false }
 
     func validate(_ request: AdmissionRequest) async throws(APIError) {

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Refuses to create objects in a namespace that does not exist or is being deleted, and to delete system namespaces.
-struct NamespaceLifecycle: MutatingPlugin {
+struct NamespaceLifecycle: MutatingPlugin, ReusablePlugin {
     private static let immortal: Set<String> = ["default", "kube-system", "kube-public"]
     /// How long to wait for a new namespace that another member created.
     private static let pause = Duration.milliseconds(50)

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Refuses changes of a pod that need a feature which its node does not declare.
-struct NodeDeclaredFeatureValidator: AdmissionPlugin {
+struct NodeDeclaredFeatureValidator: ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
     func validates(_ write: WriteClass) -> Bool {

@@ -6,7 +6,7 @@ import PKI
 import Wire
 
 /// Restricts nodes to writes of their own objects and pods.
-struct NodeRestrictionPlugin: MutatingPlugin {
+struct NodeRestrictionPlugin: MutatingPlugin, ReusablePlugin {
     /// A node without a name may write nothing, whatever its kind.
     func handles(_ type: MessageType) -> Bool { true }
 

@@ -7,7 +7,7 @@ import Wire
 /// Requires `delete` on an object to change its owners, and `update` on an owner's finalizers to block its deletion.
 ///
 /// - Source: plugin/pkg/admission/gc.
-struct OwnerReferencesPermissionEnforcement: OptionalPlugin, PerWritePlugin {
+struct OwnerReferencesPermissionEnforcement: OptionalPlugin {
     /// What one authorization spends from the request's budget.
     private static let stepsPerDecision: Int = 1_000
 

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Refuses a PodGroup whose Workload does not exist, or lacks the template that the PodGroup names.
-struct PodGroupWorkloadExists: AdmissionPlugin {
+struct PodGroupWorkloadExists: ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type === SchedulingV1alpha2.PodGroup.messageType }
 
     func validate(_ request: AdmissionRequest) throws(APIError) {

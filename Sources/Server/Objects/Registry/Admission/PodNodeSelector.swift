@@ -5,7 +5,7 @@ import Wire
 /// Adds the node selector of a namespace to its new pods, and rejects labels that its whitelist lacks.
 ///
 /// - Source: plugin/pkg/admission/podnodeselector.
-struct PodNodeSelector: MutatingPlugin, OptionalPlugin, ConfigurablePlugin {
+struct PodNodeSelector: MutatingPlugin, OptionalPlugin, ConfigurablePlugin, ReusablePlugin {
     static let section: String = "podNodeSelectorPluginConfig"
     private static let annotation: String = "scheduler.alpha.kubernetes.io/node-selector"
 

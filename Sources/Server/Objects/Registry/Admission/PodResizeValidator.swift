@@ -4,7 +4,7 @@ import Validation
 import Wire
 
 /// Refuses a resize in place that the pod's node can never do.
-struct PodResizeValidator: AdmissionPlugin {
+struct PodResizeValidator: ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
     func validates(_ write: WriteClass) -> Bool { write.subresource == "resize" }

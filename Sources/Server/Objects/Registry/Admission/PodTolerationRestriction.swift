@@ -6,7 +6,7 @@ import Wire
 /// Adds the default tolerations of a namespace to its pods, and rejects tolerations that its whitelist lacks.
 ///
 /// - Source: plugin/pkg/admission/podtolerationrestriction, whose errors have the status 500.
-struct PodTolerationRestriction: MutatingPlugin, OptionalPlugin, ConfigurablePlugin {
+struct PodTolerationRestriction: MutatingPlugin, OptionalPlugin, ConfigurablePlugin, ReusablePlugin {
     /// Applies to namespaces without the annotations.
     struct Configuration: Sendable {
         var defaults: [CoreV1.Toleration] = []

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Gives pods the zone and the region of their node as labels: a binding, or a new pod that names its node.
-struct PodTopologyLabels: MutatingPlugin {
+struct PodTopologyLabels: MutatingPlugin, ReusablePlugin {
     private static let labels = ["topology.kubernetes.io/zone", "topology.kubernetes.io/region"]
 
     func handles(_ type: MessageType) -> Bool {

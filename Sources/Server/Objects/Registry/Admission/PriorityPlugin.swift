@@ -4,7 +4,7 @@ import Validation
 import Wire
 
 /// Sets the priority of new pods from their class. Refuses a second default class, and to delete system classes.
-struct PriorityPlugin: MutatingPlugin {
+struct PriorityPlugin: MutatingPlugin, ReusablePlugin {
     func handles(_ type: MessageType) -> Bool {
         type === CoreV1.Pod.messageType || type === SchedulingV1.PriorityClass.messageType
             || type === SchedulingV1alpha2.PodGroup.messageType

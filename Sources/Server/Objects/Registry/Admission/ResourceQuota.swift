@@ -6,7 +6,7 @@ import Wire
 
 /// Refuses objects that lack what the namespace's quotas demand. The limits are checked when the object is stored, and
 /// here for a dry run.
-struct ResourceQuotaPlugin: PerWritePlugin {
+struct ResourceQuotaPlugin: AdmissionPlugin {
     func handles(_ type: MessageType) -> Bool {
         QuotaUsage.counts(type) && !type.isReview || type === CoreV1.Event.messageType
     }
@@ -45,7 +45,7 @@ struct ResourceQuotaPlugin: PerWritePlugin {
         do throws(StoreError) {
             for change in changes { found.append(try registry.storage.get(change.key)?.value) }
         } catch { throw APIError(store: error) }
-        if let why = Registry.refusal(of: changes, by: found) { throw request.refusal(why) }
+        if let why = Registry.refusal(of: changes, by: found) { throw request.refusal(why).triggered(by: .quota) }
     }
 }
 
@@ -65,7 +65,7 @@ extension ResourceQuotaPlugin {
             guard used < limit.units else {
                 throw request.refusal(
                     "exceeded quota: \(quota.metadata.name), requested: \(name)=1, used: \(name)=\(used), limited: \(name)=\(limit.text)"
-                )
+                ).triggered(by: .quota)
             }
         }
     }

@@ -3,7 +3,7 @@ import Kubernetes
 import Wire
 
 /// Adds the overhead, the node selector and the tolerations of the runtime class to a new pod.
-struct RuntimeClassPlugin: MutatingPlugin {
+struct RuntimeClassPlugin: MutatingPlugin, ReusablePlugin {
     func handles(_ type: MessageType) -> Bool { type === CoreV1.Pod.messageType }
 
     func mutates(_ write: WriteClass) -> Bool { write.isCreation }
@@ -30,7 +30,8 @@ struct RuntimeClassPlugin: MutatingPlugin {
         guard let pod = CoreV1.Pod(request.object) else { return }
         guard let overhead = try runtimeClass(of: pod, request)?.overhead else {
             // The patch of a webhook makes an empty overhead an absent one.
-            let isSentEmpty: Bool = !request.webhookReinvocation.isNeeded && request.operation.sendsEmptyOverhead
+            let isSentEmpty: Bool =
+                !request.webhookReinvocation.isNeeded && request.sent.hasEmptyValue(at: ["spec", "overhead"])
             if pod.spec.overhead.isEmpty, !isSentEmpty { return }
             throw request.refusal("pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead")
         }

@@ -4,7 +4,7 @@ import Validation
 import Wire
 
 /// Sets the service account of a new pod, with a token volume and image pull secrets, and checks which secrets it uses.
-struct ServiceAccountPlugin: MutatingPlugin {
+struct ServiceAccountPlugin: MutatingPlugin, ReusablePlugin {
     /// A controller creates the account `default` after its namespace, so the lookup is repeated.
     private static let lookupsOfDefault = 10
 

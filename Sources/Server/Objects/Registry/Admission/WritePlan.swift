@@ -10,12 +10,12 @@ struct WriteClass: Hashable, Sendable {
     let subresource: String?
     private let isOfScale: Bool
 
-    init(_ verb: AdmissionRequest.Verb, _ operation: Operation, objectType: MessageType) {
+    init(_ verb: AdmissionRequest.Verb, _ operation: Operation, objectType: MessageType, isOfScale: Bool = false) {
         self.verb = verb
         self.objectType = objectType
         servedType = operation.servedType
         subresource = operation.subresource?.name
-        isOfScale = operation.write.isOfScale
+        self.isOfScale = isOfScale
     }
 
     var isCreation: Bool { verb == .create && subresource == nil }

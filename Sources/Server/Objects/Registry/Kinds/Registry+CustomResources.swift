@@ -34,6 +34,12 @@ extension Registry {
                 operation.body = .tree(tree.relabeled(as: found.type))
             }
         }
+        var call: OutgoingCalls.Call?
+        defer { extendLifetime(call) }
+        // Conversions are cached and shared, so the whole operation counts as one call.
+        if operation.definition?.custom?.webhook != nil, operation.verb != .watch {
+            call = try await outgoing.begin(to: "the conversion of \(operation.qualified)", by: operation.caller)
+        }
         let outcome = try await executeOnNewest(action, operation)
         switch outcome {
         case .object(let object, let status) where object.type !== operation.type:
@@ -55,10 +61,8 @@ extension Registry {
     /// Stores a complete object in the storage version. As in Kubernetes, the defaults that it lacks by now, such as that of
     /// a new object's status, are added whenever it is read.
     func store(
-        _ object: Message, of kind: CustomKind, over current: CurrentObject?, _ operation: Operation
+        _ given: Message, of kind: CustomKind, over current: CurrentObject?, _ operation: Operation
     ) async throws(APIError) -> EncodedObject {
-        var given = object
-        if operation.write.mayHaveNulls { try given.removeUnknownFields() }
         let stored = try await convert(given, to: kind.storage, of: kind)
         if let current, stored.isSame(as: try kind.asStored(current)), try !isOutdated(stored.metadata.name, operation)
         {

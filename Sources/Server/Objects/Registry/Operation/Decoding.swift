@@ -32,10 +32,10 @@ package enum Decoding {
     ///   - requiresKind: Whether a custom object must have its kind and apiVersion.
     ///   - warnings: Receives problems that are accepted.
     /// - Throws: 400 with Kubernetes' message, 413, 415.
-    static func object(
+    static func proposal(
         _ bytes: [UInt8], mediaType: String, type: MessageType,
         validation: WriteParameters.FieldValidation, requiresKind: Bool = false, warnings: Warnings? = nil
-    ) throws(APIError) -> Message {
+    ) throws(APIError) -> Proposal {
         guard let encoding = MediaType(header: mediaType) else { throw .unsupportedMediaType() }
         if type.isCustom, encoding == .protobuf {
             throw .unsupportedMediaType(accepted: ["application/json", "application/yaml"])
@@ -57,8 +57,8 @@ package enum Decoding {
                     "converting (\(goName(decoded.object.type, isInternal: false))) to "
                     + "(\(goName(type, isInternal: true))): unknown conversion")
         }
-        guard !decoded.issues.isEmpty else { return decoded.object }
         switch validation {
+        case _ where decoded.issues.isEmpty: break
         case .ignore: break
         case .warn: for warning in decoded.issues.flatMap(Diagnostic.all) { warnings?.add(warning) }
         case .strict:
@@ -67,7 +67,7 @@ package enum Decoding {
                 because:
                     "strict decoding error: \(decoded.issues.map(\.text).joined(separator: ", "))")
         }
-        return decoded.object
+        return Proposal(decoded.object, sent: decoded.details)
     }
 
     /// Removes fields that the schema of a custom kind does not have.

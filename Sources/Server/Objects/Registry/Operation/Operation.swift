@@ -10,7 +10,7 @@ public struct Operation: Sendable {
     }
 
     public var caller: UserInfo
-    public var verb: Verb
+    public let verb: Verb
     /// The type of the resource's objects, also for a subresource.
     public var type: MessageType
     public var resource: Resource
@@ -23,6 +23,9 @@ public struct Operation: Sendable {
     public var body = Body.none
     public var list = ListParameters()
     public var write = WriteParameters()
+    package var channel: Channel = .direct
+    /// Whether the response or its audit event has the whole object in JSON.
+    package var wantsJSON: Bool = false
     /// The conversion to the served type, if the objects are stored as another kind.
     var conversion: Conversion?
     /// The place of the request among those in flight; nil if it does not count.
@@ -42,6 +45,20 @@ public struct Operation: Sendable {
         case encoded([UInt8], mediaType: String)
         /// The body from a component of this process.
         case tree(Message)
+        /// An object from a snapshot, which keeps its identity.
+        case undeleted(Message)
+    }
+
+    /// The conventions of the caller's protocol.
+    package enum Channel: Sendable {
+        /// Kubernetes' own. A custom object must name its kind, and the body of a subresource its object. An update that
+        /// removes its object returns the object's last resourceVersion, so that a watch from there gets the removal.
+        case rest
+        /// The target names the kind and the object, as in the bulk service. An update that removes its object returns
+        /// the revision of the removal, which a client can wait for.
+        case direct
+        /// As ``direct``, for a component of this process. It reads no warnings, and cannot move to another member.
+        case component
     }
 
     public init(
@@ -55,6 +72,20 @@ public struct Operation: Sendable {
         self.subresource = subresource
         self.namespace = namespace
         self.name = name
+    }
+
+    /// Returns another operation on the same objects that this one causes. It has no subresource, parameters or body.
+    func part(_ verb: Verb) -> Operation {
+        var part = Operation(
+            caller: caller, verb: verb, type: type, resource: resource, namespace: namespace, name: name)
+        part.definition = definition
+        part.conversion = conversion
+        part.channel = channel
+        part.slot = slot
+        part.audit = audit
+        part.webhookTime = webhookTime
+        part.warnings = warnings
+        return part
     }
 
     /// The resource's group and name in errors.
@@ -85,15 +116,25 @@ public struct ListParameters: Sendable {
     public var timeoutSeconds: Int?
     public var allowsBookmarks = false
     public var sendsInitialEvents: Bool?
-    /// Whether a component of this process watches. It cannot move to another member if this one is cut off.
-    package var isInProcess: Bool = false
     /// The part of each object in the rows of a table.
     public var tableObjects = IncludedObject.metadata
 
     public init() {}
 }
 
-/// The parameters of a write.
+/// Identifies a create that the client may repeat.
+public struct RequestID: Sendable {
+    public let text: String
+    /// Whether no earlier request can have had this ID, so that there is no object to look for.
+    public var isNew: Bool
+
+    public init(_ text: String, isNew: Bool = false) {
+        self.text = text
+        self.isNew = isNew
+    }
+}
+
+/// The options that a client gives to a write.
 public struct WriteParameters: Sendable {
     public enum FieldValidation: String, Sendable { case ignore = "Ignore", warn = "Warn", strict = "Strict" }
 
@@ -102,40 +143,11 @@ public struct WriteParameters: Sendable {
     public var fieldManager = ""
     /// The field manager and the validation that the client names, as webhooks receive them; empty for defaults.
     var (namedFieldManager, namedFieldValidation) = ("", "")
-    /// Identifies a create that the client may repeat; empty if it will not.
-    package var requestID = ""
-    /// Whether no earlier request can have had this ID, so that there is no object to look for.
-    package var isFirstAttempt: Bool = false
-    /// The uid of the object to create; nil for a random one.
-    var uid: String?
-    /// The bits from which the names for `generateName` follow; nil for random names.
-    var nameSeed: UInt64?
-    /// Whether the object to create is from a snapshot, and keeps its identity.
-    package var isUndelete: Bool = false
-    /// Whether webhooks have already admitted the request that includes this write.
-    var isAdmitted = false
-    /// Whether the write sets an object's replicas. Webhooks then receive a Scale.
-    var isOfScale = false
-    /// Whether the managed fields of the object are already up to date.
-    var hasOwners = false
+    /// Nil unless the client may repeat the create.
+    package var requestID: RequestID?
     /// Whether server-side apply takes fields from other managers.
     public var isForced = false
     public var fieldValidation = FieldValidation.warn
-    /// Whether a custom object must name its kind and apiVersion. The bulk service takes them from the target.
-    package var requiresKind: Bool = false
-    /// ``Operation/sendsEmptyOverhead`` of the apply whose result this creates.
-    var hasEmptyOverhead: Bool = false
-    /// Whether an applied custom object may have nulls, which are removed only after validation.
-    var mayHaveNulls: Bool = false
-    /// Whether the custom object to replace was stored with another schema, which it may not fit.
-    var isOverOtherSchema: Bool = false
-    /// Whether an update that removes its object returns the object's last resourceVersion, as Kubernetes does, so that a
-    /// watch from there gets the removal. Otherwise it returns that of the removal, which a client can wait for.
-    package var hidesRemoval: Bool = false
-    /// Whether the response is the whole object in JSON.
-    package var wantsJSON: Bool = false
-    /// Whether the writer reads the warnings about its object. Components of this process do not.
-    public var readsWarnings = true
     public var patch: PatchKind?
     public var delete = DeletionParameters()
 
@@ -164,8 +176,6 @@ public struct DeletionParameters: Sendable {
     public var preconditionResourceVersion: String?
     /// Whether to remove an object that cannot be decoded.
     public var ignoresStoreReadError = false
-    /// Whether the request names a collection, of which the object is a part.
-    var isOfCollection: Bool = false
 
     public init() {}
 }

@@ -9,7 +9,7 @@ package struct Router: Sendable {
     package struct Route: Sendable {
         package let definition: ResourceDefinition
         package let subresource: Resource.Subresource?
-        package let verb: Operation.Verb
+        package var verb: Operation.Verb
 
         package var type: MessageType { definition.type }
         package var resource: Resource { definition.resource }

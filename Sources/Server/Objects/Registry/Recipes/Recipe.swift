@@ -22,7 +22,7 @@ final class Recipe: Sendable {
     init?(for write: ScannedWrite, _ original: Operation, _ registry: Registry) async {
         var operation: Operation = original
         // An ID only replaces the server's random choices.
-        operation.write.requestID = ""
+        operation.write.requestID = nil
         let seed: UInt64 = .random(in: 0 ... .max)
         var values: Variables = write.variables
         var markers: Variables = write.variables.markers(seed: seed)
@@ -48,7 +48,7 @@ final class Recipe: Sendable {
         key = write.key
         steps = real.steps
         stored = template
-        json = operation.write.wantsJSON ? Self.json(result.object, markers, giving: real.object, values, seed) : nil
+        json = operation.wantsJSON ? Self.json(result.object, markers, giving: real.object, values, seed) : nil
     }
 
     private static func json(

@@ -33,7 +33,7 @@ extension Registry {
         choices.add(to: &variables)
         let bytes: [UInt8] = recipe.stored.filled(with: variables)
         let name: String = bytes.metadataText(Self.nameField)
-        let mayBeRepeated: Bool = !operation.write.requestID.isEmpty && !operation.write.isFirstAttempt
+        let mayBeRepeated: Bool = operation.write.requestID?.isNew == false
         if mayBeRepeated, try find(operation, name: name) != nil { return nil }
         if mayBeRepeated, recipe.steps.generatesName, let seed = choices.randoms.last {
             let names: [String] = RepeatedCreate.names(prefix: bytes.metadataText(Self.prefixField), seed: seed)
@@ -46,7 +46,7 @@ extension Registry {
         #endif
         let key: [UInt8] = key(operation, name: name)
         guard let companions = try await admit(object, recipe.steps, operation) else { return nil }
-        if operation.write.wantsJSON { object.json = SharedJSON() }
+        if operation.wantsJSON { object.json = SharedJSON() }
         let result: ObjectStorage.WriteResult
         do throws(StoreError) { result = try await put(object, at: key, with: companions, for: operation) } catch {
             guard case .conflict = error else { throw APIError(store: error) }
@@ -55,7 +55,8 @@ extension Registry {
         }
         switch result {
         case .isTaken: return nil
-        case .exceedsQuota(let why): throw .forbidden(operation.qualified, name, because: why)
+        case .exceedsQuota(let why):
+            throw APIError.forbidden(operation.qualified, name, because: why).triggered(by: .quota)
         case .written(let revision): object.revision = revision
         }
         if let json = recipe.json {
@@ -73,13 +74,13 @@ extension Registry {
     private func choose(_ recipe: Recipe, _ write: ScannedWrite, _ operation: Operation) -> ServerChoices {
         var choices: ServerChoices = ServerChoices(uid: environment.makeUID())
         for _ in 0..<recipe.steps.randomCount { choices.randoms.append(environment.random()) }
-        guard !operation.write.requestID.isEmpty else { return choices }
+        guard let id = operation.write.requestID else { return choices }
         var variables: Variables = write.variables
         choices.add(to: &variables)
         let sample: [UInt8] = recipe.stored.filled(with: variables)
         let identity: RepeatedCreate = RepeatedCreate(
-            name: recipe.steps.generatesName ? "" : sample.metadataText(Self.nameField),
-            prefix: sample.metadataText(Self.prefixField), operation)
+            id, name: recipe.steps.generatesName ? "" : sample.metadataText(Self.nameField),
+            prefix: sample.metadataText(Self.prefixField), operation, environment)
         choices.uid = identity.uid
         if recipe.steps.generatesName { choices.randoms = choices.randoms.dropLast() + [identity.seed] }
         return choices
@@ -101,7 +102,7 @@ extension Registry {
             try record()
             return ObjectStorage.Companions()
         }
-        let request: AdmissionRequest = try admissionRequest(object.tree(), replacing: nil, operation)
+        let request: AdmissionRequest = try admissionRequest(Proposal(object.tree()), operation)
         if steps.excluded.contains(where: { $0.mayInclude(request) }) { return nil }
         try record()
         if !steps.plugins.isEmpty { try await Admission.validate(request, by: steps.plugins) }

@@ -103,16 +103,19 @@ final class Rehearsal: Sendable {
             state.steps.excluded = scopes
             state.labels = request.object.metadata.tree["labels"]
         }
-        return request.plan.mutating.filter { !($0 is any DynamicPlugin) }
+        let builtIn = request.plan.mutating.filter { !($0 is any DynamicPlugin) }
+        guard builtIn.allSatisfy({ $0 is any ReusablePlugin }) else {
+            refuse()
+            return []
+        }
+        return builtIn
     }
 
     /// Returns the plugins to run now, and keeps the others for each write.
     func validatingPlugins(for request: AdmissionRequest) -> [any AdmissionPlugin] {
-        let later = request.plan.validating.filter {
-            ($0 as? any PerWritePlugin)?.mayAct(onWritesLike: request) == true
-        }
+        let later = request.plan.validating.filter { !($0 is any ReusablePlugin) && $0.mayAct(onWritesLike: request) }
         state.withLock { $0.steps.plugins = later }
-        return request.plan.validating.filter { !($0 is any PerWritePlugin) }
+        return request.plan.validating.filter { $0 is any ReusablePlugin }
     }
 
     var hasPerWritePlugins: Bool { state.withLock { !$0.steps.plugins.isEmpty } }

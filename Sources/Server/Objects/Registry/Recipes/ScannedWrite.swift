@@ -21,7 +21,7 @@ struct ScannedWrite: Sendable {
     /// Returns nil for a write that has to take the general path, which also reports all errors.
     init?(_ operation: Operation, _ registry: Registry) {
         guard let paths = RecipeKind.paths(of: operation), operation.name == nil, !operation.write.isDryRun,
-            !operation.write.isUndelete, NodeRestriction(of: operation.caller) == nil
+            NodeRestriction(of: operation.caller) == nil
         else { return nil }
         generation = registry.hub.generation
         var skeleton: Skeleton = Skeleton()
@@ -42,8 +42,8 @@ struct ScannedWrite: Sendable {
         let exempt: Bool = registry.admission.settings.podSecurity.usernames.contains(operation.caller.name)
         skeleton.add(UInt64(UInt(bitPattern: ObjectIdentifier(operation.servedType))))
         skeleton.add(
-            bit(operation.write.hasOwners, 0) | bit(operation.write.isForced, 1)
-                | bit(operation.write.readsWarnings, 2) | bit(operation.write.wantsJSON, 3)
+            bit(operation.channel == .rest, 0) | bit(operation.write.isForced, 1)
+                | bit(operation.channel == .component, 2) | bit(operation.wantsJSON, 3)
                 | bit(operation.write.fieldValidation == .ignore, 4)
                 | bit(operation.write.fieldValidation == .strict, 5) | bit(exempt, 6)
                 | bit(operation.caller == .system, 7))
@@ -55,7 +55,7 @@ struct ScannedWrite: Sendable {
         _ body: Operation.Body, _ paths: VariablePaths, to skeleton: inout Skeleton
     ) throws(Skeleton.Unusual) -> Skeleton.Part? {
         switch body {
-        case .none: return nil
+        case .none, .undeleted: return nil
         case .tree(let tree):
             let (bytes, isCanonical) = ObjectCodec.storedBytes(tree)
             skeleton.add("")
@@ -78,7 +78,7 @@ struct ScannedWrite: Sendable {
         switch original.body {
         case .encoded(_, let mediaType): operation.body = .encoded(bytes, mediaType: mediaType)
         case .tree(let tree): operation.body = .tree(try ObjectCodec.message(bytes, as: tree.type))
-        case .none: break
+        case .none, .undeleted: break
         }
         return operation
     }

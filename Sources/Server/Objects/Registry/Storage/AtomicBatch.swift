@@ -24,11 +24,15 @@ package final class AtomicBatch: Sendable {
         /// The keys of written objects, by the prefix that all keys of their kind have.
         var written: [[UInt8]: Set<[UInt8]>] = [:]
         var writeCount = 0
+        /// Of all versions that it has written.
+        var valueBytes: Int = 0
         var endings: [@Sendable () -> Void] = []
     }
 
     /// What was there before the batch.
     let base: ObjectStorage
+    /// Whether nothing will be stored.
+    let isDryRun: Bool
     /// Lists of an older state have nothing of the batch.
     private let start: Revision
     private let layout: KeyLayout
@@ -38,7 +42,8 @@ package final class AtomicBatch: Sendable {
     private static let firstRevision: Int64 = 1 << 62
 
     /// - Parameter base: Not a batch.
-    package init(over base: ObjectStorage, _ layout: KeyLayout) {
+    package init(over base: ObjectStorage, _ layout: KeyLayout, isDryRun: Bool = false) {
+        self.isDryRun = isDryRun
         (self.base, self.layout, start) = (base, layout, base.revision)
     }
 
@@ -179,6 +184,7 @@ extension AtomicBatch {
         }
         return state.withLock { state in
             state.writeCount += 1
+            state.valueBytes += value?.count ?? 0
             // Before the object: whoever has seen the object has seen its claims.
             for claim in companions.claims {
                 state.transaction.compares.append(Compare(claim, .less, .modRevision(companions.claimsSeen.next)))
@@ -205,7 +211,7 @@ extension AtomicBatch {
         fileprivate var revisions: [Revision]
 
         /// After a dry run, nothing has a revision.
-        package static let none = StoredRevisions(revisions: [.none])
+        static let none = StoredRevisions(revisions: [.none])
 
         /// Returns the stored revision for that of a write. Other revisions stay as they are.
         package subscript(revision: Revision) -> Revision {
@@ -215,21 +221,28 @@ extension AtomicBatch {
         }
     }
 
-    /// Stores what the batch has written.
+    /// - Throws: 413 as soon as the store would reject the batch.
+    package func checkSize() throws(APIError) {
+        guard state.withLock({ $0.valueBytes }) <= StoreLimits.transactionBytesMax else { throw .batchTooLarge }
+    }
+
+    /// Stores what the batch has written, unless it is a dry run.
     ///
     /// - Returns: Nil if an object, a quota or an address has changed in the meantime, so that the operations have to
     ///   run again.
     package func commit() async throws(APIError) -> StoredRevisions? {
         let transaction = transaction
-        guard !transaction.success.isEmpty else { return StoredRevisions.none }
+        guard !isDryRun, !transaction.success.isEmpty else { return StoredRevisions.none }
         do throws(StoreError) {
             return try await base.commit(transaction).map { StoredRevisions(revisions: $0) }
-        } catch .tooLarge {
-            throw APIError(
-                code: 413, reason: .requestEntityTooLarge,
-                message: "the atomic batch is larger than a transaction of the store can be: divide it")
-        } catch { throw APIError(store: error) }
+        } catch { throw error == .tooLarge ? .batchTooLarge : APIError(store: error) }
     }
+}
+
+extension APIError {
+    fileprivate static let batchTooLarge: APIError = APIError(
+        code: 413, reason: .requestEntityTooLarge,
+        message: "the atomic batch is larger than a transaction of the store can be: divide it")
 }
 
 extension KeyLayout {

@@ -271,12 +271,12 @@ extension ObjectStorage {
         }
     }
 
-    /// Whether a dry run writes here. The later operations of a batch see what the earlier ones would have written, and
-    /// the batch is discarded at its end.
+    /// Whether a dry run writes here. The later operations of a batch that is a dry run as a whole see what the earlier ones
+    /// would have written, and the batch is discarded at its end.
     var takesDryRuns: Bool {
         switch self {
         case .store: false
-        case .batch: true
+        case .batch(let batch): batch.isDryRun
         }
     }
 

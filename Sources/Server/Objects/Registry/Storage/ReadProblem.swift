@@ -35,10 +35,12 @@ enum ReadProblem: Sendable, CustomStringConvertible {
     /// Returns 500, with the message of Kubernetes' store.
     func error(key: [UInt8], revision: Revision) -> APIError {
         let name = String(decoding: key, as: UTF8.self)
-        guard !isEncrypted else { return .internalError("unable to transform key \(name.quoted): \(self)") }
-        return .internalError(
-            "StorageError: corrupt object, Code: 7, Key: \(name), ResourceVersion: 0, "
+        let text: String =
+            isEncrypted
+            ? "unable to transform key \(name.quoted): \(self)"
+            : "StorageError: corrupt object, Code: 7, Key: \(name), ResourceVersion: 0, "
                 + "AdditionalErrorMsg: object not decodable revision=\(revision): \(self); "
-                + "to remove it, delete it with the option \(DeletionParameters.ignoresStoreReadErrorName)=true")
+                + "to remove it, delete it with the option \(DeletionParameters.ignoresStoreReadErrorName)=true"
+        return APIError.internalError(text).triggered(by: .unreadableObject)
     }
 }

@@ -1,4 +1,4 @@
-package import APIErrors
+import APIErrors
 import ByteText
 import Store
 import StoreCore
@@ -49,6 +49,7 @@ extension Registry {
 
 extension APIError {
     /// The response to a new watch on a member that is cut off. On 429, informers repeat the watch without a new list.
-    package static let cutOff: APIError = .tooManyRequests(
-        "this server is cut off from the cluster's storage: watch on another server, or try again later")
+    static let cutOff: APIError = APIError.tooManyRequests(
+        "this server is cut off from the cluster's storage: watch on another server, or try again later"
+    ).triggered(by: .cutOff)
 }

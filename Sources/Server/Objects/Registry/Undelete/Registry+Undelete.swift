@@ -1,6 +1,7 @@
 import APIErrors
 import Kubernetes
 import StoreCore
+import Validation
 import Wire
 
 // MARK: Reading a snapshot's entries
@@ -79,21 +80,24 @@ extension Registry {
 // MARK: Writing
 
 extension Registry {
-    /// Creates an object without mutating it again. It keeps its UID, age, managed fields and part of its status.
-    func undelete(_ saved: Message, _ request: Operation) async throws(APIError) -> EncodedObject {
-        try checkIsFree(saved.metadata.name, request)
+    /// Proposes an object that is not mutated again. It keeps its UID, age, managed fields and part of its status.
+    func undeletion(of saved: Message, _ operation: Operation) throws(APIError) -> Proposal {
+        try checkIsFree(saved.metadata.name, operation)
         let isCredential = saved.type === CoreV1.ServiceAccount.messageType || CoreV1.Secret(saved)?.tokenAccount != nil
-        var operation = request
+        var proposal = Proposal(try withoutToken(saved), from: .undelete(saved: isCredential ? nil : saved))
         // Tokens name the UIDs of these, and stay revoked.
-        operation.write.uid = isCredential ? nil : saved.metadata.uid
-        operation.write.hasOwners = true
-        var proposal = try withoutToken(saved)
-        try followRenewedOwners(of: &proposal)
-        var object = try await admitted(proposal, replacing: nil, operation)
-        try complete(&object, replacing: nil, operation, false)
-        if !isCredential { keepHistory(of: saved, in: &object) }
-        try await Admission.validate(admissionRequest(object, replacing: nil, operation))
-        return try await store(object, over: nil, operation)
+        proposal.uid = isCredential ? nil : saved.metadata.uid
+        try followRenewedOwners(of: &proposal.object)
+        return proposal
+    }
+
+    func validate(undeleted object: Message, _ operation: Operation, _ context: ValidationContext) throws(APIError) {
+        try Budget.chargeRequest()
+        guard object.type.isCustom else { return try validate(object, replacing: nil, operation, context) }
+        // As in an update that changes nothing, the object may be older than its schema.
+        var stored = object
+        stored.metadata.resourceVersion = "1"
+        try validate(stored, replacing: stored, operation, context)
     }
 
     /// The status fields that controllers cannot compute again.
@@ -102,7 +106,7 @@ extension Registry {
         AppsV1.StatefulSet.messageType: ["collisionCount", "currentRevision"],
     ]
 
-    private func keepHistory(of saved: Message, in object: inout Message) {
+    func keepHistory(of saved: Message, in object: inout Message) {
         object.metadata.creationTimestamp = saved.metadata.creationTimestamp
         // See ServiceAccountTokens.Found.revokedThrough.
         object.metadata.generation =

@@ -105,7 +105,7 @@ public final class WatchSession: Sendable {
         conversion = operation.conversion
         (audit, slot) = (operation.audit, operation.slot)
         self.hub = hub
-        isInProcess = options.isInProcess
+        isInProcess = operation.channel == .component
         isTimed = options.timeoutSeconds != nil || options.allowsBookmarks
         let pace = WatchTimer(
             timeoutSeconds: options.timeoutSeconds, sendsBookmarks: options.allowsBookmarks)

@@ -283,7 +283,7 @@ extension RebalancedCluster {
 }
 
 extension APIError {
-    var isOfQuota: Bool { code == 403 && message.contains("exceeded quota") }
+    var isOfQuota: Bool { trigger == .quota }
 
     /// Whether a budget forbids an eviction for now. A webhook may respond with 429 too.
     var isOfDisruptionBudget: Bool {

@@ -33,7 +33,7 @@ public enum EtcdError: Error, Equatable, Sendable, CustomStringConvertible {
             // The codes of these two differ between versions of etcd.
             case _ where Self.tokenRejections.contains(where: says): .tokenRejected(text)
             case _ where says("not supported for learner"): .unavailable(text)
-            case .unavailable where text == HTTPClientError.refusedRequest.description: .unavailable(text)
+            case .unavailable where status.isUnbegun: .unavailable(text)
             case .outOfRange where says("compacted"): .compacted
             case .outOfRange: .future
             case .resourceExhausted where says("space exceeded"): .noSpace

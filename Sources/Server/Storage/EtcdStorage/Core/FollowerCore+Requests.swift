@@ -79,7 +79,7 @@ extension StoreError {
         self =
             switch error {
             case .unavailable(let text), .outcomeUnknown(let text):
-                .upstream(reason: text.hasPrefix("etcdserver: ") ? text : "etcdserver: unavailable: \(text)")
+                .upstreamUnavailable(reason: text.hasPrefix("etcdserver: ") ? text : "etcdserver: unavailable: \(text)")
             case .refused(let text), .tokenRejected(let text), .other(let text): .upstream(reason: text)
             case .compacted, .future, .overloaded: .overloaded
             case .noSpace: .noSpace

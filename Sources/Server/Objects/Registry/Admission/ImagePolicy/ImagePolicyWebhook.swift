@@ -5,7 +5,7 @@ import Wire
 /// Asks a backend whether a pod may use its images.
 ///
 /// - Source: plugin/pkg/admission/imagepolicy.
-struct ImagePolicyWebhook: OptionalPlugin, PerWritePlugin, ConfigurablePlugin {
+struct ImagePolicyWebhook: OptionalPlugin, ConfigurablePlugin {
     static let section: String = "imagePolicy"
     private static let auditPrefix: String = "imagepolicywebhook.image-policy.k8s.io/"
 
@@ -23,8 +23,13 @@ struct ImagePolicyWebhook: OptionalPlugin, PerWritePlugin, ConfigurablePlugin {
         guard let policy = settings.imagePolicy, let backend = settings.imagePolicyBackend else {
             throw request.refusal("\(name) has no backend")
         }
+        let server: String = "the image policy backend"
+        let call = try await request.registry.outgoing.begin(
+            to: server, bytes: review.count, by: request.operation.caller)
+        defer { extendLifetime(call) }
         let status: ImageReviewStatus
         do throws(WebhookFailure) { status = try await policy.status(of: review, from: backend, request) } catch {
+            if error.isLocalLimit { throw .tooManyCalls(to: server) }
             // A client must not get past the backend by cancelling its own request.
             guard policy.allowsOnFailure, !Task.isCancelled else { throw request.refusal(error.reason) }
             request.operation.audit?.annotate(Self.auditPrefix + "failed-open", "true")

@@ -9,7 +9,7 @@ import Wire
 /// Enforces the Pod Security Standards that the labels of a namespace demand.
 ///
 /// Pods that violate them are refused. Authors of workloads are warned, since their pods would be refused later.
-struct PodSecurityPlugin: AdmissionPlugin {
+struct PodSecurityPlugin: ReusablePlugin {
     /// - Source: pod-security-admission/admission/admission.go.
     private static let namespaceCheckMax = Duration.seconds(1)
     /// Subresources of a pod that do not change its spec.

@@ -11,7 +11,7 @@ extension AdmissionRequest {
     static let webhooksDurationMax = Duration.seconds(34)
 
     /// Whether webhooks and policies skip the request. If they saw the server's own writes, one could prevent its start.
-    var isExempt: Bool { operation.write.isAdmitted || operation.caller == .system }
+    var isExempt: Bool { if case .eviction = origin { true } else { operation.caller == .system } }
 
     /// Calls one webhook.
     ///
@@ -28,7 +28,9 @@ extension AdmissionRequest {
                 operation.audit?.annotate("\(webhook.name)/\(key)", value)
             }
             for warning in response.warnings { operation.warnings.add(warning) }
-            if let refusal = response.refusal { throw .refused(APIError(refusal, by: webhook.name)) }
+            if let refusal = response.refusal {
+                throw .refused(APIError(refusal, by: webhook.name).triggered(by: .webhook))
+            }
             record(.admitted, code: 200, webhook, isMutating: isMutating, since: start)
             return response.patch
         } catch {
@@ -92,9 +94,15 @@ extension AdmissionRequest {
         do throws(APIError) { review = try await self.review(uid: uid, as: match.type, version) } catch {
             throw .notAsked(.internalError(error.message))
         }
+        let server: String = "the webhooks at \(endpoint.authority)"
+        let call: OutgoingCalls.Call
+        do throws(APIError) {
+            call = try await registry.outgoing.begin(to: server, bytes: review.count, by: operation.caller)
+        } catch { throw .notAsked(error) }
+        defer { extendLifetime(call) }
         let answer: WebhookAnswer
         do throws(WebhookFailure) { answer = try await post.send(review, to: endpoint, url) } catch {
-            throw .failed(toCall: error)
+            throw error.isLocalLimit ? .notAsked(.tooManyCalls(to: server)) : .failed(toCall: error)
         }
         return try AdmissionReviewResponse(answer, uid: uid, version, isMutating: isMutating)
     }

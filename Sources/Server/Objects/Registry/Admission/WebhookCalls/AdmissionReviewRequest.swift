@@ -45,11 +45,11 @@ extension AdmissionRequest {
             $0.resource = .init(type)
             $0.subResource = shownSubresource
             $0.requestKind = .init(
-                operation.write.isOfScale ? AutoscalingV1.Scale.messageType : operation.bodyType)
+                origin.isScale ? AutoscalingV1.Scale.messageType : operation.bodyType)
             $0.requestResource = .init(operation.servedType)
             $0.requestSubResource = shownSubresource
             let name: String = operation.name ?? object.metadata.name
-            $0.name = operation.write.delete.isOfCollection ? "" : name
+            $0.name = if case .collection = origin { "" } else { name }
             $0.namespace = isOfNamespace ? name : namespace
             $0.operation = operationName
             $0.userInfo = AuthenticationV1.UserInfo {

@@ -29,7 +29,10 @@ struct ConversionWebhook {
         do throws(WebhookFailure) {
             guard let objects = try await call(objects, type, version) else { return nil }
             received = objects
-        } catch { throw .failure("\(subject) failed: \(error.reason)") }
+        } catch {
+            throw error.isLocalLimit
+                ? .tooManyCalls(to: "the \(subject)") : .failure("\(subject) failed: \(error.reason)")
+        }
         guard received.count == objects.count else {
             throw .failure(
                 "\(subject) returned \(received.count) objects, expected \(objects.count)")

@@ -16,7 +16,7 @@ extension ResourceCatalog {
 extension AdmissionRequest {
     /// Converts an object of the request, or the body of a subresource, to another version of the resource.
     func converted(_ tree: Message, to type: MessageType) async throws(APIError) -> Message {
-        if operation.write.isOfScale { return try Registry.scale(of: tree, operation).tree }
+        if origin.isScale { return try Registry.scale(of: tree, operation).tree }
         guard let kind = operation.definition?.custom, tree.type.isCustom else {
             return Conversion.served(tree, as: type)
         }
@@ -26,8 +26,8 @@ extension AdmissionRequest {
     /// Converts an object that a webhook returned back to the version of the request.
     func restored(_ tree: Message, from type: MessageType) async throws(APIError) -> Message {
         guard tree.type !== object.type else { return tree }
-        if operation.write.isOfScale {
-            return try await registry.scaled(object, AutoscalingV1.Scale(unchecked: tree), operation)
+        if origin.isScale {
+            return try registry.scaled(object, AutoscalingV1.Scale(unchecked: tree), operation)
         }
         guard let kind = operation.definition?.custom, tree.type.isCustom else {
             return Conversion(of: type)?.stored(tree) ?? tree

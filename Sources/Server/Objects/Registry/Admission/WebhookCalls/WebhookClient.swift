@@ -68,6 +68,8 @@ public struct WebhookFailure: Error, Equatable, Sendable {
     public var isOfBody: Bool
     /// Whether the connection was lost, so that another attempt may succeed.
     public var isDisconnection: Bool = false
+    /// Whether this server had no connection left, so that the webhook has not failed.
+    public var isLocalLimit: Bool = false
 
     public init(_ reason: String, isOfBody: Bool = false) {
         self.reason = reason

@@ -12,15 +12,20 @@ struct WebhookConverter: ObjectConverter {
     ) async throws(APIError) -> [Message] {
         if let definition = kind.webhook {
             let webhook = ConversionWebhook(registry: registry, webhook: definition)
-            var hasFailed = true
-            defer {
+            func record(hasFailed: Bool) {
                 registry.admission.metrics.failingWebhooks.record(
                     .conversion, "\(type.resource?.name ?? "").\(type.group)", hasFailed: hasFailed, at: .now)
             }
-            let converted = try await HeldResources.whileSuspended { () async throws(APIError) in
-                try await webhook.convert(objects, to: type)
+            let converted: [Message]?
+            do throws(APIError) {
+                converted = try await HeldResources.whileSuspended { () async throws(APIError) in
+                    try await webhook.convert(objects, to: type)
+                }
+            } catch {
+                if error.reason != .tooManyRequests { record(hasFailed: true) }
+                throw error
             }
-            hasFailed = false
+            record(hasFailed: false)
             if let converted { return converted }
         }
         // The webhook's pods are on simulated nodes: change only the version, as without a webhook.

@@ -89,7 +89,7 @@ struct WebhookPost {
         do throws(WebhookFailure) {
             return try await client.post(body, to: endpoint, timeout: timeout)
         } catch {
-            guard error.isOfBody else { throw failure(url, error.reason) }
+            guard error.isOfBody else { throw error.isLocalLimit ? error : failure(url, error.reason) }
             throw WebhookFailure(
                 "unexpected error when reading response body. Please retry. "
                     + "Original error: \(error.reason)")

@@ -45,21 +45,21 @@ package final class UserPool: Sendable {
         state = Mutex(State(ledger: UserLedger(limits)))
     }
 
-    var total: Int { knownTotal.load(ordering: .relaxed) }
+    package var total: Int { knownTotal.load(ordering: .relaxed) }
     var waiterCount: Int { state.withLock { $0.waiters.values.reduce(0) { $0 + $1.count } } }
 
     /// Whether the account holds twice its limit, which ``charge(_:to:)`` allows.
-    func isOverdrawn(_ account: UserAccount) -> Bool {
+    package func isOverdrawn(_ account: UserAccount) -> Bool {
         total >= userMax && !state.withLock { $0.ledger.hasSpace(for: account, factor: 2) }
     }
 
     /// Whether the account or the whole pool is at its limit.
-    func isScarce(for account: UserAccount) -> Bool {
+    package func isScarce(for account: UserAccount) -> Bool {
         state.withLock { $0.ledger.isScarce || !$0.ledger.hasSpace(for: account) }
     }
 
     /// Counts what is in use already, even above the limit.
-    func charge(_ amount: Int, to account: UserAccount) -> Share {
+    package func charge(_ amount: Int, to account: UserAccount) -> Share {
         change { $0.ledger.add(amount, to: account) }
         return Share(self, account, amount)
     }
@@ -74,7 +74,7 @@ package final class UserPool: Sendable {
     }
 
     /// Waits until the account is below its limit. Returns nil if the task is cancelled, or if too many wait.
-    func wait(toTake amount: Int, for account: UserAccount) async -> Share? {
+    package func wait(toTake amount: Int, for account: UserAccount) async -> Share? {
         let (grants, grant) = AsyncStream.makeStream(of: Share.self)
         let waiter = Waiter(
             id: lastID.add(1, ordering: .relaxed).newValue, account: account, amount: amount, grant: grant)

@@ -3,9 +3,9 @@ import ByteText
 
 /// Whom a shared resource is charged to.
 package struct UserAccount: Sendable {
-    let user: String
+    package let user: String
     /// An exempt user is counted, but never waits and is never rejected.
-    let isExempt: Bool
+    package let isExempt: Bool
 
     package init(user: String, isExempt: Bool) {
         self.user = user
@@ -19,7 +19,7 @@ package struct UserAccount: Sendable {
 
     /// The same for all service accounts of a namespace, because whoever may create them could multiply a limit.
     /// Every other user is a tenant of its own.
-    var tenant: String {
+    package var tenant: String {
         guard user.hasPrefix(UserInfo.Name.serviceAccountPrefix), let colon = user.utf8.lastIndex(of: UInt8(ascii: ":"))
         else {
             return user
@@ -54,13 +54,13 @@ package struct UserLedger: Sendable {
     private var users: [TextKey: Int] = [:]
     private var tenants: [TextKey: Int] = [:]
 
-    init(_ limits: Limits) { self.limits = limits }
+    package init(_ limits: Limits) { self.limits = limits }
 
-    var isFull: Bool { total >= limits.totalMax }
+    package var isFull: Bool { total >= limits.totalMax }
     var isScarce: Bool { total >= limits.scarceFrom }
 
     /// Whether the account holds less than `factor` times its limits.
-    func hasSpace(for account: UserAccount, factor: Int = 1) -> Bool {
+    package func hasSpace(for account: UserAccount, factor: Int = 1) -> Bool {
         if account.isExempt { return true }
         let userMax = total < limits.scarceFrom * factor ? limits.userMax : limits.guaranteed
         return !isFull && users[account.user] ?? 0 < userMax * factor
@@ -68,7 +68,7 @@ package struct UserLedger: Sendable {
     }
 
     /// - Parameter amount: Negative for a release.
-    mutating func add(_ amount: Int, to account: UserAccount) {
+    package mutating func add(_ amount: Int, to account: UserAccount) {
         total += amount
         Self.add(amount, to: &users[account.user])
         Self.add(amount, to: &tenants[account.tenant])

@@ -1,0 +1,123 @@
+import APIErrors
+import Authentication
+import Authorization
+import Crashes
+import Registry
+import Threads
+
+/// What an authorized request asks for.
+enum Work<Answer: Sendable> {
+    /// An operation on objects, and how its outcome is sent.
+    case operation(Operation, OperationHandler, encode: @Sendable (Outcome, Operation) async throws(APIError) -> Answer)
+    /// Anything else, such as a document or a connection to a pod.
+    case other((inout RequestContext) async throws(APIError) -> Answer)
+}
+
+extension APIServer {
+    /// Takes a request through every step. HTTP, the bulk service and the components of this process only decode and
+    /// encode. They also complete the audit record, when the last byte of the response is sent.
+    ///
+    /// - Parameter decode: Reads the request's parameters and its body, which only an authorized request may make it do.
+    func process<Answer: Sendable>(
+        _ request: inout RequestContext, decode: (inout RequestContext) async throws(APIError) -> Work<Answer>
+    ) async -> Result<Answer, APIError> {
+        request.audit = audit.map { AuditRecord($0, of: request, registry.environment) }
+        do throws(APIError) {
+            request.user = try await authenticate(request)  // 401
+            try await request.audit?.begin(by: request.user)
+            request.caller = try await impersonate(request)  // 403
+            try await admit(&request)  // 429
+            let answer: Answer = try await traced(as: request.activity) { () async throws(APIError) -> Answer in
+                try await authorize(request)  // 403
+                switch try await decode(&request) {  // 4xx
+                case .other(let respond): return try await respond(&request)
+                case .operation(var operation, let handler, let encode):
+                    let record: AuditRecord? = request.attach(to: &operation)
+                    return try await onSuitableThread(operation) { [self] (operation) async throws(APIError) in
+                        try await encode(execute(operation, by: handler, record), operation)  // 4xx, 5xx
+                    }
+                }
+            }
+            return .success(answer)
+        } catch {
+            // As in Kubernetes, a request without a seat has only a code.
+            if error.trigger != .flowControl { request.audit?.record(error) }
+            return .failure(error)
+        }
+    }
+
+    /// Runs `work` so that the log names the request if the process dies meanwhile.
+    func traced<Value>(
+        as activity: RequestActivity?, _ work: () async throws(APIError) -> Value
+    ) async throws(APIError) -> Value {
+        guard let activity else { return try await work() }
+        return try await activity.run(work)
+    }
+
+    private func onSuitableThread<Answer: Sendable>(
+        _ operation: Operation, _ work: @escaping @Sendable (Operation) async throws(APIError) -> Answer
+    ) async throws(APIError) -> Answer {
+        // A component has no connection whose thread it could keep from others.
+        guard operation.channel == .component ? registry.mayWait(operation) : registry.mayTakeLong(operation) else {
+            return try await work(operation)
+        }
+        return try await longRequests.run(for: operation.caller, holding: operation.slot) { () async throws(APIError) in
+            try await work(operation)
+        }
+    }
+
+    /// - Parameter record: Gets what the client sent, and the outcome.
+    private func execute(
+        _ operation: Operation, by handler: OperationHandler, _ record: AuditRecord?
+    ) async throws(APIError) -> Outcome {
+        RequestActivity.trapIfInjected()
+        defer { record?.record(patchOf: operation) }
+        var outcome: Outcome
+        switch handler {
+        case .registry(let action) where operation.verb == .watch && operation.channel != .component:
+            let account: any WatchAccount = try watchMemory.account(for: operation)
+            outcome = try await registry.execute(action, operation)
+            if case .watch(let session) = outcome { session.charge(to: account) }
+        case .registry(let action): outcome = try await registry.execute(action, operation)
+        case .resourceMetrics: outcome = try await registry.resourceMetrics(operation)
+        case .review: outcome = try await evaluateReview(operation)
+        case .placement, .simulation:
+            // The advisor has its own limits, and both wait for requests that need seats themselves.
+            operation.slot?.pause()
+            defer { operation.slot?.resume() }
+            outcome = try await handler == .placement ? placement(operation) : simulation(operation)
+        // Only an HTTP request has the client's connection.
+        case .connection: throw .unknownPath
+        }
+        await record?.record(&outcome, of: operation)
+        return outcome
+    }
+
+    /// Looks up the resource of a request, and notes how metrics count it.
+    ///
+    /// - Throws: 404, 405.
+    func route(_ request: inout RequestContext, by router: Router) throws(APIError) -> Router.Route {
+        let route: Router.Route = try router.route(request.target)
+        let counted = RequestClass(route, request.target)
+        request.counted = counted
+        if route.definition.deprecationWarning != nil { metrics.record(deprecated: counted) }
+        return route
+    }
+
+    /// Counts a request when the result is released. Nil for a request that metrics leave out.
+    func observe(_ request: RequestContext, code: Int) -> Metrics.Observation? {
+        request.arrival.map { metrics.observe(requestClass(of: request), code: code, since: $0) }
+    }
+
+    /// How metrics count a request, also one that was refused before its resource was looked up.
+    func requestClass(of request: RequestContext) -> RequestClass {
+        request.counted ?? requestClass(of: request.target, method: request.method)
+    }
+
+    func requestClass(of target: RequestTarget, method: String) -> RequestClass {
+        guard target.isResource, let route = try? Router(registry.resources.current).route(target) else {
+            return RequestClass(path: target.path, method: method)
+        }
+        return RequestClass(route, target)
+    }
+}
