@@ -28,11 +28,22 @@ pytestmark = pytest.mark.self_checks
 FIRST, LAST = map(int, os.environ.get("BULK_SEEDS", "1-3").split("-"))
 STEPS = 60
 AGENT = "judge/1"
-PATCH_TYPES = {"merge": "merge-patch+json", "json": "json-patch+json", "strategic": "strategic-merge-patch+json",
-               "apply": "apply-patch+yaml", "forced-apply": "apply-patch+yaml"}
-CALL_CODES = {grpc.StatusCode.UNAUTHENTICATED: 401, grpc.StatusCode.PERMISSION_DENIED: 403, grpc.StatusCode.NOT_FOUND: 404}
+PATCH_TYPES = {
+    "merge": "merge-patch+json",
+    "json": "json-patch+json",
+    "strategic": "strategic-merge-patch+json",
+    "apply": "apply-patch+yaml",
+    "forced-apply": "apply-patch+yaml",
+}
+CALL_CODES = {
+    grpc.StatusCode.UNAUTHENTICATED: 401,
+    grpc.StatusCode.PERMISSION_DENIED: 403,
+    grpc.StatusCode.NOT_FOUND: 404,
+}
 #: What each server chooses by itself: UIDs, times, revisions and tokens.
-CHOSEN = re.compile(r'[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:.]+Z|eyJ[\w.-]+|(?<=esourceVersion": ")\d+')
+CHOSEN = re.compile(
+    r'[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d{4}-\d\d-\d\dT[\d:.]+Z|eyJ[\w.-]+|(?<=esourceVersion": ")\d+'
+)
 
 
 def normal(value):
@@ -53,15 +64,24 @@ class Webhook(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["content-length"])))["request"]
         seen = {key: request[key] for key in ["operation", "userInfo", "dryRun", "options", "requestKind"]}
-        response = {"uid": request["uid"], "allowed": True, "auditAnnotations": {"seen": json.dumps(seen, sort_keys=True)}}
+        response = {
+            "uid": request["uid"],
+            "allowed": True,
+            "auditAnnotations": {"seen": json.dumps(seen, sort_keys=True)},
+        }
         colour = (request["object"] or {}).get("data", {}).get("colour")
         if self.path.startswith("/label") and colour == "red":
             patch = [{"op": "add", "path": "/data/by", "value": request["userInfo"]["username"]}]
-            response |= {"patchType": "JSONPatch", "patch": base64.b64encode(json.dumps(patch).encode()).decode(),
-                         "warnings": ["labelled"]}
+            response |= {
+                "patchType": "JSONPatch",
+                "patch": base64.b64encode(json.dumps(patch).encode()).decode(),
+                "warnings": ["labelled"],
+            }
         if self.path.startswith("/check") and colour in ("blue", "gone"):
             response |= {"allowed": False, "status": {"code": 403 if colour == "blue" else 404, "message": colour}}
-        body = json.dumps({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}).encode()
+        body = json.dumps(
+            {"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}
+        ).encode()
         self.send_response(200)
         self.send_header("content-length", str(len(body)))
         self.end_headers()
@@ -80,21 +100,37 @@ def collection(resource, namespace):
 class Server:
     def __init__(self, folder, bulk):
         policy, self.bulk = folder / "policy.json", bulk
-        policy.write_text(json.dumps({"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [
-            {"level": "None", "users": ["observer", "system:apiserver"]}, {"level": "RequestResponse"}]}))
-        self.plane = ControlPlane(folder, *API_ONLY, "--audit-policy-file", policy, "--audit-log-path", folder / "audit.log")
-        self.plane.tokens.write_text(TOKENS + 'ann-token,ann,3\ncarl-token,carl,4\nobserver-token,observer,5,"system:masters"\n')
+        policy.write_text(
+            json.dumps(
+                {
+                    "apiVersion": "audit.k8s.io/v1",
+                    "kind": "Policy",
+                    "rules": [
+                        {"level": "None", "users": ["observer", "system:apiserver"]},
+                        {"level": "RequestResponse"},
+                    ],
+                }
+            )
+        )
+        self.plane = ControlPlane(
+            folder, *API_ONLY, "--audit-policy-file", policy, "--audit-log-path", folder / "audit.log"
+        )
+        self.plane.tokens.write_text(
+            TOKENS + 'ann-token,ann,3\ncarl-token,carl,4\nobserver-token,observer,5,"system:masters"\n'
+        )
         address = self.plane.start().url.removeprefix("https://")
         self.connection = http.client.HTTPSConnection(address, context=UNVERIFIED, timeout=PATIENCE_SECONDS)
         self.log = (folder / "audit.log").open()
-        self.channel = grpc.secure_channel(address, grpc.ssl_channel_credentials(credentials(self.plane)[0]),
-                                           [("grpc.primary_user_agent", AGENT)])
+        self.channel = grpc.secure_channel(
+            address, grpc.ssl_channel_credentials(credentials(self.plane)[0]), [("grpc.primary_user_agent", AGENT)]
+        )
         self.stub = bulk.Stub(self.channel)
 
     def request(self, method, path, body=None, headers=None):
         headers = {"authorization": "Bearer observer-token"} if headers is None else headers
-        self.connection.request(method, path, None if body is None else json.dumps(body),
-                                {"content-type": "application/json", **headers})
+        self.connection.request(
+            method, path, None if body is None else json.dumps(body), {"content-type": "application/json", **headers}
+        )
         response = self.connection.getresponse()
         warnings = [json.loads(text.removeprefix("299 - ")) for text in response.headers.get_all("warning", [])]
         return response.status, json.loads(response.read()), warnings
@@ -103,13 +139,20 @@ class Server:
         patching = {"authorization": "Bearer observer-token", "content-type": "application/merge-patch+json"}
         for path, body in objects:
             is_status = path.endswith("/status")
-            code, response, _ = self.request("PATCH" if is_status else "POST", path, body, patching if is_status else None)
+            code, response, _ = self.request(
+                "PATCH" if is_status else "POST", path, body, patching if is_status else None
+            )
             assert code < 300, response
 
     def objects(self, namespace):
         paths = [collection(resource, namespace) for resource in KINDS if resource not in CLUSTER_SCOPED]
-        paths += [f"{collection(resource, '')}/{namespace}" for resource in ["namespaces", "certificatesigningrequests"]]
-        paths += [f"/api/v1/namespaces/{namespace}/resourcequotas", f"/apis/policy/v1/namespaces/{namespace}/poddisruptionbudgets"]
+        paths += [
+            f"{collection(resource, '')}/{namespace}" for resource in ["namespaces", "certificatesigningrequests"]
+        ]
+        paths += [
+            f"/api/v1/namespaces/{namespace}/resourcequotas",
+            f"/apis/policy/v1/namespaces/{namespace}/poddisruptionbudgets",
+        ]
         return {path: normal(self.request("GET", path)[1]) for path in paths}
 
     def events(self):
@@ -121,8 +164,12 @@ class Server:
         return [normal(event) for event in events if event["userAgent"] == AGENT]
 
     def over_rest(self, operation, step):
-        query = {"fieldManager": step.manager, "fieldValidation": step.validation, "dryRun": "All" * step.is_dry_run,
-                 "force": "true" * (operation.action == "forced-apply")}
+        query = {
+            "fieldManager": step.manager,
+            "fieldValidation": step.validation,
+            "dryRun": "All" * step.is_dry_run,
+            "force": "true" * (operation.action == "forced-apply"),
+        }
         path = collection(operation.resource, step.namespace)
         if operation.action != "create" or operation.subresource:
             path = f"{path}/{operation.name}/{operation.subresource}".removesuffix("/")
@@ -135,29 +182,50 @@ class Server:
 
     def message(self, number, operation, namespace):
         bulk, action, body = self.bulk, operation.action, operation.body
-        message = bulk.Operation(id=number, target=bulk.Target(
-            api_version=KINDS[operation.resource][0], resource=operation.resource, name=operation.name,
-            namespace="" if operation.resource in CLUSTER_SCOPED else namespace, subresource=operation.subresource))
+        message = bulk.Operation(
+            id=number,
+            target=bulk.Target(
+                api_version=KINDS[operation.resource][0],
+                resource=operation.resource,
+                name=operation.name,
+                namespace="" if operation.resource in CLUSTER_SCOPED else namespace,
+                subresource=operation.subresource,
+            ),
+        )
         if action == "delete":
-            message.delete.CopyFrom(bulk.Delete(uid=body.get("preconditions", {}).get("uid"),
-                                                propagation_policy=body.get("propagationPolicy"),
-                                                grace_period_seconds=body.get("gracePeriodSeconds")))
+            message.delete.CopyFrom(
+                bulk.Delete(
+                    uid=body.get("preconditions", {}).get("uid"),
+                    propagation_policy=body.get("propagationPolicy"),
+                    grace_period_seconds=body.get("gracePeriodSeconds"),
+                )
+            )
         elif action in ("create", "update"):
             getattr(message, action).object = json.dumps(body).encode()
         elif action.endswith("apply"):
             message.apply.CopyFrom(bulk.Apply(object=json.dumps(body).encode(), force=action == "forced-apply"))
         else:
-            message.patch.CopyFrom(bulk.Patch(type=["merge", "json", "strategic"].index(action) + 1, patch=json.dumps(body).encode()))
+            message.patch.CopyFrom(
+                bulk.Patch(type=["merge", "json", "strategic"].index(action) + 1, patch=json.dumps(body).encode())
+            )
         return message
 
     def in_bulk(self, operations, step, **fields):
         batch = self.bulk.Batch(
             operations=[self.message(number, one, step.namespace) for number, one in enumerate(operations)],
-            encoding="ENCODING_JSON", view="VIEW_OBJECT", field_manager=step.manager, field_validation=step.validation,
-            **{"dry_run": step.is_dry_run, **fields})
+            encoding="ENCODING_JSON",
+            view="VIEW_OBJECT",
+            field_manager=step.manager,
+            field_validation=step.validation,
+            **{"dry_run": step.is_dry_run, **fields},
+        )
         outcomes = self.stub.Write(batch, metadata=tuple(step.metadata.items()), timeout=PATIENCE_SECONDS).outcomes
-        return [normal([one.code, json.loads(one.object) if one.code < 300 else [one.reason, one.message], list(one.warnings)])
-                for one in outcomes]
+        return [
+            normal(
+                [one.code, json.loads(one.object) if one.code < 300 else [one.reason, one.message], list(one.warnings)]
+            )
+            for one in outcomes
+        ]
 
 
 class Step:
@@ -166,7 +234,10 @@ class Step:
     def __init__(self, chance, namespace):
         self.namespace = namespace
         token, user = chance.choice(SENDERS)
-        fields = {"authorization": token and f"Bearer {token}", "impersonate-user": user and user.format(namespace=namespace)}
+        fields = {
+            "authorization": token and f"Bearer {token}",
+            "impersonate-user": user and user.format(namespace=namespace),
+        }
         self.metadata = {name: value for name, value in fields.items() if value}
         self.is_refused = (token, user) in SENDERS[-2:]
         self.manager = chance.choice(["one", "one", "two", "two", ""])
@@ -186,11 +257,16 @@ def servers(tmp_path_factory, bulk):
     webhooks.socket = context.wrap_socket(webhooks.socket, server_side=True, do_handshake_on_connect=False)
     threading.Thread(target=webhooks.serve_forever, daemon=True).start()
     authority = base64.b64encode(certificate.read_bytes()).decode()
-    request = subprocess.run(["openssl", "req", "-new", "-key", key, "-subj", "/CN=a"], capture_output=True, check=True).stdout
+    request = subprocess.run(
+        ["openssl", "req", "-new", "-key", key, "-subj", "/CN=a"], capture_output=True, check=True
+    ).stdout
     servers = [Server(tmp_path_factory.mktemp(name), bulk) for name in ["rest", "bulk", "atomic"]]
     for server in servers:
-        server.add(generated.cluster_objects(
-            lambda path: {"url": f"https://127.0.0.1:{webhooks.server_port}/{path}", "caBundle": authority}))
+        server.add(
+            generated.cluster_objects(
+                lambda path: {"url": f"https://127.0.0.1:{webhooks.server_port}/{path}", "caBundle": authority}
+            )
+        )
         server.certificate_request = base64.b64encode(request).decode()
         eventually(lambda server=server: server.request("GET", collection("trees", "default"))[0] == 200)
     yield servers
@@ -206,8 +282,11 @@ def completed(events):
 
 def compare_refusal(rest, others, step):
     """The whole call is refused, so its only event names the method in place of the object."""
+
     def summary(event):
-        return [event.get(key) for key in ["stage", "user", "impersonatedUser", "sourceIPs"]], event["responseStatus"]["code"]
+        return [event.get(key) for key in ["stage", "user", "impersonatedUser", "sourceIPs"]], event["responseStatus"][
+            "code"
+        ]
 
     code = rest.over_rest(step.operations[0], step)[0]
     expected = [summary(event) for event in completed(rest.events())]
@@ -229,13 +308,15 @@ def compare_writes(rest, plain, atomic, step):
     events = rest.events()
     assert plain.events() == events, "audit events"
 
-    done = step.operations[:sum(code < 300 for code, _, _ in expected)]
+    done = step.operations[: sum(code < 300 for code, _, _ in expected)]
     is_refused = len(done) < len(step.operations)
     codes = [code if code >= 300 or not is_refused else 424 for code, _, _ in expected]
     codes += [424] * (len(step.operations) - len(codes))
     before = atomic.objects(step.namespace)
     if not any(operation.is_own_dry_run for operation in step.operations):
-        assert [code for code, _, _ in atomic.in_bulk(step.operations, step, atomic=True, dry_run=True)] == codes, "dry run"
+        assert [code for code, _, _ in atomic.in_bulk(step.operations, step, atomic=True, dry_run=True)] == codes, (
+            "dry run"
+        )
         atomic.events()
     if is_refused:
         outcomes = atomic.in_bulk(step.operations, step, atomic=True)
@@ -243,8 +324,8 @@ def compare_writes(rest, plain, atomic, step):
         rejected, *others = completed(atomic.events())
         assert rejected == events[-1] and [event["responseStatus"]["code"] for event in others] == [424] * len(done)
     assert atomic.objects(step.namespace) == before, "objects after a dry run or a rejected batch"
-    assert atomic.in_bulk(done, step, atomic=True) == expected[:len(done)], "outcomes of the atomic batch"
-    assert completed(atomic.events()) == completed(events)[:len(done)], "audit events of the atomic batch"
+    assert atomic.in_bulk(done, step, atomic=True) == expected[: len(done)], "outcomes of the atomic batch"
+    assert completed(atomic.events()) == completed(events)[: len(done)], "audit events of the atomic batch"
     return expected
 
 
@@ -261,12 +342,16 @@ def compare_read(rest, plain, step, resource, name):
     else:
         # A missing object is left out.
         listed = [] if code == 404 else [body] if name else body["items"]
-        assert normal(found) == [normal(dict(zip(["apiVersion", "kind"], KINDS[resource], strict=True)) | one) for one in listed]
+        assert normal(found) == [
+            normal(dict(zip(["apiVersion", "kind"], KINDS[resource], strict=True)) | one) for one in listed
+        ]
     # The event of a list follows its last byte.
     expected = []
     eventually(lambda: expected.extend(rest.events()) or completed(expected))
     shown = ["stage", "verb", "requestURI", "user", "impersonatedUser", "sourceIPs", "objectRef", "annotations"]
-    assert [[event.get(key) for key in shown] for event in plain.events()] == [[event.get(key) for key in shown] for event in expected]
+    assert [[event.get(key) for key in shown] for event in plain.events()] == [
+        [event.get(key) for key in shown] for event in expected
+    ]
 
 
 @pytest.mark.parametrize("seed", range(FIRST, LAST + 1))
@@ -292,10 +377,17 @@ def test_operations_have_the_same_effects(servers, seed):
 
 
 def test_every_writable_subresource_is_generated(servers):
-    groups = [version["groupVersion"] for group in servers[0].request("GET", "/apis")[1]["groups"] for version in group["versions"]]
-    served = {resource["name"].partition("/")[2]
-              for path in ["/api/v1", *(f"/apis/{group}" for group in groups)]
-              for resource in servers[0].request("GET", path)[1]["resources"] if set(resource["verbs"]) - {"get"}}
+    groups = [
+        version["groupVersion"]
+        for group in servers[0].request("GET", "/apis")[1]["groups"]
+        for version in group["versions"]
+    ]
+    served = {
+        resource["name"].partition("/")[2]
+        for path in ["/api/v1", *(f"/apis/{group}" for group in groups)]
+        for resource in servers[0].request("GET", path)[1]["resources"]
+        if set(resource["verbs"]) - {"get"}
+    }
     chance = random.Random(1)
     assert {generated.operation(chance, "a").subresource for _ in range(1000)} == SUBRESOURCES | {""}
     assert served - {"", "attach", "exec", "portforward", "proxy"} == SUBRESOURCES

@@ -30,8 +30,15 @@ def plane(tmp_path):
     plane = ControlPlane(tmp_path, *API_ONLY).start()
     rule = {"apiGroups": ["*"], "resources": ["*"], "verbs": ["*"]}
     post(plane, RBAC + "roles", {"metadata": {"name": "all"}, "rules": [rule]})
-    post(plane, RBAC + "rolebindings", {"metadata": {"name": "all"}, "roleRef": {"kind": "Role", "name": "all"},
-                                        "subjects": [{"kind": "Group", "name": "system:authenticated"}]})
+    post(
+        plane,
+        RBAC + "rolebindings",
+        {
+            "metadata": {"name": "all"},
+            "roleRef": {"kind": "Role", "name": "all"},
+            "subjects": [{"kind": "Group", "name": "system:authenticated"}],
+        },
+    )
     yield plane
     plane.kill()
 
@@ -48,7 +55,9 @@ def peak_megabytes(plane):
 
 
 def count_of(plane, code):
-    return sum(map(int, re.findall(rf'^apiserver_request_total{{code="{code}".*}} (\d+)$', plane.curl("/metrics")[1], re.M)))
+    return sum(
+        map(int, re.findall(rf'^apiserver_request_total{{code="{code}".*}} (\d+)$', plane.curl("/metrics")[1], re.M))
+    )
 
 
 def add_maps(bulk, stub, count, text="x" * 1_000_000):
@@ -59,12 +68,20 @@ def add_maps(bulk, stub, count, text="x" * 1_000_000):
 
 
 def patches(bulk, count, patch, **fields):
-    operations = [bulk.Operation(id=number, target=target(bulk, f"m{number % 4}", namespace="default"),
-                                 patch=bulk.Patch(patch=json.dumps(patch(number)).encode())) for number in range(count)]
+    operations = [
+        bulk.Operation(
+            id=number,
+            target=target(bulk, f"m{number % 4}", namespace="default"),
+            patch=bulk.Patch(patch=json.dumps(patch(number)).encode()),
+        )
+        for number in range(count)
+    ]
     return bulk.Batch(operations=operations, **fields)
 
 
-@pytest.mark.parametrize("patch", [lambda number: {"data": {"b": str(number)}}, lambda number: {}], ids=["changes", "none"])
+@pytest.mark.parametrize(
+    "patch", [lambda number: {"data": {"b": str(number)}}, lambda number: {}], ids=["changes", "none"]
+)
 @pytest.mark.parametrize("is_dry_run", [False, True])
 def test_an_atomic_batch_ends_as_soon_as_it_is_too_large(bulk, plane, stub, patch, is_dry_run):
     add_maps(bulk, stub, 4)
@@ -78,7 +95,9 @@ def test_large_results_are_sent_or_left_out_as_they_grow(bulk, plane, stub):
     batch = patches(bulk, 400, lambda number: {}, view="VIEW_OBJECT")
     outcomes = stub.Write(batch).outcomes
     assert [outcome.code for outcome in outcomes] == [200] * 400 and 0 < sum(bool(one.object) for one in outcomes) < 5
-    results = [(result.last, [one.id for one in result.outcomes if one.object]) for result in stub.Submit(iter([batch]))]
+    results = [
+        (result.last, [one.id for one in result.outcomes if one.object]) for result in stub.Submit(iter([batch]))
+    ]
     assert sorted(number for _, numbers in results for number in numbers) == list(range(400))
     assert [is_last for is_last, _ in results] == [False] * (len(results) - 1) + [True]
     assert peak_megabytes(plane) < before + 200
@@ -89,6 +108,7 @@ def test_an_anonymous_call_causes_little_work(bulk, plane):
     merges = "a0: &a0 {a: b}\n" + "".join(f"a{n}: &a{n} {{<<: [{f'*a{n - 1},' * 7}]}}\n" for n in range(1, 7))
     address = plane.url.removeprefix("https://")
     with grpc.secure_channel(address, grpc.ssl_channel_credentials(credentials(plane)[0])) as channel:
+
         def codes(text, **fields):
             operations = [bulk.Operation(create=bulk.Create(object=text.encode()))] * 1000
             batch = bulk.Batch(operations=operations, encoding="ENCODING_YAML", **fields)
@@ -111,19 +131,25 @@ def test_unread_reads_take_turns(bulk, plane, stub):
         next(client.frames())
         read = bulk.ReadRequest(selections=[selection(bulk, "configmaps")])
         assert sum(len(result.objects) for result in stub.Read(read)) == 4
-        watches = re.findall(r'^apiserver_longrunning_requests{.*"configmaps".*} (\d+)$', plane.curl("/metrics")[1], re.M)
+        watches = re.findall(
+            r'^apiserver_longrunning_requests{.*"configmaps".*} (\d+)$', plane.curl("/metrics")[1], re.M
+        )
         assert 0 < sum(map(int, watches)) <= 16
 
 
 def test_an_object_is_read_although_its_json_exceeds_a_usual_message(bulk, stub):
     add_maps(bulk, stub, 2, "<" * 800_000)
     request = bulk.ReadRequest(selections=[selection(bulk, "configmaps")], encoding="ENCODING_JSON", view="VIEW_OBJECT")
-    assert [len(json.loads(one.object)["data"]["a"]) for result in stub.Read(request) for one in result.objects] == [800_000] * 2
+    assert [len(json.loads(one.object)["data"]["a"]) for result in stub.Read(request) for one in result.objects] == [
+        800_000
+    ] * 2
 
 
 def test_an_error_comes_without_headers_and_keeps_its_code(bulk, plane, stub):
     with pytest.raises(grpc.RpcError) as failure:
-        list(stub.Read(bulk.ReadRequest(selections=[selection(bulk, "configmaps", label_selector="é" * 20_000 + " (")])))
+        list(
+            stub.Read(bulk.ReadRequest(selections=[selection(bulk, "configmaps", label_selector="é" * 20_000 + " (")]))
+        )
     assert failure.value.code() == grpc.StatusCode.INVALID_ARGUMENT
     with contextlib.closing(Client(plane, "ann", window=1 << 16)) as client:
         assert next(client.write_batch(authorization="Bearer wrong").frames()) == (HEADERS, True)
@@ -137,21 +163,49 @@ def test_health_watches_block_no_health_check(plane):
 
 
 def test_grpc_web_goes_through_the_proxy_of_a_service(plane):
-    status, body = plane.curl(CORE + "services/web:80/proxy/shop.Orders/List", "--http1.1", "-d", "x",
-                              "-H", "content-type: application/grpc-web+proto")
+    status, body = plane.curl(
+        CORE + "services/web:80/proxy/shop.Orders/List",
+        "--http1.1",
+        "-d",
+        "x",
+        "-H",
+        "content-type: application/grpc-web+proto",
+    )
     assert status == 404 and "web" in body
 
 
 def test_queued_bodies_block_no_other_stream_and_are_limited(plane):
     queues = {"type": "Queue", "queuing": {"queues": 1, "handSize": 1, "queueLengthLimit": 1000}}
-    post(plane, FLOWS + "prioritylevelconfigurations", {"metadata": {"name": "full"}, "spec": {
-        "type": "Limited", "limited": {"nominalConcurrencyShares": 0, "borrowingLimitPercent": 0, "limitResponse": queues}}})
+    post(
+        plane,
+        FLOWS + "prioritylevelconfigurations",
+        {
+            "metadata": {"name": "full"},
+            "spec": {
+                "type": "Limited",
+                "limited": {"nominalConcurrencyShares": 0, "borrowingLimitPercent": 0, "limitResponse": queues},
+            },
+        },
+    )
     rule = {"verbs": ["create"], "apiGroups": [""], "resources": ["secrets"], "namespaces": ["*"]}
-    post(plane, FLOWS + "flowschemas", {"metadata": {"name": "full"}, "spec": {
-        "priorityLevelConfiguration": {"name": "full"}, "matchingPrecedence": 500,
-        "rules": [{"subjects": [{"kind": "User", "user": {"name": "ann"}}], "resourceRules": [rule]}]}})
+    post(
+        plane,
+        FLOWS + "flowschemas",
+        {
+            "metadata": {"name": "full"},
+            "spec": {
+                "priorityLevelConfiguration": {"name": "full"},
+                "matchingPrecedence": 500,
+                "rules": [{"subjects": [{"kind": "User", "user": {"name": "ann"}}], "resourceRules": [rule]}],
+            },
+        },
+    )
     large = JSON | {"content-length": "300000"}
-    with contextlib.closing(Client(plane, "ann", window=1 << 16)) as client, contextlib.closing(Client(plane, "ann", 0)) as other:
+    with (
+        contextlib.closing(Client(plane, "ann", window=1 << 16)) as client,
+        contextlib.closing(Client(plane, "ann", 0)) as other,
+    ):
+
         def wait_for_window():
             while (head := struct.unpack(">IBBI", b"\0" + client.input.read(9)))[1::2] != (WINDOW_UPDATE, 0):
                 client.input.read(head[0])
@@ -188,16 +242,53 @@ def test_one_user_cannot_take_all_connections_to_another_server(plane, is_webhoo
 
         threading.Thread(target=accept, daemon=True).start()
         post(plane, CORE + "serviceaccounts", {"metadata": {"name": "default"}})
-        post(plane, CORE + "pods", {"metadata": {"name": "a"}, "spec": {"nodeName": "n", "containers": [{"name": "a", "image": "a"}]}})
-        post(plane, "/api/v1/nodes", {"metadata": {"name": "n"}, "status": {
-            "addresses": [{"type": "InternalIP", "address": "127.0.0.1"}], "daemonEndpoints": {"kubeletEndpoint": {"Port": port}}}})
-        post(plane, "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {"metadata": {"name": "a"}, "webhooks": [{
-            "name": "a.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None", "timeoutSeconds": 30,
-            "failurePolicy": "Ignore", "clientConfig": {"url": f"https://127.0.0.1:{port}/"},
-            "rules": [{"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["secrets"]}]}]})
+        post(
+            plane,
+            CORE + "pods",
+            {"metadata": {"name": "a"}, "spec": {"nodeName": "n", "containers": [{"name": "a", "image": "a"}]}},
+        )
+        post(
+            plane,
+            "/api/v1/nodes",
+            {
+                "metadata": {"name": "n"},
+                "status": {
+                    "addresses": [{"type": "InternalIP", "address": "127.0.0.1"}],
+                    "daemonEndpoints": {"kubeletEndpoint": {"Port": port}},
+                },
+            },
+        )
+        post(
+            plane,
+            "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+            {
+                "metadata": {"name": "a"},
+                "webhooks": [
+                    {
+                        "name": "a.example.com",
+                        "admissionReviewVersions": ["v1"],
+                        "sideEffects": "None",
+                        "timeoutSeconds": 30,
+                        "failurePolicy": "Ignore",
+                        "clientConfig": {"url": f"https://127.0.0.1:{port}/"},
+                        "rules": [
+                            {
+                                "operations": ["CREATE"],
+                                "apiGroups": [""],
+                                "apiVersions": ["v1"],
+                                "resources": ["secrets"],
+                            }
+                        ],
+                    }
+                ],
+            },
+        )
 
         def send(user, count):
-            client, expected = stack.enter_context(contextlib.closing(Client(plane, user, window=0))), len(calls) + count
+            client, expected = (
+                stack.enter_context(contextlib.closing(Client(plane, user, window=0))),
+                len(calls) + count,
+            )
             for _ in itertools.repeat(None, count):
                 if is_webhook:
                     client.send(CORE + "secrets", JSON, "POST")

@@ -160,7 +160,7 @@ class Sender:
 
 def _cause(outcome: pb.Outcome) -> int:
     earlier = (cause for cause, start in _EARLIER_CAUSES.items() if re.match(start, outcome.message))
-    return outcome.cause or next(earlier, pb.CAUSE_OTHER)
+    return int(outcome.cause or next(earlier, pb.CAUSE_OTHER))
 
 
 def _failed_dependency(index: int) -> Outcome:
