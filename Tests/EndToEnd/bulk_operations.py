@@ -181,7 +181,7 @@ def operation(chance, namespace):
 
 
 def cluster_objects(client_config):
-    """The path and the body of each object that all namespaces share. `client_config` gives that of a webhook's path."""
+    """The path and the body of each object that all namespaces share. `client_config` takes a webhook's path."""
     admission = "/apis/admissionregistration.k8s.io/v1/"
     scale = {"specReplicasPath": ".spec.replicas", "statusReplicasPath": ".status.replicas"}
     part = {"type": "object", "properties": {"replicas": {"type": "integer", "minimum": 0, "default": 1}}}

@@ -1,6 +1,7 @@
-"""REST is the judge of the bulk service. Three servers get the same operations: over REST, in bulk, and in atomic batches.
+"""REST is the judge of the bulk service.
 
-Their outcomes, objects and audit events may differ only as docs/reference/bulk.md says. BULK_SEEDS=100-199 tries more seeds.
+Three servers get the same operations: over REST, in bulk, and in atomic batches. Their outcomes, objects and audit
+events may differ only as docs/reference/bulk.md says. BULK_SEEDS=100-199 tries more seeds.
 """
 
 import base64
