@@ -6,7 +6,7 @@ import struct
 
 BULK = "/martlet.bulk.v1.Bulk/"
 GRPC = {"content-type": "application/grpc"}
-DATA, HEADERS, RESET, SETTINGS = 0, 1, 3, 4
+DATA, HEADERS, RESET, SETTINGS, GOAWAY = 0, 1, 3, 4, 7
 
 
 def frame(kind, flags, stream, payload):
@@ -63,6 +63,11 @@ class Client:
             self.input.read(length)
             if stream:
                 yield kind, bool(flags & 1)
+
+    def wait_for_goaway(self, seconds):
+        self.link.settimeout(seconds)
+        while (head := self.input.read(9))[3] != GOAWAY:
+            self.input.read(int.from_bytes(head[:3], "big"))
 
     def status(self):
         return int(self.input.readline().split()[1])

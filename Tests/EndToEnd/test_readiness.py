@@ -1,6 +1,7 @@
 """A server is ready while it can serve: not when it is cut off, but during elections and with a full store."""
 
 import json
+import queue
 import re
 import signal
 import subprocess
@@ -16,6 +17,7 @@ from disks import small_disk
 from kubectl import Kubectl
 from members import COLLECTION, Members, ask, connect
 from plane import ControlPlane
+from raw_client import Client
 from server_output import metric, said
 from waiting import PATIENCE_SECONDS, eventually
 
@@ -80,6 +82,28 @@ def test_watches_survive_an_election_and_end_without_quorum(tmp_path, bulk):
     assert json.loads(response.readline())["type"] == "ADDED"
     send = other.process.send_signal
     check_watches_end_and_resume(plane, bulk, lambda: send(signal.SIGSTOP), lambda: send(signal.SIGCONT))
+
+
+def test_a_member_without_quorum_sends_its_bulk_clients_away(tmp_path, bulk):
+    members = Members(tmp_path, 3, API_ONLY).start()
+    plane, *others = members.planes
+    create = bulk.Create(object=b'{"metadata": {"generateName": "m-"}}')
+    batch = bulk_service.batch(bulk, [bulk.Operation(target=bulk_service.target(bulk, ""), create=create)])
+    batches = queue.Queue()
+    idle = Client(plane, "admin", window=1 << 16).write_batch()
+    with bulk_service.connect(plane) as channel:
+        results = bulk.Stub(channel).Submit(iter(batches.get, None), timeout=5 * PATIENCE_SECONDS)
+        batches.put(batch)
+        assert next(results).outcomes[0].code == 201
+        for other in others:
+            other.kill()
+        eventually(lambda: "ends its watches" in said(plane))
+        batches.put(batch)
+        with pytest.raises(grpc.RpcError) as failure:
+            next(results)
+        batches.put(None)
+        assert failure.value.code() == grpc.StatusCode.UNAVAILABLE
+    idle.wait_for_goaway(PATIENCE_SECONDS)
 
 
 def test_watches_end_without_etcd(tmp_path, bulk, etcd):
