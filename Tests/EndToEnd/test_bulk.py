@@ -3,12 +3,14 @@ import collections
 import importlib
 import json
 import os
+import socket
 import subprocess
 import threading
 
 import pytest
 import yaml
 
+from api_requests import post
 from bulk_service import batch, connect, grpc, selection, target
 from bulk_service import bulk as bulk
 from members import Members, ask
@@ -435,6 +437,24 @@ def test_stop(bulk, tmp_path):
             next(call)
         more.set()
     assert error.value.code() == grpc.StatusCode.UNAVAILABLE
+
+
+def test_stop_waits_for_slow_writes(bulk, tmp_path):
+    """Like REST requests, they have more than the five seconds that streams get."""
+    plane = ControlPlane(tmp_path, "--disable", "controllers,scheduler").start()
+    with socket.create_server(("127.0.0.1", 0)) as silent, connect(plane) as one, connect(plane) as other:
+        silent.settimeout(PATIENCE_SECONDS)
+        rule = {"operations": ["CREATE"], "apiGroups": [""], "apiVersions": ["v1"], "resources": ["configmaps"]}
+        webhook = {"name": "a.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None", "rules": [rule],
+                   "timeoutSeconds": 7, "failurePolicy": "Ignore",
+                   "clientConfig": {"url": f"https://127.0.0.1:{silent.getsockname()[1]}/"}}
+        post(plane, "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+             {"metadata": {"name": "a"}, "webhooks": [webhook]})
+        written = bulk.Stub(one).Write.future(batch(bulk, [creation(bulk, "x")]))
+        submitted = bulk.Stub(other).Submit(iter([batch(bulk, [creation(bulk, "z")])]))
+        with silent.accept()[0], silent.accept()[0]:
+            assert plane.stop() == 0
+        assert [result.outcomes[0].code for result in (written.result(), next(submitted))] == [201, 201]
 
 
 def test_read(bulk, stub, server):

@@ -206,7 +206,7 @@ final class HTTP1Connection: ProtocolDriver {
         return exchange?.nextCheck
     }
 
-    var hasTimedRequest: Bool { exchange?.hasTimeLimit == true }
+    var hasAwaitedRequest: Bool { exchange?.isAwaited == true }
 
     /// HTTP/1.1 can say so only in a response. Closing an idle connection could lose a request that is on its way.
     func askToReconnect() {}

@@ -101,7 +101,7 @@ final class HTTP2Connection: ProtocolDriver {
         host.checkDeadlines(by: deadline)
     }
 
-    var hasTimedRequest: Bool { streams.values.contains { $0.exchange?.hasTimeLimit == true } }
+    var hasAwaitedRequest: Bool { streams.values.contains { $0.exchange?.isAwaited == true } }
 
     func askToReconnect() {
         session.goAway(.none)

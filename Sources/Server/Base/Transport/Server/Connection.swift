@@ -256,7 +256,7 @@ final class Connection: ChannelInboundHandler, @unchecked Sendable {
 
     // MARK: Ending
 
-    var hasTimedRequest: Bool { driver?.hasTimedRequest == true }
+    var hasAwaitedRequest: Bool { driver?.hasAwaitedRequest == true }
 
     func askToReconnect() { driver?.askToReconnect() }
 

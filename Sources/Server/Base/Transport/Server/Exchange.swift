@@ -32,6 +32,7 @@ final class Exchange: @unchecked Sendable {
     private(set) var isGone = false
     /// The time limit was reached and its response sent: the handler's response is ignored.
     private var isTimedOut = false
+    private var owesTrailers: Bool = false
     /// Deadline for the end of the response.
     private var deadline: NIODeadline?
     private var nextSample: NIODeadline = .distantFuture
@@ -82,7 +83,8 @@ final class Exchange: @unchecked Sendable {
     }
 
     var hasFeed: Bool { feed != nil }
-    var hasTimeLimit: Bool { deadline != nil && !isGone }
+    /// Whether a shutdown waits for it: a request with a time limit, or a call that is finishing what it has received.
+    var isAwaited: Bool { (deadline != nil || owesTrailers) && !isGone }
 
     private func removeTimeLimit() { (deadline, timeoutResponse) = (nil, nil) }
 
@@ -216,7 +218,9 @@ final class Exchange: @unchecked Sendable {
             isStreaming = true
             if isShuttingDown { task?.cancel() }
             if response.joinsHeadAndTrailers { heldHead = head } else { sendHead(head) }
+            owesTrailers = true
             let fields: HTTPHeaders = await produce(PlainWriter(exchange: self))
+            owesTrailers = false
             guard var whole = heldHead.take() else {
                 trailers = fields
                 return end()

@@ -124,7 +124,8 @@ public final class HTTPServer: Sendable {
     /// Stops listening, requests that clients disconnect, ends streamed responses, and waits for the requests
     /// in flight. After `grace`, closes the remaining connections.
     ///
-    /// - Parameter timedGrace: Applies instead to connections that still have a request with a time limit, if it is longer.
+    /// - Parameter timedGrace: Applies instead, if it is longer, to connections that still have a request with a time
+    ///   limit, or a call that has not returned its status.
     public func shutdown(grace: Duration, timedGrace: Duration = .zero) async {
         let channel = listener.withLockedValue { listener in
             defer { listener = nil }
@@ -138,7 +139,7 @@ public final class HTTPServer: Sendable {
         let timers = loops.flatMap { loop in
             let eventLoop = loop.executor.eventLoop
             return [
-                eventLoop.scheduleTask(in: TimeAmount(grace)) { loop.closeAll { !$0.hasTimedRequest } },
+                eventLoop.scheduleTask(in: TimeAmount(grace)) { loop.closeAll { !$0.hasAwaitedRequest } },
                 eventLoop.scheduleTask(in: TimeAmount(max(grace, timedGrace))) { loop.closeAll { _ in true } },
             ]
         }

@@ -13,8 +13,8 @@ protocol ProtocolDriver: AnyObject {
     var phase: ConnectionPhase { get }
     /// Ends requests that have exceeded their time limit. Returns the latest time for the next call.
     func endOverdue(now: NIODeadline) -> NIODeadline?
-    /// Whether a request with a time limit is in flight.
-    var hasTimedRequest: Bool { get }
+    /// Whether a request is in flight that a shutdown waits for.
+    var hasAwaitedRequest: Bool { get }
     /// Has the client send its next requests over a new connection. Those in flight continue.
     func askToReconnect()
     /// Refuses new requests, and finishes when those in flight have ended.
