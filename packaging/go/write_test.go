@@ -307,7 +307,7 @@ func TestADenialProvesNothingAboutALostAttempt(t *testing.T) {
 			if calls.Add(1) == 1 {
 				return nil, syscall.ECONNRESET
 			}
-			return respond(&bulkv1.Outcome{Code: code, Status: must(status.Marshal())})
+			return respond(&bulkv1.Outcome{Code: code, Message: status.Message, Status: must(status.Marshal())})
 		}
 		for _, want := range []bulk.Effect{bulk.EffectUnknown, bulk.EffectNotDone} {
 			outcomes, err := f.write(operation)
