@@ -40,7 +40,7 @@ struct AtomicBatchTests {
             request("create", "policy/v1", "poddisruptionbudgets", nil, nil, Self.budget),
             request("create", "v1", "pods", "p", "eviction", Self.eviction),
         ]
-        guard case .refused(index: 1, let error) = await world.server.respond(toAtomic: requests, isDryRun: false)
+        guard case .refused(index: 1, let error, _) = await world.server.respond(toAtomic: requests, isDryRun: false)
         else { throw WorldError(what: "the pod was evicted against its budget") }
         #expect(error.code == 429)
         #expect(try await world.ask(.get("/apis/policy/v1/namespaces/a/poddisruptionbudgets/all")).status == 404)
@@ -56,6 +56,29 @@ struct AtomicBatchTests {
         guard case .executed = await world.server.respond(toAtomic: requests, isDryRun: false)
         else { throw WorldError(what: "refused") }
         #expect(world.store.revision == revision)
+    }
+
+    @Test("do not see an eviction that is a dry run, also in a dry run of the batch", arguments: [false, true])
+    func dryEvictionIsUnseen(isDryRun: Bool) async throws {
+        let world = try await World()
+        try await world.pod("p")
+        let eviction = #"{"metadata":{"name":"p"},"deleteOptions":{"dryRun":["All"]}}"#
+        let requests = [eviction, Self.eviction].map { request("create", "v1", "pods", "p", "eviction", $0) }
+        guard case .executed(let responses) = await world.server.respond(toAtomic: requests, isDryRun: isDryRun)
+        else { throw WorldError(what: "refused") }
+        #expect(responses.map(\.result.httpStatus) == [201, 201])
+    }
+
+    @Test("are too many for the store in a dry run too", arguments: [false, true])
+    func tooManyChanges(isDryRun: Bool) async throws {
+        let world = try await World()
+        let requests = (0...StoreLimits.transactionOperationsMax / 2).map {
+            request("create", "v1", "configmaps", nil, nil, #"{"metadata":{"name":"c\#($0)"}}"#)
+        }
+        guard
+            case .refused(index: nil, let error, _) = await world.server.respond(toAtomic: requests, isDryRun: isDryRun)
+        else { throw WorldError(what: "executed") }
+        #expect(error.code == 413)
     }
 
     @Test("find what earlier ones have written, and each other's only when the batch is stored")

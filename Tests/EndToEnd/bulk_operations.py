@@ -55,10 +55,6 @@ class Operation:
     body: object
     subresource: str = ""
 
-    @property
-    def is_own_dry_run(self):
-        return self.subresource == "eviction" and "deleteOptions" in self.body
-
 
 def manifest(resource, name, **fields):
     version, kind = KINDS[resource]

@@ -52,7 +52,7 @@ def normal(value):
         return [normal(item) for item in value]
     if not isinstance(value, dict):
         return CHOSEN.sub("*", value) if isinstance(value, str) else value
-    result = {key: normal(item) for key, item in value.items() if key != "resourceVersion"}
+    result = {key: bool(item) if key == "resourceVersion" else normal(item) for key, item in value.items()}
     if isinstance(result.get("managedFields"), list):  # They are in the order of their times.
         result["managedFields"].sort(key=json.dumps)
     return result
@@ -79,7 +79,8 @@ class Webhook(http.server.BaseHTTPRequestHandler):
                 "warnings": ["labelled"],
             }
         if self.path.startswith("/check") and colour in ("blue", "gone"):
-            response |= {"allowed": False, "status": {"code": 403 if colour == "blue" else 404, "message": colour}}
+            status = {"code": 403 if colour == "blue" else 404, "message": colour}
+            response |= {"allowed": False, "status": status, "warnings": ["denied"]}
         body = json.dumps(
             {"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "response": response}
         ).encode()
@@ -314,11 +315,9 @@ def compare_writes(rest, plain, atomic, step):
     codes = [code if code >= 300 or not is_refused else 424 for code, _, _ in expected]
     codes += [424] * (len(step.operations) - len(codes))
     before = atomic.objects(step.namespace)
-    if not any(operation.is_own_dry_run for operation in step.operations):
-        assert [code for code, _, _ in atomic.in_bulk(step.operations, step, atomic=True, dry_run=True)] == codes, (
-            "dry run"
-        )
-        atomic.events()
+    predicted = atomic.in_bulk(step.operations, step, atomic=True, dry_run=True)
+    assert [code for code, _, _ in predicted] == codes, "dry run"
+    atomic.events()
     if is_refused:
         outcomes = atomic.in_bulk(step.operations, step, atomic=True)
         assert [code for code, _, _ in outcomes] == codes and outcomes[len(done)] == expected[-1], "rejected batch"

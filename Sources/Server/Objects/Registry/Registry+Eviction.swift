@@ -22,6 +22,9 @@ extension Registry {
         var deletion: Operation = operation.part(.delete)
         deletion.write = try WriteParameters(
             deleting: QueryParameters(""), body: eviction.deleteOptions)
+        // In the dry run of a batch, later operations do not see an eviction that is a dry run in any case.
+        let discard: (() -> Void)? = deletion.write.isDryRun ? storage.savepoint() : nil
+        defer { discard?() }
         deletion.write.isDryRun = deletion.write.isDryRun || operation.write.isDryRun
         let isOfOneVersion = deletion.write.delete.preconditionResourceVersion != nil
         for _ in 0...Self.evictionRetriesMax {

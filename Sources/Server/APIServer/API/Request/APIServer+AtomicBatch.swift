@@ -7,7 +7,7 @@ public enum AtomicResponse: Sendable {
     /// All were executed. There is a response to each.
     case executed([ObjectResponse])
     /// None was executed, since the API refuses the request with this index; nil if it is not about one of them.
-    case refused(index: Int?, APIError)
+    case refused(index: Int?, APIError, warnings: [String] = [])
 }
 
 extension APIError {
@@ -54,9 +54,9 @@ extension APIServer {
                 let result = await execute(request, in: batch, at: place)
                 place = result.context.place
                 if case .failure(let error) = result.result {
-                    _ = await response(to: result)
+                    let warnings: [String] = await response(to: result).warnings
                     await refuse(executed, .failedDependency)
-                    return .refused(index: index, error)
+                    return .refused(index: index, error, warnings: warnings)
                 }
                 executed.append(result)
                 try batch.checkSize()
@@ -106,9 +106,7 @@ private struct HeldResults {
         }
         guard bytes >= ResponseDelivery.countedBytesMin else { return }
         share = memory.charge(bytes, to: account)
-        guard !memory.isOverdrawn(account) else {
-            throw .tooManyRequests("this user has too many unread responses and open batches: send fewer at a time")
-        }
+        guard !memory.isOverdrawn(account) else { throw .tooManyResponses }
     }
 }
 

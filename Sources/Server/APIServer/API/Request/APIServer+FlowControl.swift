@@ -30,6 +30,8 @@ struct RequestPlace {
     var admission: Admission?
     /// Nil unless the request is refused.
     var retryAfterSeconds: Int?
+    /// Whether it is refused because its user has too many unread responses.
+    var lacksMemory: Bool = false
     /// The memory of the response, until its size is known.
     var reservation: UserPool.Share?
     /// The memory of the request's body, until it is read or discarded.
@@ -58,7 +60,9 @@ extension APIServer {
         if let queued { request.arrival?.waiting.add(since: queued) }
         guard let seconds = request.place?.retryAfterSeconds else { return }
         if request.arrival != nil { metrics.recordTermination(requestClass(of: request), code: 429) }
-        throw APIError.tooManyRequests(retryAfterSeconds: seconds).triggered(by: .flowControl)
+        let refusal: APIError =
+            request.place?.lacksMemory == true ? .tooManyResponses : .tooManyRequests(retryAfterSeconds: seconds)
+        throw refusal.triggered(by: .flowControl)
     }
 
     /// Lists and watches also need response memory, as do all requests of a user that is far above its limit. A request
@@ -78,7 +82,7 @@ extension APIServer {
             await responseMemory.wait(toTake: ResponseDelivery.reservedBytes, for: account)
         }
         guard case let reservation?? = waited else {
-            place.retryAfterSeconds = 1
+            (place.retryAfterSeconds, place.lacksMemory) = (1, true)
             return place
         }
         place = await seat(request)
@@ -156,6 +160,11 @@ extension QueryParameters {
             return Self.minute / 4
         }
     }
+}
+
+extension APIError {
+    static let tooManyResponses: APIError = .tooManyRequests(
+        "this user has too many unread responses and open batches: read or close them, and send fewer at a time")
 }
 
 extension APIResponse {

@@ -61,7 +61,7 @@ extension APIServer {
         }
         switch await respond(toAtomic: requests, isDryRun: dryRun != nil, at: context.place) {
         case .executed(let responses): return .created(warnings: responses.map(\.warnings))
-        case .refused(let index, let error): return UndeleteResult(error, at: index)
+        case .refused(let index, let error, _): return UndeleteResult(error, at: index)
         }
     }
 

@@ -141,14 +141,16 @@ struct BatchRunner: Sendable {
     private func attempt(
         _ operations: [PlannedOperation], _ settings: OpenBatch.Settings
     ) async -> ([OpenBatch.Finished], APIError?) {
-        func refused(_ error: APIError, at index: Int? = nil) -> ([OpenBatch.Finished], APIError?) {
-            ([BulkOutcome].refused(operations.map(\.id), at: index, error).map { charged($0, settings) }, error)
+        func refused(_ error: APIError, at index: Int?, _ warnings: [String]) -> ([OpenBatch.Finished], APIError?) {
+            var outcomes: [BulkOutcome] = .refused(operations.map(\.id), at: index, error)
+            if let index { outcomes[index].warnings = warnings }
+            return (outcomes.map { charged($0, settings) }, error)
         }
         func shown(_ response: ObjectResponse, of operation: PlannedOperation) -> OpenBatch.Finished {
             charged(BulkOutcome(id: operation.id, response, settings.view, settings.encoding), settings)
         }
         guard finished.denialCount.load(ordering: .relaxed) < Self.anonymousDenialsMax else {
-            return refused(.tooManyDenials)
+            return refused(.tooManyDenials, at: nil, [])
         }
         var first: ObjectRequest = operations[0].request
         let bytes: Int = operations.reduce(0) { $0 + $1.request.body.count }
@@ -162,7 +164,7 @@ struct BatchRunner: Sendable {
             toAtomic: [first] + operations.dropFirst().map(\.request), isDryRun: settings.isDryRun)
         {
         case .executed(let responses): return (zip(responses, operations).map(shown), nil)
-        case .refused(let index, let error): return refused(error, at: index)
+        case .refused(let index, let error, let warnings): return refused(error, at: index, warnings)
         }
     }
 

@@ -26,6 +26,8 @@ package final class AtomicBatch: Sendable {
         var writeCount = 0
         /// Of all versions that it has written.
         var valueBytes: Int = 0
+        /// For each write, the stored revision of the object that it changes; ``Revision/none`` for a new object.
+        var earlier: [Int64: Revision] = [:]
         var endings: [@Sendable () -> Void] = []
     }
 
@@ -58,6 +60,18 @@ package final class AtomicBatch: Sendable {
 
     /// Calls `body` when the batch ends.
     func atEnd(_ body: @escaping @Sendable () -> Void) { state.withLock { $0.endings.append(body) } }
+
+    /// Returns a function that discards what is written from now on.
+    func savepoint() -> () -> Void {
+        let saved: State = state.withLock { $0 }
+        return { [self] in
+            state.withLock { state in
+                let endings = state.endings
+                state = saved
+                state.endings = endings
+            }
+        }
+    }
 
     /// Has to be called when the batch is stored or given up.
     package func end() {
@@ -191,6 +205,7 @@ extension AtomicBatch {
                 state.transaction.success.append(.put(key: claim, value: []))
             }
             let revision = Revision(Self.firstRevision + Int64(state.transaction.success.count))
+            state.earlier[revision.number] = state.earlier[expected.number] ?? expected
             state.transaction.success.append(value.map { .put(key: key, value: $0) } ?? .delete(.key(key)))
             companions.addFollowing(to: &state.transaction)
             if state.written[layout.kindPrefix(of: key), default: []].insert(key).inserted {
@@ -209,9 +224,6 @@ extension AtomicBatch {
     package struct StoredRevisions {
         /// The store's revision after each operation of the transaction; one for all if it does not separate them.
         fileprivate var revisions: [Revision]
-
-        /// After a dry run, nothing has a revision.
-        static let none = StoredRevisions(revisions: [.none])
 
         /// Returns the stored revision for that of a write. Other revisions stay as they are.
         package subscript(revision: Revision) -> Revision {
@@ -232,9 +244,15 @@ extension AtomicBatch {
     ///   run again.
     package func commit() async throws(APIError) -> StoredRevisions? {
         let transaction = transaction
-        guard !isDryRun, !transaction.success.isEmpty else { return StoredRevisions.none }
         do throws(StoreError) {
-            return try await base.commit(transaction).map { StoredRevisions(revisions: $0) }
+            if !isDryRun, !transaction.success.isEmpty {
+                return try await base.commit(transaction).map { StoredRevisions(revisions: $0) }
+            }
+            try transaction.check()
+            // As after any dry run, an object keeps its revision, and a new one has none.
+            let earlier: [Int64: Revision] = state.withLock { $0.earlier }
+            return StoredRevisions(
+                revisions: transaction.success.indices.map { earlier[Self.firstRevision + Int64($0)] ?? Revision.none })
         } catch { throw error == .tooLarge ? .batchTooLarge : APIError(store: error) }
     }
 }
@@ -242,7 +260,9 @@ extension AtomicBatch {
 extension APIError {
     fileprivate static let batchTooLarge: APIError = APIError(
         code: 413, reason: .requestEntityTooLarge,
-        message: "the atomic batch is larger than a transaction of the store can be: divide it")
+        message: "the atomic batch is larger than a transaction of the store can be "
+            + "(\(StoreLimits.transactionBytesMax >> 20) MiB and \(StoreLimits.transactionOperationsMax) conditions "
+            + "and changes, or less on etcd): divide it")
 }
 
 extension KeyLayout {

@@ -271,6 +271,12 @@ extension ObjectStorage {
         }
     }
 
+    /// As ``AtomicBatch/savepoint()``. Nil for the store.
+    func savepoint() -> (() -> Void)? {
+        guard case .batch(let batch) = self else { return nil }
+        return batch.savepoint()
+    }
+
     /// Whether a dry run writes here. The later operations of a batch that is a dry run as a whole see what the earlier ones
     /// would have written, and the batch is discarded at its end.
     var takesDryRuns: Bool {
