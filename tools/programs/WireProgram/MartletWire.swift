@@ -28,8 +28,8 @@ public struct MartletWire: AsyncParsableCommand {
             Several objects are each preceded by their length in four bytes, big-endian, as in a watch.
 
             Exit status: 0 for success, 1 if an object was rejected, 64 for invalid flags, 65 for invalid \
-            input, 66 if the input cannot be read, 69 if the server cannot be reached, 73 if the output \
-            cannot be written.
+            input, 66 if the input cannot be read, 69 if the server cannot be reached or refuses the whole \
+            call, 73 if the output cannot be written.
             """,
         version: Build.current.description,
         subcommands: [Validate.self, Encode.self, Decode.self, Inspect.self, Submit.self, Export.self])

@@ -211,7 +211,9 @@ extension Cluster {
                 receive(try BulkMessages.outcomes(message))
             }
         } catch let status as GRPCStatus {
-            failure = Failure(.unavailable, "\(status.message) (\(status.code))")
+            let mayBeTooLarge: Bool = settings.isAtomic && status.code == .resourceExhausted
+            let remedy: String = mayBeTooLarge ? "; if the input is too large, divide it or leave out --atomic" : ""
+            failure = Failure(.unavailable, "\(status.message) (\(status.code))\(remedy)")
             isLost = status.code == .unavailable
         } catch { failure = unreadable("a batch") }
         await call.cancel()
