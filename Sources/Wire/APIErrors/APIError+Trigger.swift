@@ -37,18 +37,21 @@ extension APIError {
 extension APIError.Trigger {
     /// Returns the trigger of an error from another server, which only Kubernetes' message tells.
     public init?(code: Int, message: String) {
-        func says(_ text: String) -> Bool { message.hasPrefix("etcdserver: \(text)") }
+        let bytes: [UInt8] = Array(message.utf8)
+        func begins(_ text: String) -> Bool { bytes.starts(with: text.utf8) }
+        func has(_ text: String) -> Bool { bytes.indices.contains { bytes[$0...].starts(with: text.utf8) } }
+        func says(_ text: String) -> Bool { begins("etcdserver: \(text)") }
         switch code {
-        case _ where message.hasPrefix("admission webhook "): self = .webhook
-        case 403 where message.contains("exceeded quota"): self = .quota
-        case 404 where message.hasPrefix("no matches for kind"): self = .unknownKind
+        case _ where begins("admission webhook "): self = .webhook
+        case 403 where has("exceeded quota"): self = .quota
+        case 404 where begins("no matches for kind"): self = .unknownKind
         case 413 where says("request is too large"), 500 where says("request is too large"): self = .storeLimit
         case 500 where says("mvcc: database space exceeded"): self = .storeFull
         case 500
         where ["no leader", "leader changed", "request timed out", "server stopped", "unavailable"].contains(
             where: says):
             self = .storeOutcomeUnknown
-        case 500 where message.contains("unable to transform key") || message.contains("StorageError: corrupt object"):
+        case 500 where has("unable to transform key") || has("StorageError: corrupt object"):
             self = .unreadableObject
         default: return nil
         }

@@ -1,5 +1,6 @@
 public import Audit
 import Authentication
+import ByteText
 public import Registry
 
 /// The API server without sockets.

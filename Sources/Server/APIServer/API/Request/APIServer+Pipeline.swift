@@ -1,6 +1,7 @@
 import APIErrors
 import Authentication
 import Authorization
+import ByteText
 import Crashes
 import Registry
 import Threads
