@@ -461,7 +461,7 @@ targets += group(
 targets += group(
     "Tests",
     [
-        tests("APIClient", uses: "APIClient APIErrors FakeAPI Kubernetes Logging SeededRandomness Wire"),
+        tests("APIClient", uses: "APIClient APIErrors FakeAPI Kubernetes Logging Monitoring SeededRandomness Wire"),
         tests(
             "API",
             uses: """

@@ -46,12 +46,29 @@ struct InformerTests {
         _ = try await api.create(pod("a"))
         try await running {
             let b = try await api.create(pod("b"))
-            await informer.waitUntil(ResourceVersion(b.metadata.resourceVersion)!)
+            await informer.wait(for: .revision(ResourceVersion(b.metadata.resourceVersion)!), until: nil)
             #expect(informer.count == 2)
             try await api.delete(CoreV1.Pod.self, namespace: "default", name: "a")
             let a = ObjectKey(namespace: "default", name: "a")
-            await informer.waitUntilDoomed(a, uid: "uid-101")
+            await informer.wait(for: .doomed(a, uid: "uid-101"), until: nil)
             #expect(informer.keys.map(\.name) == ["b"])
+        }
+    }
+
+    @Test("stops waiting at a deadline")
+    func deadline() async throws {
+        let uid = try await api.create(pod("a")).metadata.uid
+        try await running {
+            await informer.waitUntilSynced()
+            let result = Mutex<Bool?>(nil)
+            async let waiting: Void = {
+                let key = ObjectKey(namespace: "default", name: "a")
+                let isShown = await informer.wait(for: .doomed(key, uid: uid), until: .seconds(3))
+                result.withLock { $0 = isShown }
+            }()
+            #expect(await time.advance { result.withLock { $0 } == false })
+            #expect(time.uptime >= .seconds(3))
+            await waiting
         }
     }
 
@@ -63,7 +80,7 @@ struct InformerTests {
         try await api.delete(CoreV1.Pod.self, namespace: "default", name: "a", DeleteOptions(gracePeriodSeconds: 0))
         try await running {
             let waiting = Task { [informer] in
-                await informer.waitUntilGone(ObjectKey(namespace: "default", name: "a"), uid: uid)
+                await informer.wait(for: .gone(ObjectKey(namespace: "default", name: "a"), uid: uid), until: nil)
                 return informer.count
             }
             var released = try await api.get(CoreV1.Pod.self, namespace: "default", name: "a")
@@ -86,7 +103,7 @@ struct InformerTests {
         try await running {
             let b = try await api.create(pod("b", owner: "o2"))
             let c = try await api.create(pod("c"))
-            await informer.waitUntil(ResourceVersion(c.metadata.resourceVersion)!)
+            await informer.wait(for: .revision(ResourceVersion(c.metadata.resourceVersion)!), until: nil)
             informer.addIndex(.uncontrolled)
             #expect(informer.objects(.controller, "o1").map(\.objectMeta.name) == ["a"])
             #expect(informer.objects(.controller, "o2").map(\.objectMeta.name) == ["b"])
@@ -94,7 +111,7 @@ struct InformerTests {
             var changed = b
             changed.metadata.ownerReferences = []
             changed = try await api.update(changed)
-            await informer.waitUntil(ResourceVersion(changed.metadata.resourceVersion)!)
+            await informer.wait(for: .revision(ResourceVersion(changed.metadata.resourceVersion)!), until: nil)
             #expect(informer.objects(.controller, "o2").isEmpty)
             #expect(informer.objects(.uncontrolled, "default").count == 2)
         }

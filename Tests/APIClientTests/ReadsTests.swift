@@ -43,7 +43,7 @@ final class ReadsTests: Sendable {
         // The informer wakes the readers of one change before it applies the next.
         let mark = try await api.create(
             CoreV1.Pod { ($0.metadata.namespace, $0.metadata.generateName) = ("marks", "m") })
-        await informer.waitUntil(try #require(ResourceVersion(mark.metadata.resourceVersion)))
+        await informer.wait(for: .revision(try #require(ResourceVersion(mark.metadata.resourceVersion))), until: nil)
         return woken.withLock { Set(exchange(&$0, with: [])) }
     }
 

@@ -1,7 +1,9 @@
-import APIClient
 import FakeAPI
+import Monitoring
 import Synchronization
 import Testing
+
+@testable import APIClient
 
 @Suite("A work queue")
 struct WorkQueueTests {
@@ -53,7 +55,7 @@ struct WorkQueueTests {
         #expect(queue.nextDue == .milliseconds(42))
     }
 
-    @Test("doubles the pause after each failure, from 5 ms to 1000 s")
+    @Test("doubles the pause after each failure, from 5 ms to 10 s")
     mutating func backoff() {
         var now = Duration.zero
         var pauses: [Duration] = []
@@ -67,10 +69,41 @@ struct WorkQueueTests {
             queue.finish("a")
         }
         #expect(pauses[..<3] == [.milliseconds(5), .milliseconds(10), .milliseconds(20)])
-        #expect(pauses.last == .seconds(1000))
+        #expect(pauses.last == .seconds(10))
         queue.forget("a")
         queue.retry("a", now: now)
         #expect(queue.nextDue == now + .milliseconds(5))
+    }
+
+    @Test("counts only the failures of retries that have waited")
+    mutating func wakeUps() {
+        for _ in 0..<20 { queue.retry("a", now: .zero) }
+        #expect(queue.next(now: .milliseconds(5)) == "a")
+        queue.finish("a")
+        queue.retry("a", now: .milliseconds(5))
+        #expect(queue.nextDue == .milliseconds(15))
+    }
+
+    @Test("names the key that has stalled longest, for each cause")
+    mutating func stalls() {
+        queue.retry("failing", now: .seconds(5))
+        queue.retry("recent", now: .seconds(20))
+        queue.add("parked")
+        while queue.next(now: .seconds(30)) != nil {}
+        queue.set("parked", isParked: true)
+        let metrics = WorkQueueMetrics()
+        metrics.show("web") { [queue] in queue.statistics(now: .seconds(70)) }
+        var text = ""
+        for family in metrics.families { family.write(to: &text) }
+        let lines = text.split(separator: "\n").filter { $0.hasPrefix("martlet_") || $0.hasPrefix("workqueue_longest") }
+        #expect(
+            lines == [
+                #"workqueue_longest_running_processor_seconds{name="web"} 40.0"#,
+                #"martlet_controller_stalled_objects{cause="informer",name="web"} 1"#,
+                #"martlet_controller_stalled_objects{cause="failing",name="web"} 2"#,
+                #"martlet_controller_stalled_seconds{cause="informer",name="web",object="parked"} 40"#,
+                #"martlet_controller_stalled_seconds{cause="failing",name="web",object="failing"} 65"#,
+            ])
     }
 
     @Test("looks at a delayed key at the earliest of the times asked for")
@@ -95,6 +128,34 @@ struct WorkQueueTests {
 
 @Suite("Workers")
 struct WorkersTests {
+    @Test("process other keys while some are parked, and never more at a time than they are")
+    func parks() async {
+        let time = ManualTime()
+        let workers = Workers<Int>(time: time)
+        let counts = Mutex((running: 0, most: 0, done: 0))
+        @Sendable func work() async {
+            counts.withLock { $0 = ($0.running + 1, max($0.most, $0.running + 1), $0.done) }
+            await Task.yield()
+            counts.withLock { $0.running -= 1 }
+        }
+        let running = Task {
+            await workers.run(count: 2) { key in
+                await work()
+                if key < 50 { _ = await workers.park(key) { try? await time.wait(until: .seconds(1)) } }
+                await work()
+                counts.withLock { $0.done += 1 }
+                return .done
+            }
+        }
+        for key in 0..<60 { workers.add(key) }
+        #expect(await eventually { counts.withLock { $0.done } == 10 && time.sleeperCount == 50 })
+        time.advance(by: .seconds(1))
+        #expect(await eventually { workers.isIdle })
+        #expect(counts.withLock { $0.done == 60 && $0.most <= 2 })
+        running.cancel()
+        await running.value
+    }
+
     @Test("try a failed key again when its pause is over")
     func retries() async {
         let time = ManualTime()

@@ -18,7 +18,7 @@ struct CreationAllowanceTests {
         api = FakeAPI(time: time)
         writer = Writer(
             client: api, informers: InformerSet(client: api, time: time, logger: logger),
-            events: EventRecorder(client: api, component: "test", time: time, logger: logger))
+            events: EventRecorder(client: api, component: "test", time: time, logger: logger), time: time)
     }
 
     func creation(_ number: Int, bytes: Int = 0) -> Write {
@@ -33,14 +33,14 @@ struct CreationAllowanceTests {
     @Test(
         "creations past a limit, and the writes that need them, are postponed", arguments: [(0, 2000), (1 << 20, 16)])
     func postpones(bytes: Int, created: Int) async throws {
-        let allowance = CreationAllowance()
+        let attempt = Attempt(ObjectKey(name: "a"), in: Workers(time: writer.time), clock: ListeningClock(writer.time))
         try await writer.perform([creation(-1)])
         let first = try #require(api.all(CoreV1.ConfigMap.self).first)
         let creations = (0..<3000).map { number in Write.deferred { creation(number, bytes: bytes) } }
-        try await CreationAllowance.$current.withValue(allowance) {
+        try await Attempt.$current.withValue(attempt) {
             try await writer.perform([.delete(first.tree, DeleteOptions())].after(creations))
         }
-        #expect(allowance.hasRefused)
+        #expect(attempt.results.hasPostponed)
         #expect(api.all(CoreV1.ConfigMap.self).count == created + 1)
     }
 

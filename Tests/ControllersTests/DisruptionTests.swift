@@ -87,7 +87,7 @@ private struct BudgetScript {
         for line in lines {
             switch line.verb {
             case "budget": observed.budget = Self.budget(line)
-            case "pod": observed.pods.append(Self.pod(line))
+            case "pod": observed.pods.append(PodDigest(Self.pod(line)))
             case "replicas": observed.replicas = Int(line.name) ?? 0
             case "evicted":
                 observed.budget.status.disruptedPods[line.name] =

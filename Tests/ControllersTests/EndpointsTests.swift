@@ -116,7 +116,7 @@ struct EndpointsTests {
         guard case .create(let slice, _)? = observed.reconcileSlices().writes.first else {
             return #expect(Bool(false))
         }
-        observed.slices = [try #require(DiscoveryV1.EndpointSlice(slice))]
+        observed.slices = [SliceDigest(try #require(DiscoveryV1.EndpointSlice(slice)))]
         #expect(observed.reconcileSlices().writes.isEmpty)
         guard case .create(let endpoints, _)? = observed.reconcileEndpoints(nil).first else {
             return #expect(Bool(false))
@@ -237,12 +237,12 @@ private struct EndpointsScript {
         for line in lines {
             switch line.verb {
             case "service": observed.service = Self.service(line)
-            case "pod": observed.pods.append(Self.pod(line))
+            case "pod": observed.pods.append(PodDigest(Self.pod(line)))
             case "pods":
                 for number in 0..<(line.int("count") ?? 0) {
-                    observed.pods.append(Self.pod(line, number))
+                    observed.pods.append(PodDigest(Self.pod(line, number)))
                 }
-            case "slice": observed.slices.append(Self.slice(line, observed))
+            case "slice": observed.slices.append(SliceDigest(Self.slice(line, observed)))
             case "node":
                 observed.zones[line.name] = line["zone"] ?? ""
                 nodes.append(Self.node(line))
@@ -349,9 +349,8 @@ private struct EndpointsScript {
             $0.endpoints = line.list("ips").map { ip in
                 DiscoveryV1.Endpoint { endpoint in
                     endpoint.addresses = [ip]
-                    endpoint.targetRef =
-                        observed.pods.first { $0.status.podIP == ip }
-                        .flatMap(PodEndpoint.init)?.reference
+                    endpoint.targetRef = observed.endpoints("IPv4").endpoints.first { $0.address == ip }?
+                        .reference(in: "default")
                 }
             }
         }

@@ -19,7 +19,7 @@ struct WriteOrderTests {
         api = FakeAPI(time: time)
         writer = Writer(
             client: api, informers: InformerSet(client: api, time: time, logger: logger),
-            events: EventRecorder(client: api, component: "test", time: time, logger: logger))
+            events: EventRecorder(client: api, component: "test", time: time, logger: logger), time: time)
     }
 
     private func creation(_ name: String) -> Write {

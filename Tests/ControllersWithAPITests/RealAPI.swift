@@ -73,6 +73,8 @@ final class RealAPI: Sendable {
         }
     }
 
+    var revision: ResourceVersion { ResourceVersion(UInt64(store.revision.number)) }
+
     /// May do everything.
     var admin: any APIClient { InProcessClient(server: server, as: .system) }
 

@@ -31,7 +31,7 @@ struct Components: Sendable {
 
     var services: [Service] {
         // Simulated nodes can share the informers of controllers that run as long as the process.
-        let controllers = settings.runsControllers && !backend.isShared ? makeControllers() : nil
+        let controllers = settings.runsControllers && !backend.isShared ? makeControllers(nil) : nil
         var services = [
             Service(on: .everyMember) {
                 // Has an engine like the scheduler's, which the same objects crash.
@@ -65,13 +65,18 @@ struct Components: Sendable {
                     ).run()
                 }.guarded(as: "flowschema-controller"))
         }
+        let timers: LogTimerStore? = backend.timerStore
+        let clock: ListeningClock = ListeningClock(time)
+        if let timers { services.append(Service(on: .everyMember) { await timers.feed(clock, time) }) }
         if settings.runsControllers {
+            let succession: Succession? = timers.map { Succession(clock: clock, store: $0) }
             services.append(
-                exclusive(as: "kube-controller-manager") { await (controllers ?? makeControllers()).run() }
+                exclusive(as: "kube-controller-manager") { await (controllers ?? makeControllers(succession)).run() }
                     .guarded(as: "controller-manager"))
         }
         if settings.runsScheduler {
-            services.append(exclusive(as: "kube-scheduler") { await makeScheduler().run() }.guarded(as: "scheduler"))
+            services.append(
+                exclusive(as: "kube-scheduler") { await makeScheduler(clock).run() }.guarded(as: "scheduler"))
         }
         return services + simulatedNodes(informers: controllers?.informers).map { $0.guarded(as: "simulated-nodes") }
     }
@@ -114,8 +119,9 @@ struct Components: Sendable {
                 holder: settings.name, work: work))
     }
 
-    private func makeControllers() -> ControllerSet {
+    private func makeControllers(_ succession: Succession?) -> ControllerSet {
         var controllerSettings = settings.controllers
+        controllerSettings.succession = succession
         controllerSettings.rootCertificates = String(decoding: identity?.authorityPEM ?? [], as: UTF8.self)
         (controllerSettings.workQueues, controllerSettings.metrics) = (
             measurements.workQueues, measurements.controllers
@@ -132,11 +138,11 @@ struct Components: Sendable {
             clients: clients, time: time, logger: Logger(label: "controllers"), settings: controllerSettings)
     }
 
-    private func makeScheduler() -> Scheduler {
+    private func makeScheduler(_ clock: ListeningClock) -> Scheduler {
         Scheduler(
             client: clients(.component("kube-scheduler")), time: time, configuration: settings.scheduler,
             placesGroups: settings.placesGangs, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
-            crashes: crashGuard, members: { [members] in members.libraries() },
+            crashes: crashGuard, members: { [members] in members.libraries() }, revisionAge: { clock.age(of: $0) },
             logger: Logger(label: "scheduler"), metrics: measurements.scheduler)
     }
 }

@@ -26,7 +26,7 @@ struct SimulatedDevices: Sendable {
         client: @escaping @Sendable (String) -> (any APIClient)?
     ) {
         self.nodes = nodes
-        work = Workers(time: time, limits: .init(backoffMax: .seconds(30)))
+        work = Workers(time: time)
         (self.client, self.failures, self.logger) = (client, failures, logger)
     }
 

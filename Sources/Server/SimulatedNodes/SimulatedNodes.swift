@@ -266,7 +266,13 @@ public final class SimulatedNodes: Sendable {
             for note in PodEvents(before: pod, after: changed).notes { events.record(note) }
         }
         let resourceVersion: String = written.objectMeta.resourceVersion
-        if let revision = ResourceVersion(resourceVersion) { await pods(of: node.place.index).waitUntil(revision) }
+        let informer: Informer = pods(of: node.place.index)
+        if let revision = ResourceVersion(resourceVersion), !informer.shows(.revision(revision)) {
+            // After the deadline, a report from the older pod is only a conflict.
+            _ = await podWork.park(IndexedKey(index: node.place.index, subject: ObjectKey(pod.metadata))) {
+                await informer.wait(for: .revision(revision), until: time.uptime + Informer.lagMax)
+            }
+        }
         return (changed, resourceVersion)
     }
 

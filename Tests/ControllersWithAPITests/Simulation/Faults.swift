@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import Kubernetes
 import SeededRandomness
 import Synchronization
 import Wire
@@ -19,7 +20,7 @@ struct Call: Sendable, CustomStringConvertible {
 
 /// What happens to the calls of one process of the controllers.
 final class Faults: Sendable {
-    enum Fate { case answered, refused, lost, storedWithoutAnswer }
+    enum Fate { case answered, refused(APIError), lost, storedWithoutAnswer }
 
     struct State {
         var random: SeededRandom
@@ -31,6 +32,7 @@ final class Faults: Sendable {
         var lagging: Set<String> = []
         /// Grows with each call, response and event.
         var activity = 0
+        /// Requests without a response, and events that an informer is handling.
         var openCalls = 0
         var writes: [Call] = []
         var refused: [Call] = []
@@ -38,36 +40,61 @@ final class Faults: Sendable {
         var overBudget: [Call] = []
     }
 
+    /// A webhook chooses its code and its reason. The others come from a proxy or a server that is starting.
+    private static let refusals: [APIError] =
+        [
+            (400, .badRequest), (401, .unauthorized), (403, .forbidden), (404, .notFound), (405, .methodNotAllowed),
+            (409, .conflict), (409, .alreadyExists), (410, .gone), (413, .requestEntityTooLarge),
+            (415, .unsupportedMediaType), (422, .invalid), (429, .tooManyRequests), (500, .internalError),
+            (503, .serviceUnavailable), (504, .timeout),
+        ].map { APIError(code: $0, reason: $1, message: "a webhook has refused the request").triggered(by: .webhook) }
+        + [404, 502, 503].map { APIError(code: $0, reason: .unknown, message: "the request has not arrived") }
+
     let state: Mutex<State>
+    let world: World
     private let stories: [Story]
     /// Whether writes are only recorded.
     private let isDryRun: Bool
 
-    init(_ stories: [Story], random: SeededRandom, isDryRun: Bool = false) {
+    init(_ stories: [Story], _ world: World, random: SeededRandom, isDryRun: Bool = false) {
         state = Mutex(State(random: random))
         self.stories = stories
+        self.world = world
         self.isDryRun = isDryRun
     }
 
     var hasEnded: Bool { state.withLock { $0.writesLeft <= 0 } }
 
     func fate(of call: Call) -> Fate {
-        if call.address.resource.name == "events" { return .lost }
-        let isRefused = stories.contains { $0.concerns(call) && $0.refuses(call) }
+        guard world.count(call.address) else { return .lost }
+        if let event = call.object.flatMap(CoreV1.Event.init) {
+            world.state.withLock { if event.type == "Warning" { $0.events.append(event) } }
+            return .lost
+        }
+        let isRefused = stories.contains { $0.concerns(call) && $0.refuses(call) && world.isHindered($0) }
         var isOverBudget = false
         do throws(Budget.Exceeded) { try Budget.check() } catch { isOverBudget = error != .cancelled }
         return state.withLock { state in
             if isOverBudget { state.overBudget.append(call) }
+            let refusal = Fate.refused(state.random.pick(Self.refusals))
             guard !isRefused else {
                 state.refused.append(call)
-                return .refused
+                return refusal
             }
             state.writes.append(call)
             guard !isDryRun, state.writesLeft > 0 else { return .lost }
             state.writesLeft -= 1
             let fails = state.writesLeft == 0 || state.random.chance(permille: state.failuresPermille)
-            return fails ? state.random.pick([.refused, .lost, .storedWithoutAnswer]) : .answered
+            return fails ? state.random.pick([refusal, refusal, .lost, .storedWithoutAnswer]) : .answered
         }
+    }
+
+    func admitted(_ object: Message, at address: ResourceAddress) -> Message {
+        var object = object
+        for story in stories where story.namespace == address.namespace && world.isHindered(story) {
+            story.alters(&object)
+        }
+        return object
     }
 
     func count(calls: Int = 0) {
@@ -77,12 +104,15 @@ final class Faults: Sendable {
         }
     }
 
-    /// Returns when nothing has happened for `pause`. A busy machine can cause that too early, so no check may fail for it.
-    func settle(for pause: Duration) async throws {
-        while true {
+    /// Returns when the controllers wait for the time or for a change. Each pause lets all other tasks take a step, so a
+    /// busy machine does not end this earlier.
+    func settle(_ queues: WorkQueueMetrics, pauses: Int = 4) async throws {
+        var quiet = 0
+        while quiet < pauses {
             let before = state.withLock { $0.activity }
-            try await Task.sleep(for: pause)
-            if state.withLock({ $0.activity == before && $0.openCalls == 0 }) { return }
+            try await Task.sleep(for: .milliseconds(quiet == 0 ? 5 : 1))
+            let isQuiet = state.withLock { $0.activity == before && $0.openCalls == 0 }
+            quiet = isQuiet && !queues.isBusy ? quiet + 1 : 0
         }
     }
 }
@@ -103,7 +133,7 @@ struct FaultyClient: APIClient {
     {
         switch faults.fate(of: call) {
         case .answered: return try await counted(send)
-        case .refused: throw .internalError("a webhook has refused the request")
+        case .refused(let error): throw error
         case .storedWithoutAnswer: _ = try await counted(send)
         case .lost: break
         }
@@ -111,15 +141,21 @@ struct FaultyClient: APIClient {
     }
 
     func get(_ address: ResourceAddress) async throws(APIError) -> Message {
-        try await counted { () async throws(APIError) in try await client.get(address) }
+        _ = faults.world.count(address)
+        return try await counted { () async throws(APIError) in try await client.get(address) }
     }
 
     func read(_ path: String) async throws(APIError) -> Value {
-        try await counted { () async throws(APIError) in try await client.read(path) }
+        if path.hasPrefix("/apis/external.metrics.k8s.io/v1beta1/") {
+            let item = ValueMap([("value", .string("\(faults.world.state.withLock { $0.load })"))])
+            return .map(ValueMap([("items", .list([.map(item)]))]))
+        }
+        return try await counted { () async throws(APIError) in try await client.read(path) }
     }
 
     func list(_ address: ResourceAddress, _ options: ListOptions) async throws(APIError) -> ObjectList {
-        try await counted { () async throws(APIError) in try await client.list(address, options) }
+        _ = faults.world.count(address)
+        return try await counted { () async throws(APIError) in try await client.list(address, options) }
     }
 
     func watch(_ address: ResourceAddress, _ options: WatchOptions) async throws(APIError) -> any WatchStream {
@@ -131,7 +167,7 @@ struct FaultyClient: APIClient {
         -> Message
     {
         try await write(Call(verb: "create", address: address, object: object)) { () async throws(APIError) in
-            try await client.create(object, at: address, options)
+            try await client.create(faults.admitted(object, at: address), at: address, options)
         }
     }
 
@@ -139,7 +175,7 @@ struct FaultyClient: APIClient {
         -> Message
     {
         try await write(Call(verb: "update", address: address, object: object)) { () async throws(APIError) in
-            try await client.update(object, at: address, options)
+            try await client.update(faults.admitted(object, at: address), at: address, options)
         }
     }
 
@@ -165,22 +201,42 @@ struct FaultyClient: APIClient {
 }
 
 /// After a lag, every other watch expires. Its informer then lists again, and sees only the sum of the changes.
-private struct LaggingWatch: WatchStream {
-    let stream: any WatchStream
-    let resource: String
-    let faults: Faults
+private final class LaggingWatch: WatchStream {
+    private let stream: any WatchStream
+    private let resource: String
+    private let faults: Faults
+    private let isHandled = Mutex(false)
+
+    init(stream: any WatchStream, resource: String, faults: Faults) {
+        self.stream = stream
+        self.resource = resource
+        self.faults = faults
+    }
+
+    deinit { set(isHandled: false) }
+
+    private func set(isHandled new: Bool) {
+        if isHandled.withLock({ exchange(&$0, with: new) }) != new { faults.count(calls: new ? 1 : -1) }
+    }
 
     func next() async -> WatchEvent? {
+        set(isHandled: false)
         let event = await stream.next()
         var hasLagged = false
         while faults.state.withLock({ $0.lagging.contains(resource) }) {
             hasLagged = true
             do { try await Task.sleep(for: .milliseconds(5)) } catch { return nil }
         }
-        faults.count()
         let expires = hasLagged && faults.state.withLock { $0.random.chance(permille: 500) }
+        switch event {
+        case .added?, .modified?, .deleted?: set(isHandled: !expires)
+        default: faults.count()
+        }
         return expires ? .error(.expired("too old resource version")) : event
     }
 
-    func cancel() { stream.cancel() }
+    func cancel() {
+        set(isHandled: false)
+        stream.cancel()
+    }
 }

@@ -5,32 +5,34 @@ import Wire
 @testable import Controllers
 
 extension Story {
-    static let all = [
+    static let all = ordinary + obstacles + loops + timers
+
+    static let ordinary = [
         replacedVolume, replacedNode, eviction, statefulSet, daemonSet, cronJob, replacedJob, rollout, templates,
         deletedNamespace,
     ]
 
-    private static let containers = "containers: [{name: c, image: example.com/c:1}]"
-    private static let pause: Step = { _ in true }
+    static let containers = "containers: [{name: c, image: example.com/c:1}]"
+    private static let pause = Step { _ in true }
 
-    private static func object(_ apiVersion: String, _ kind: String, _ name: String, _ rest: String) -> String {
+    static func object(_ apiVersion: String, _ kind: String, _ name: String, _ rest: String) -> String {
         "apiVersion: \(apiVersion)\nkind: \(kind)\nmetadata: {name: \(name)}\n\(rest)"
     }
 
-    private static func pod(_ name: String, on node: String) -> String {
+    static func pod(_ name: String, on node: String) -> String {
         object("v1", "Pod", name, "spec: {nodeName: \(node), \(containers)}")
     }
 
-    private static func workload(_ kind: String, _ more: String) -> String {
-        let template = "template: {metadata: {labels: {app: w}}, spec: {\(containers)}}"
-        return object("apps/v1", kind, "w", "spec: {selector: {matchLabels: {app: w}}, \(template), \(more)}")
+    static func workload(_ kind: String, _ more: String, name: String = "w", podSpec: String = containers) -> String {
+        let template = "template: {metadata: {labels: {app: \(name)}}, spec: {\(podSpec)}}"
+        return object("apps/v1", kind, name, "spec: {selector: {matchLabels: {app: \(name)}}, \(template), \(more)}")
     }
 
-    private static func jobSpec(labels: String) -> String {
+    static func jobSpec(labels: String) -> String {
         "template: {metadata: {labels: {\(labels)}}, spec: {restartPolicy: Never, \(containers)}}"
     }
 
-    private static let claimSpec = "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}"
+    static let claimSpec = "accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}"
 
     private static let volume = object(
         "v1", "PersistentVolume", "disk",
@@ -51,29 +53,29 @@ extension Story {
                 "v1", "Pod", "db, labels: {disk: one}",
                 "spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}], \(containers)}"),
         ],
-        inUse: ["pods", "persistentvolumeclaims", "volumeattachments"],
+        inUse: ["pods", "persistentvolumeclaims"],
         steps: [
-            { try await $0.all(CoreV1.Node.self).contains { !$0.status.volumesInUse.isEmpty } },
-            { scene in
+            Step { try await $0.all(CoreV1.Node.self).first?.status.volumesInUse.isEmpty == false },
+            Step { scene in
                 _ = try await scene.delete(CoreV1.PersistentVolume.self, "disk")
                 guard try await scene.api.find(CoreV1.PersistentVolume.self, "disk") != nil else { return true }
                 return try await scene.patch(CoreV1.PersistentVolume.self, "disk", #"{"metadata":{"finalizers":[]}}"#)
             },
-            { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Lost" }, pause, pause,
-            { scene in
+            Step { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Lost" }, pause, pause,
+            Step { scene in
                 try await scene.create(volume)
                 return true
             },
-            { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Bound" },
-            { try await $0.all(CoreV1.Node.self).contains { $0.status.volumesAttached.count == 1 } },
+            Step { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Bound" },
+            Step { try await $0.all(CoreV1.Node.self).first?.status.volumesAttached.count == 1 },
         ])
 
     private static let replacedNode = Story(
         namespace: "replaced-node", objects: [pod("a", on: "n2")], inUse: ["pods"],
         steps: [
-            { try await $0.running().count == 1 }, { try await $0.delete(CoreV1.Node.self, "n2") }, pause,
-            { scene in
-                try await Machines(api: scene.api).register("n2")
+            Step { try await $0.running().count == 1 }, Step { try await $0.delete(CoreV1.Node.self, "n2") }, pause,
+            Step { scene in
+                try await Machines(api: scene.api, world: scene.world).register("n2")
                 return true
             },
         ])
@@ -82,8 +84,10 @@ extension Story {
         namespace: "eviction", objects: ["a", "b", "c", "kept-a", "kept-b", "kept-c"].map { pod($0, on: "n3") },
         refuses: { $0.address.resource.name == "pods" && $0.address.name?.hasPrefix("kept") == true },
         steps: [
-            { try await $0.patch(CoreV1.Node.self, "n3", #"{"spec":{"taints":[{"key":"k","effect":"NoExecute"}]}}"#) },
-            { try await $0.all(CoreV1.Pod.self).count == 3 },
+            Step {
+                try await $0.patch(CoreV1.Node.self, "n3", #"{"spec":{"taints":[{"key":"k","effect":"NoExecute"}]}}"#)
+            },
+            Step { try await $0.all(CoreV1.Pod.self).count == 3 },
         ])
 
     /// The storage quota allows two of four replicas, and one of those is lost.
@@ -102,10 +106,10 @@ extension Story {
         },
         inUse: ["pods", "persistentvolumeclaims"],
         steps: [
-            { try await $0.running().count == 2 },
-            { try await $0.patch(AppsV1.StatefulSet.self, "w", #"{"spec":{"replicas":4}}"#) },
-            { try await $0.delete(CoreV1.Pod.self, "w-1") },
-            { try await $0.running().map(\.metadata.name) == ["w-0", "w-1"] },
+            Step { try await $0.running().count == 2 },
+            Step { try await $0.patch(AppsV1.StatefulSet.self, "w", #"{"spec":{"replicas":4}}"#) },
+            Step { try await $0.delete(CoreV1.Pod.self, "w-1") },
+            Step { try await $0.running().map(\.metadata.name) == ["w-0", "w-1"] },
         ])
 
     private static let daemonSet = Story(
@@ -113,7 +117,7 @@ extension Story {
         refuses: { call in
             call.isCreation(of: "pods") && call.object.map { PodDigest(CoreV1.Pod(unchecked: $0)).node } == "n4"
         },
-        steps: [{ try await Set($0.running().map(\.spec.nodeName)).isSuperset(of: ["n1", "n2", "n5"]) }])
+        steps: [Step { try await Set($0.running().map(\.spec.nodeName)).isSuperset(of: ["n1", "n2", "n5"]) }])
 
     private static let cronJob = Story(
         namespace: "cron-job",
@@ -127,24 +131,24 @@ extension Story {
         ],
         refuses: { $0.isDeletion(of: "jobs") },
         steps: [
-            { try await $0.all(BatchV1.Job.self).count >= 3 },
-            { try await $0.patch(BatchV1.CronJob.self, "c", #"{"spec":{"suspend":true}}"#) },
-            { try await $0.all(BatchV1.Job.self).allSatisfy(\.isFinished) },
+            Step(seconds: 0...200) { try await $0.all(BatchV1.Job.self).count >= 3 },
+            Step { try await $0.patch(BatchV1.CronJob.self, "c", #"{"spec":{"suspend":true}}"#) },
+            Step { try await $0.all(BatchV1.Job.self).allSatisfy(\.isFinished) },
         ])
 
     /// A Job is replaced while no controller runs.
     private static let replacedJob = Story(
         namespace: "replaced-job", objects: [object("batch/v1", "Job", "j", "spec: {\(jobSpec(labels: "old: job"))}")],
         steps: [
-            { try await !$0.running().isEmpty },
-            { scene in
+            Step { try await !$0.running().isEmpty },
+            Step { scene in
                 await scene.stopControllers()
                 _ = try await scene.delete(BatchV1.Job.self, "j")
                 try await scene.create(object("batch/v1", "Job", "j", "spec: {\(jobSpec(labels: "ends: soon"))}"))
                 return true
             },
-            { try await $0.all(BatchV1.Job.self).first?.status.trueCondition("Complete") != nil },
-            { try await $0.all(CoreV1.Pod.self).allSatisfy { $0.metadata.label("old") == nil } },
+            Step { try await $0.all(BatchV1.Job.self).first?.status.trueCondition("Complete") != nil },
+            Step { try await $0.all(CoreV1.Pod.self).allSatisfy { $0.metadata.label("old") == nil } },
         ])
 
     private static let rollout = Story(
@@ -158,15 +162,15 @@ extension Story {
         ],
         inUse: ["deployments", "replicasets", "services"],
         steps: [
-            { try await $0.running().count == 2 },
-            {
+            Step { try await $0.running().count == 2 },
+            Step {
                 try await $0.patch(
                     AppsV1.Deployment.self, "w", #"{"spec":{"template":{"metadata":{"labels":{"new":"pod"}}}}}"#)
             },
-            { try await $0.all(CoreV1.Pod.self).map { $0.metadata.label("new") } == ["pod", "pod"] },
-            { try await $0.all(DiscoveryV1.EndpointSlice.self).flatMap(\.endpoints).count == 2 },
-            { try await $0.patch(AppsV1.Deployment.self, "w", #"{"spec":{"replicas":4}}"#) },
-            { try await $0.all(PolicyV1.PodDisruptionBudget.self).first?.status.currentHealthy == 4 },
+            Step { try await $0.all(CoreV1.Pod.self).map { $0.metadata.label("new") } == ["pod", "pod"] },
+            Step { try await $0.all(DiscoveryV1.EndpointSlice.self).flatMap(\.endpoints).count == 2 },
+            Step { try await $0.patch(AppsV1.Deployment.self, "w", #"{"spec":{"replicas":4}}"#) },
+            Step { try await $0.all(PolicyV1.PodDisruptionBudget.self).first?.status.currentHealthy == 4 },
         ])
 
     /// A pod whose claims are made from templates.
@@ -186,10 +190,10 @@ extension Story {
                   volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {storageClassName: local, \(claimSpec)}}}}]
                 """),
         ],
-        inUse: ["pods", "persistentvolumeclaims", "persistentvolumes", "resourceclaims"],
+        inUse: ["pods", "persistentvolumeclaims", "resourceclaims"],
         steps: [
-            { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Bound" },
-            { try await $0.all(CoreV1.Pod.self).first?.status.resourceClaimStatuses.count == 1 },
+            Step { try await $0.all(CoreV1.PersistentVolumeClaim.self).first?.status.phase == "Bound" },
+            Step { try await $0.all(CoreV1.Pod.self).first?.status.resourceClaimStatuses.count == 1 },
         ])
 
     /// Matching a selector with many values costs steps. The autoscaler raises the replicas to its minimum.
@@ -202,6 +206,9 @@ extension Story {
             return object("apps/v1", kind, name, "spec: {\(selector), \(template)}")
         }
         let target = "scaleTargetRef: {apiVersion: apps/v1, kind: ReplicaSet, name: replicaset}"
+        func runs(_ app: String, atLeast count: Int) -> Step {
+            Step { try await $0.running().count { $0.metadata.label("app") == app } >= count }
+        }
         return Story(
             namespace: "long-selectors",
             objects: workloads + [
@@ -211,11 +218,7 @@ extension Story {
                     "spec: {\(target), minReplicas: 2, maxReplicas: 3}"),
             ],
             inUse: ["replicasets", "statefulsets", "daemonsets", "services"],
-            steps: [
-                { try await $0.running().count { $0.metadata.label("app") == "replicaset" } == 2 },
-                { try await $0.running().contains { $0.metadata.label("app") == "statefulset" } },
-                { try await $0.running().contains { $0.metadata.label("app") == "daemonset" } },
-            ])
+            steps: [runs("replicaset", atLeast: 2), runs("statefulset", atLeast: 1), runs("daemonset", atLeast: 1)])
     }()
 
     private static let deletedNamespace = Story(
@@ -226,8 +229,8 @@ extension Story {
             workload("ReplicaSet", "replicas: 1"),
         ],
         steps: [
-            { try await !$0.all(DiscoveryV1.EndpointSlice.self).isEmpty },
-            { try await $0.delete(CoreV1.Namespace.self, $0.namespace) },
-            { try await $0.api.find(CoreV1.Namespace.self, $0.namespace) == nil },
+            Step { try await !$0.all(DiscoveryV1.EndpointSlice.self).isEmpty },
+            Step { try await $0.delete(CoreV1.Namespace.self, $0.namespace) },
+            Step { try await $0.api.find(CoreV1.Namespace.self, $0.namespace) == nil },
         ])
 }

@@ -120,6 +120,8 @@ extension EtcdBackend: StorageBackend {
     func makeMemberRecords() -> (any MemberRecords)? { EtcdMemberRecords(records: ServerRecords(of: follower)) }
 
     /// With conflicting keys, the controllers would issue tokens that the ready servers reject.
+    var timerStore: LogTimerStore? { nil }
+
     func exclusive(_ work: LeasedTask) -> Service { Service(on: .agreeingMember) { await work.run() } }
 
     func transferLeadership() async {}

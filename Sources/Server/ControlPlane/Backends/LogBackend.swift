@@ -39,6 +39,7 @@ struct LogBackend: StorageBackend {
 
     var isShared: Bool { clusterNetwork != nil }
     var joinServer: JoinServer? { clusterNetwork?.joinServer }
+    var timerStore: LogTimerStore? { isShared ? LogTimerStore(store: store) : nil }
     var apiServerHosts: (@Sendable () -> [String])? { nil }
 
     func services(_ settings: Settings, address: APIAddress?, _ time: SystemTime) -> [Service] {

@@ -20,6 +20,8 @@ protocol StorageBackend: Sendable {
     var joinServer: JoinServer? { get }
     /// Returns the hosts of all API servers; nil if the members' leases name them.
     var apiServerHosts: (@Sendable () -> [String])? { get }
+    /// Nil if the controllers do not move to another member with each election of the store.
+    var timerStore: LogTimerStore? { get }
 
     /// Returns nil if there can be no other members.
     func makeMemberRecords() -> (any MemberRecords)?

@@ -6,8 +6,8 @@ import Wire
 
 /// Asks CSI drivers to attach volumes to the nodes of the pods that use them, and to detach them afterwards.
 ///
-/// The queue has one key for each node. One worker processes them all, so that an exclusive volume is never attached
-/// to two nodes at once.
+/// The queue has one key for each node. One worker processes them all, so that an exclusive disk is never attached to two
+/// nodes at once. A disk is identified by its driver and its handle, however many PersistentVolumes name it.
 public struct AttachDetachController: Controller {
     public static let name = "attachdetach-controller"
 
@@ -21,6 +21,8 @@ public struct AttachDetachController: Controller {
     private let attachments: Informer
     private let drivers: Informer
     private let memory = Memory()
+    /// Since when no pod has used an attachment.
+    private let unused: TimerTable
 
     /// Pods that use volumes of drivers, by their node.
     private static let podNode = ObjectIndex("node-of-volumes", only: .podsWithStorage) { object in
@@ -44,15 +46,28 @@ public struct AttachDetachController: Controller {
         return [source.persistentVolumeName ?? source.disk?.nameOnNode].compactMap { $0 }
     }
 
+    private static let volumeDisk: ObjectIndex = ObjectIndex("disk-of-volume") { object in
+        [CoreV1.PersistentVolume(object)?.nameOnNode].compactMap { $0 }
+    }
+
+    /// Nodes by the disks that they list. The volume of an attachment may be missing, or name another disk by now.
+    private static let nodeDisk: ObjectIndex = ObjectIndex(
+        "disk-of-node",
+        reading: ObjectFields("status.volumesAttached", "status.volumesInUse", of: CoreV1.Node.messageType)
+    ) { object in
+        CoreV1.Node(object).map { $0.status.volumesInUse + $0.status.volumesAttached.map(\.name) } ?? []
+    }
+
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context, workers: 1, hasBudget: false)
         writer = Writer(context)
+        unused = loop.timers("unused-attachments")
         let informers = context.informers
         pods = informers.informer(CoreV1.Pod.messageType, Self.podNode, Self.podVolume)
-        nodes = informers.informer(CoreV1.Node.messageType)
+        nodes = informers.informer(CoreV1.Node.messageType, Self.nodeDisk)
         claims = informers.informer(CoreV1.PersistentVolumeClaim.messageType)
-        volumes = informers.informer(CoreV1.PersistentVolume.messageType)
+        volumes = informers.informer(CoreV1.PersistentVolume.messageType, Self.volumeDisk)
         attachments = informers.informer(
             StorageV1.VolumeAttachment.messageType, Self.attachmentNode, Self.attachmentVolume)
         drivers = informers.informer(StorageV1.CSIDriver.messageType)
@@ -61,15 +76,26 @@ public struct AttachDetachController: Controller {
             return states[0] != states[1]
         }
         // An attachment can outlive its node.
-        loop.watches(attachments) { Self.attachmentNode.values($0.object).map { ObjectKey(name: $0) } }
+        loop.watches(attachments) { [memory] change in
+            if change.old == nil { memory.forgetOffer(change.key.name) }
+            return Self.attachmentNode.values(change.object).map { ObjectKey(name: $0) }
+        }
+        loop.ignoresUpdates(of: CoreV1.Node.self) { AttachmentState($0) == AttachmentState($1) }
+        // The attachments of short Jobs are short-lived.
+        loop.measuresProgress { [pods] key in
+            pods.objects(Self.podNode, key.name).reduce(0) { $0 ^ $1.objectMeta.uid.hashValue }
+        }
     }
 
     public func run() async {
         await loop.run { key throws(APIError) in
             let node = nodes.view(CoreV1.Node.self, key)
-            guard node?.waitsForAttachments ?? true else { return nil }
+            guard node?.waitsForAttachments ?? true else {
+                unused[key] = [:]
+                return nil
+            }
             var observed = ObservedNodeVolumes(name: key.name, node: node, now: context.time.now)
-            findWanted(&observed)
+            try await findWanted(&observed)
             observed.forcesDetach = context.settings.forcesDetach
             observed.attachments = attachments.views(
                 StorageV1.VolumeAttachment.self, Self.attachmentNode, key.name
@@ -80,41 +106,92 @@ public struct AttachDetachController: Controller {
                 guard let name = source.persistentVolumeName else { return nil }
                 return (attachment, volumes.view(CoreV1.PersistentVolume.self, ObjectKey(name: name)))
             }
-            observed.unusedSince = memory.unusedSince(observed)
+            observed.unusedSince = unusedSince(observed)
             let plan = observed.plan()
             let news = memory.news(plan.warnings, on: key.name)
             try await writer.perform(news.map(Write.announce))
+            let created: Set<String> = Set(plan.decision.writes.createdObjects.map(\.objectMeta.name))
+            for use in observed.wanted where !use.volume.isSharedByNodes {
+                guard created.contains(use.attachmentName(key.name)), let disk = use.volume.nameOnNode else { continue }
+                memory.recordOffer(of: disk, to: key.name, as: use.attachmentName(key.name))
+            }
             return try await writer.perform(plan.decision)
         }
     }
 
-    /// Adds the volumes that drivers have to attach for the pods of the node.
-    private func findWanted(_ observed: inout ObservedNodeVolumes) {
-        let node = observed.name
+    private func unusedSince(_ observed: ObservedNodeVolumes) -> [String: Timestamp] {
+        let used: Set<String> = Set(observed.wanted.map { $0.attachmentName(observed.name) })
+        let idle: [MetaV1.ObjectMeta] = observed.attachments.filter { !observed.mayBeUsed($0.attachment, $0.volume) }
+            .map(\.attachment.metadata).filter { !used.contains($0.name) && !$0.isBeingDeleted }
+        let starts: TimerTable.Starts = unused.keep(idle.map(\.uid), of: ObjectKey(name: observed.name))
+        // The node may have recovered without being able to say so.
+        let earliest: Duration = context.hearsNodesAt - ObservedNodeVolumes.releaseWait
+        let now: Duration = unused.clock.now
+        let times = idle.map { ($0.name, observed.now - (now - max(starts[$0.uid] ?? now, earliest))) }
+        return Dictionary(times) { first, _ in first }
+    }
+
+    /// Adds the disks that drivers have to attach for the pods of the node.
+    private func findWanted(_ observed: inout ObservedNodeVolumes) async throws(APIError) {
         var wanted: [String: ObservedNodeVolumes.Wanted] = [:]
-        for pod in pods.views(CoreV1.Pod.self, Self.podNode, node) {
+        for pod in pods.views(CoreV1.Pod.self, Self.podNode, observed.name) {
             var reference = CoreV1.ObjectReference(to: pod.tree)
             reference.resourceVersion = ""
-            for key in Set(pod.claimKeys) {
+            var uses: [ObservedNodeVolumes.Wanted] = []
+            for key in pod.claimKeys {
                 let claim = claims.view(CoreV1.PersistentVolumeClaim.self, key)
                 guard let volume = claim.flatMap(volume) else {
                     observed.unresolved.append((key, claim?.spec.volumeName))
                     continue
                 }
-                guard isAttached(volume) else { continue }
-                let name = volume.metadata.name
-                wanted[name, default: use(of: volume, name, by: key.description, besides: node)].pods.append(reference)
+                uses.append(ObservedNodeVolumes.Wanted(volume: volume))
             }
-            var seen: Set<String?> = []
-            for disk in pod.disks where isAttached(disk) && seen.insert(disk.nameOnNode).inserted {
-                let name = disk.nameOnNode ?? ""
-                var use = wanted[name] ?? use(of: disk, name, by: name, besides: node)
-                use.isInline = true
-                use.pods.append(reference)
-                wanted[name] = use
+            uses += pod.disks.map { ObservedNodeVolumes.Wanted(volume: $0, isInline: true) }
+            var seen: Set<String> = []
+            for use in uses where isAttached(use.volume) {
+                guard let disk = use.volume.nameOnNode, seen.insert(disk).inserted else { continue }
+                wanted[disk, default: use].pods.append(reference)
             }
         }
-        observed.wanted = wanted.sorted { $0.key < $1.key }.map(\.value)
+        for (disk, var use) in wanted.sorted(by: { $0.key < $1.key }) {
+            if !use.volume.isSharedByNodes, !attachments.contains(ObjectKey(name: use.attachmentName(observed.name))) {
+                try await findRivals(of: &use, disk, besides: observed.name)
+            }
+            observed.wanted.append(use)
+        }
+    }
+
+    /// Adds the other nodes that a disk is attached to, and their pods that use it.
+    private func findRivals(of use: inout ObservedNodeVolumes.Wanted, _ disk: String, besides node: String)
+        async throws(APIError)
+    {
+        // An offer is forgotten when the informer shows its attachment, so it is read first.
+        let offered: String? = memory.node(thatWasOffered: disk)
+        let twins: [CoreV1.PersistentVolume] = volumes.views(CoreV1.PersistentVolume.self, Self.volumeDisk, disk)
+        var others: Set<String> = Set(
+            (twins.map(\.metadata.name) + [disk])
+                .flatMap { attachments.views(StorageV1.VolumeAttachment.self, Self.attachmentVolume, $0) }
+                .map(\.spec.nodeName))
+        for name in nodes.objects(Self.nodeDisk, disk).map(\.objectMeta.name)
+        where attachments.contains(ObjectKey(name: use.attachmentName(name))) { others.insert(name) }
+        if let offered, offered != node, !others.contains(offered), try await exists(use.attachmentName(offered)) {
+            others.insert(offered)
+        }
+        others.remove(node)
+        guard !others.isEmpty else { return }
+        let users: [String] = twins.compactMap(\.claimKey?.description) + [disk]
+        let rivals = users.flatMap { pods.views(CoreV1.Pod.self, Self.podVolume, $0) }
+        use.otherNodes = others.sorted()
+        use.otherPods = Set(rivals.filter { others.contains($0.spec.nodeName) }.map { ObjectKey(of: $0.tree) }).sorted()
+    }
+
+    /// Asks the server, unless the informer has the attachment.
+    private func exists(_ attachment: String) async throws(APIError) -> Bool {
+        if attachments.contains(ObjectKey(name: attachment)) { return true }
+        do throws(APIError) {
+            _ = try await context.client.get(StorageV1.VolumeAttachment.self, name: attachment)
+            return true
+        } catch  where error.isNotFound { return false }
     }
 
     /// The volume that a claim is bound to.
@@ -133,40 +210,34 @@ public struct AttachDetachController: Controller {
         return driver?.spec.attachRequired != false
     }
 
-    /// - Parameters:
-    ///   - name: In the index of attachments.
-    ///   - user: In the index of pods.
-    private func use(
-        of volume: CoreV1.PersistentVolume, _ name: String, by user: String, besides node: String
-    ) -> ObservedNodeVolumes.Wanted {
-        let others = attachments.views(StorageV1.VolumeAttachment.self, Self.attachmentVolume, name)
-            .map(\.spec.nodeName).filter { $0 != node }
-        let pods = others.isEmpty ? [] : pods.views(CoreV1.Pod.self, Self.podVolume, user)
-        return ObservedNodeVolumes.Wanted(
-            volume: volume, otherNodes: others,
-            otherPods: pods.filter { others.contains($0.spec.nodeName) }.map { ObjectKey(of: $0.tree) })
-    }
-
-    /// What the objects do not tell, by node. After a change of the leader, it begins anew.
+    /// What the objects do not tell. After a change of the leader, it begins anew.
     private final class Memory: Sendable {
         private struct State {
-            var unusedSince: [String: [String: Timestamp]] = [:]
+            /// The last creation of an attachment for each exclusive disk, until the informer shows it. Its response may
+            /// have been lost.
+            var offers: [String: (node: String, attachment: String)] = [:]
+            var disksByAttachment: [String: String] = [:]
+            /// By node.
             var warnings: [String: [String: [EventNote]]] = [:]
         }
 
         private let state = Mutex(State())
 
-        func unusedSince(_ observed: ObservedNodeVolumes) -> [String: Timestamp] {
-            let used = Set(observed.wanted.map { $0.attachmentName(observed.name) })
-            let unused = observed.attachments.filter { !observed.mayBeUsed($0.attachment, $0.volume) }
-                .map(\.attachment.metadata.name).filter { !used.contains($0) }
-            return state.withLock { state in
-                let known = state.unusedSince[observed.name] ?? [:]
-                let since = Dictionary(unused.map { ($0, known[$0] ?? observed.now) }) { first, _ in first }
-                state.unusedSince[observed.name] = since.isEmpty ? nil : since
-                return since
+        func recordOffer(of disk: String, to node: String, as attachment: String) {
+            state.withLock { state in
+                let old = state.offers.updateValue((node, attachment), forKey: disk)
+                if let old { state.disksByAttachment[old.attachment] = nil }
+                state.disksByAttachment[attachment] = disk
             }
         }
+
+        func forgetOffer(_ attachment: String) {
+            state.withLock { state in
+                if let disk = state.disksByAttachment.removeValue(forKey: attachment) { state.offers[disk] = nil }
+            }
+        }
+
+        func node(thatWasOffered disk: String) -> String? { state.withLock { $0.offers[disk]?.node } }
 
         /// The warnings that were not given before.
         func news(_ warnings: [String: [EventNote]], on node: String) -> [EventNote] {

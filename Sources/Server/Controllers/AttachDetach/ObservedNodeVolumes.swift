@@ -98,7 +98,7 @@ struct ObservedNodeVolumes: Sendable {
     }
 
     /// The name that Kubernetes gives an attachment.
-    fileprivate static func attachmentName(driver: String, handle: String, node: String) -> String {
+    static func attachmentName(driver: String, handle: String, node: String) -> String {
         "csi-" + SHA256.hexDigest(Array("\(handle)\(driver)\(node)".utf8))
     }
 
@@ -207,7 +207,7 @@ extension StorageV1.VolumeAttachment {
 
 extension CoreV1.PersistentVolume {
     /// Whether several nodes may have the volume attached. Without access modes, the driver decides.
-    fileprivate var isSharedByNodes: Bool {
+    var isSharedByNodes: Bool {
         if spec.persistentVolumeSource.gcePersistentDisk != nil {
             // Such volumes were attached to one node, whatever else their access modes say.
             return spec.accessModes.allSatisfy { $0 == "ReadOnlyMany" }

@@ -71,12 +71,10 @@ public struct CertificateApprover: Controller {
         return .updatePart(approved.tree, "approval")
     }
 
-    private static let pauseMax = Duration.seconds(1000)
-
     /// The user may get the right later. The older a request, the more rarely it is looked at.
     static func pause(for request: CertificatesV1.CertificateSigningRequest, now: Timestamp) -> Duration {
         let age = now - (request.metadata.creationTimestamp ?? now)
-        return min(max(age, .seconds(1)), pauseMax)
+        return min(max(age, .seconds(1)), Retry.pauseMax)
     }
 
     private func isAllowed(

@@ -23,7 +23,7 @@ public struct CronJobController: Controller {
         writer = Writer(context)
         cronJobs = context.informers.informer(BatchV1.CronJob.messageType)
         jobs = context.informers.informer(BatchV1.Job.messageType, .controller)
-        loop.reconciles(cronJobs).retriesAfterQuotaChanges(context)
+        loop.reconciles(cronJobs)
     }
 
     public func run() async {

@@ -8,7 +8,7 @@ import Wire
 ///
 /// As in Kubernetes, this is part of the API server. Operators cannot disable it like a controller.
 public struct DefinitionController: Sendable {
-    /// Interval between checks whether the objects of a deleted definition are gone.
+    /// Interval between checks whether the objects of a deleted definition are gone, during the first minute.
     static let pause = Duration.seconds(1)
     private static let cleanupsMax = 4
 
@@ -125,7 +125,7 @@ public struct DefinitionController: Sendable {
 
     /// Deletes the objects of a definition that is being deleted, then removes its finalizer.
     private func cleanUp(_ name: String) async throws(APIError) -> Duration? {
-        guard let definition = definitions[name], definition.metadata.deletionTimestamp != nil,
+        guard let definition = definitions[name], let deletedAt = definition.metadata.deletionTimestamp,
             definition.metadata.finalizers.contains(Self.finalizer)
         else { return nil }
         var status = definition.status
@@ -136,7 +136,7 @@ public struct DefinitionController: Sendable {
             let objects = ResourceAddress(definition.type(version: version.name))
             try await client.deleteCollection(objects, DeleteOptions(), ListOptions())
             guard try await client.list(objects, ListOptions(limit: 1)).items.isEmpty else {
-                return Self.pause
+                return time.now - deletedAt < .seconds(60) ? Self.pause : Retry.pauseMax
             }
         }
         var released = try await client.get(Definition.self, name: name)

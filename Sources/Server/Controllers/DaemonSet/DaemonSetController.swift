@@ -25,7 +25,7 @@ public final class DaemonSetController: Controller {
         self.pods = pods
         revisions = ControlledObjects(context.informers)
         pods.objects.addDigest(PodDigest.self)
-        loop.reconciles(pods.owners).retriesAfterQuotaChanges(context)
+        loop.reconciles(pods.owners)
         loop.watches(context.informers.informer(CoreV1.Node.messageType)) { [nodes] change in
             nodes.apply(change) ? pods.owners.keys : []
         }

@@ -20,7 +20,7 @@ public struct DeploymentController: Controller {
         sets = ControlledObjects(context.informers)
         pods = context.informers.informer(CoreV1.Pod.messageType, .controller)
         pods.addDigest(PodDigest.self)
-        loop.reconciles(sets.owners).retriesAfterQuotaChanges(context)
+        loop.reconciles(sets.owners)
         loop.ignoresUpdates(of: CoreV1.Pod.self) { old, new in
             old.hasEnded == new.hasEnded && ObjectFields.ownerReferences.isSame(in: old.tree, new.tree)
         }

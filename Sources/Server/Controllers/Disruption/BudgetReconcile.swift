@@ -6,7 +6,7 @@ import Wire
 struct ObservedBudget: Sendable {
     var budget: PolicyV1.PodDisruptionBudget
     /// Pods that the budget selects.
-    var pods: [CoreV1.Pod]
+    var pods: [PodDigest]
     /// Total number of replicas that the controllers of the pods request. Only set if
     /// ``PolicyV1/PodDisruptionBudget/countsReplicas``.
     var replicas = 0
@@ -20,7 +20,7 @@ struct ObservedBudget: Sendable {
         let (expected, desired) = counts()
         let disrupted = expectedDeletions()
         let healthy = pods.count { pod in
-            pod.isReady && !pod.metadata.isBeingDeleted && disrupted[pod.metadata.name] == nil
+            pod.isReady && !pod.isBeingDeleted && (disrupted.isEmpty || disrupted[pod.name] == nil)
         }
         var updated = budget
         updated.status.expectedPods = expected
@@ -72,7 +72,8 @@ struct ObservedBudget: Sendable {
 
     /// Evicted pods that are not yet marked for deletion, with the time of the eviction.
     private func expectedDeletions() -> [String: Timestamp] {
-        let waiting = Set(pods.filter { !$0.metadata.isBeingDeleted }.map(\.metadata.name))
+        guard !budget.status.disruptedPods.isEmpty else { return [:] }
+        let waiting = Set(pods.filter { !$0.isBeingDeleted }.map(\.name))
         return budget.status.disruptedPods.filter { name, time in
             waiting.contains(name) && time + Self.deletionTimeout >= now
         }
@@ -84,16 +85,14 @@ struct ObservedBudget: Sendable {
         if pods.isEmpty { return [event(.normal, "NoPods", "No matching pods found")] }
         let listed = budget.status.disruptedPods
         let kept = pods.filter { pod in
-            let name = pod.metadata.name
-            return !pod.metadata.isBeingDeleted && disrupted[name] == nil
-                && listed[name] != nil
+            !listed.isEmpty && !pod.isBeingDeleted && disrupted[pod.name] == nil && listed[pod.name] != nil
         }
         let notes = kept.map { pod in
             EventNote(
                 .warning, about: CoreV1.ObjectReference(to: pod.tree), "NotDeleted",
                 "Pod was expected by PDB \(ObjectKey(of: budget.tree)) to be deleted but it wasn't")
         }
-        let isUnmanaged = pods.contains { $0.metadata.controllerReference == nil }
+        let isUnmanaged = pods.contains { $0.controllerHash == nil }
         guard budget.countsReplicas, isUnmanaged else { return notes }
         return notes + [
             event(

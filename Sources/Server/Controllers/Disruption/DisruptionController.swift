@@ -7,7 +7,7 @@ import Wire
 public struct DisruptionController: Controller {
     public static let name = "disruption-controller"
     /// Delay before the pods of a budget are counted again after a failure.
-    static let retryPause = Duration.seconds(30)
+    static let retryPause: Duration = Retry.pauseMax
     private static let scaledTypes: [MessageType] = [
         AppsV1.Deployment.messageType, AppsV1.ReplicaSet.messageType, AppsV1.StatefulSet.messageType,
         CoreV1.ReplicationController.messageType,
@@ -24,10 +24,11 @@ public struct DisruptionController: Controller {
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context)
-        staleLoop = ControllerLoop(context)
+        staleLoop = ControllerLoop(context, queue: "stale-pod-disruption")
         writer = Writer(context)
         budgets = context.informers.informer(PolicyV1.PodDisruptionBudget.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .label)
+        pods.addDigest(PodDigest.self)
         sets = context.informers.informer(AppsV1.ReplicaSet.messageType)
         loop.reconciles(budgets).ignoresUpdates(of: CoreV1.Pod.self) { $0.countsLike($1) }
         for type in Self.scaledTypes {
@@ -58,8 +59,7 @@ public struct DisruptionController: Controller {
         let labels = SelectorKey(
             key.namespace, selector: budget.spec.selector?.matchLabels ?? [:], in: .label, of: pods)
         try Budget.require(steps: selector.steps(toMatch: pods.count(.label, labels.text)))
-        let selected = pods.objects(.label, labels.text) { selector.matches($0.objectMeta.labels) }
-            .map(CoreV1.Pod.init(unchecked:))
+        let selected = pods.pods(labels) { selector.matches($0) }
         var observed = ObservedBudget(budget: budget, pods: selected, now: context.time.now)
         do throws(APIError) {
             if budget.countsReplicas { observed.replicas = try await replicas(of: selected) }
@@ -73,11 +73,12 @@ public struct DisruptionController: Controller {
     // MARK: Replicas
 
     /// The number of replicas that the controllers of `pods` request. Each controller is counted once.
-    private func replicas(of pods: [CoreV1.Pod]) async throws(APIError) -> Int {
+    private func replicas(of pods: [PodDigest]) async throws(APIError) -> Int {
         var replicas: [String: Int] = [:]
-        var seen: Set<String> = []
-        for pod in pods {
-            guard let owner = pod.metadata.controllerReference, seen.insert(owner.uid).inserted
+        var seen: Set<Int> = []
+        for digest in pods {
+            guard let hash = digest.controllerHash, seen.insert(hash).inserted, case let pod = digest.pod,
+                let owner = pod.metadata.controllerReference
             else { continue }
             let namespace = pod.metadata.namespace
             var scale: AutoscalingV1.Scale?
@@ -88,7 +89,7 @@ public struct DisruptionController: Controller {
             guard let scale else {
                 // A Deployment prunes an old ReplicaSet while its pods are still terminating.
                 if pod.metadata.isBeingDeleted {
-                    seen.remove(owner.uid)
+                    seen.remove(hash)
                     continue
                 }
                 throw .failure("found no controllers for pod \"\(pod.metadata.name)\"")

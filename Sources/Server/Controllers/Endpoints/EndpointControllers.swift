@@ -12,6 +12,7 @@ public final class EndpointSliceController: Controller {
     private let writer: Writer
     private let watch: ServiceWatch
     private let slices: Informer
+    private let nodes: Informer
     private let endpointsMax: Int
     private let state = Mutex(State())
     private static let byService = ObjectIndex("service") { [service(of: $0)?.description].compactMap { $0 } }
@@ -35,9 +36,15 @@ public final class EndpointSliceController: Controller {
         watch = ServiceWatch(context.informers)
         slices = context.informers.informer(
             DiscoveryV1.EndpointSlice.messageType, Self.byService)
+        slices.addDigest(SliceDigest.self)
+        nodes = context.informers.informer(CoreV1.Node.messageType)
+        nodes.addDigest(NodeZone.self)
         watch.services.addIndex(Self.withZoneShares)
         watch.feed(loop)
-        loop.watches(watch.nodes) { [weak self] change in self?.services(concernedBy: change) ?? [] }
+        loop.ignoresUpdates(of: CoreV1.Node.self) { $0.zone == $1.zone }
+        loop.watches(nodes) { [weak self] change in self?.services(concernedBy: change) ?? [] }
+        // The slices of short-lived pods are short-lived.
+        loop.measuresProgress { [watch] key in watch.observe(key)?.fingerprint ?? 0 }
     }
 
     /// The service of a slice; nil if another controller maintains the slice.
@@ -55,8 +62,10 @@ public final class EndpointSliceController: Controller {
                 state.withLock { $0.zoneHints[key] = nil }
                 return nil
             }
-            observed.slices = slices.views(
-                DiscoveryV1.EndpointSlice.self, Self.byService, key.description)
+            observed.slices = slices.digests(SliceDigest.self, Self.byService, key.description)
+            for name in Set(observed.pods.lazy.filter(\.isBound).compactMap(\.node)) {
+                observed.zones[name] = nodes.digest(NodeZone.self, ObjectKey(name: name))?.zone
+            }
             observed.zoneShares = observed.service.hasZoneShares ? zoneShares() : nil
             observed.zoneHints = state.withLock { $0.zoneHints[key] } ?? [:]
             let decision = observed.reconcileSlices(endpointsMax: endpointsMax)
@@ -95,10 +104,17 @@ public final class EndpointSliceController: Controller {
     private func zoneShares() -> ZoneShares {
         let (known, version) = state.withLock { ($0.zoneShares, $0.nodesVersion) }
         if let known { return known }
-        let shares = ZoneShares(watch.nodes.objects().lazy.compactMap(CoreV1.Node.init))
+        let shares = ZoneShares(nodes.objects().lazy.compactMap(CoreV1.Node.init))
         state.withLock { if $0.nodesVersion == version { $0.zoneShares = shares } }
         return shares
     }
+}
+
+private struct NodeZone: ObjectDigest {
+    /// Empty if it has none.
+    let zone: String
+
+    init(_ object: Message, _ stored: StoredObject) { zone = CoreV1.Node(unchecked: object).zone ?? "" }
 }
 
 /// Maintains the Endpoints object of each service that selects pods.
@@ -111,6 +127,8 @@ public final class EndpointsController: Controller {
     private let endpoints: Informer
     /// Services that were deleted, and whose Endpoints object may still exist.
     private let deleted = Mutex<Set<ObjectKey>>([])
+    /// What each Endpoints object was last derived from, with its version after that. Its own write wakes a key again.
+    private let derivations: Mutex<[ObjectKey: (fingerprint: Int, version: String?)]> = Mutex([:])
 
     public init(_ context: ControllerContext) {
         loop = ControllerLoop(context)
@@ -122,7 +140,7 @@ public final class EndpointsController: Controller {
             return []
         }
         watch.feed(loop)
-        loop.reconciles(endpoints).ignoresReads(of: watch.nodes)
+        loop.reconciles(endpoints)
     }
 
     public func run() async {
@@ -130,8 +148,12 @@ public final class EndpointsController: Controller {
             let there = endpoints.view(CoreV1.Endpoints.self, key)
             if let observed = watch.observe(key) {
                 deleted.withLock { _ = $0.remove(key) }
+                let derivation = (fingerprint: observed.fingerprint, version: there?.metadata.resourceVersion)
+                if derivations.withLock({ $0[key].map { $0 == derivation } }) == true { return nil }
                 do throws(APIError) {
-                    try await writer.perform(observed.reconcileEndpoints(there))
+                    let written = try await writer.perform(observed.reconcileEndpoints(there))
+                    let version: String? = written.first?.objectMeta.resourceVersion ?? derivation.version
+                    derivations.withLock { $0[key] = (derivation.fingerprint, version) }
                 } catch {
                     writer.report(
                         error, about: there?.tree ?? observed.service.tree,
@@ -142,6 +164,7 @@ public final class EndpointsController: Controller {
                 }
                 return nil
             }
+            derivations.withLock { $0[key] = nil }
             let isDeleted = deleted.withLock { $0.remove(key) != nil }
             do throws(APIError) {
                 try await writer.perform(Self.remove(there, withService: isDeleted))

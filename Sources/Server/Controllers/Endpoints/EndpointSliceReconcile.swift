@@ -6,17 +6,22 @@ import Wire
 struct ObservedService: Sendable {
     var service: CoreV1.Service
     /// Pods that the service selects.
-    var pods: [CoreV1.Pod]
+    var pods: [PodDigest]
     /// Zones of the pods' nodes, by node name; empty for a node without one. Missing nodes have no entry.
     var zones: [String: String] = [:]
     /// Slices that this controller created for the service.
-    var slices: [DiscoveryV1.EndpointSlice] = []
+    var slices: [SliceDigest] = []
     /// Nil if the service does not ask for them.
     var zoneShares: ZoneShares?
     /// The last ``SliceDecision/zoneHints``.
     var zoneHints: [String: ZoneHintsState] = [:]
 
     static let manager = "endpointslice-controller.k8s.io"
+
+    /// Differs for each version of the service and of its pods.
+    var fingerprint: Int {
+        pods.reduce(service.metadata.resourceVersion.hashValue) { $0 &+ $1.version.hashValue }
+    }
 }
 
 /// How the slices of a service change.
@@ -32,13 +37,13 @@ extension ObservedService {
     func reconcileSlices(endpointsMax: Int = ControllerSettings().sliceEndpointsMax) -> SliceDecision {
         var decision = SliceDecision()
         guard service.selectsPods else { return decision }
-        let set = SliceSet(
-            owner: service.tree, labels: service.endpointLabels, manager: Self.manager, there: slices,
+        var set = SliceSet(
+            owner: service.tree, labels: service.endpointLabels, manager: Self.manager, there: slices.map(\.slice),
             endpointsMax: endpointsMax)
         let families = service.addressFamilies
-        let changeTimes = self.changeTimes
         for family in families {
-            var plan = set.plan(groups(family), family)
+            let (groups, changeTimes) = groups(family, &set)
+            var plan = set.plan(groups, family)
             decision.zoneHints[family] = setHints(&plan.drafts)
             // The garbage collector deletes the slices of a service that is being deleted. New ones would outlive it.
             decision.writes += plan.writes(creates: !service.metadata.isBeingDeleted) {
@@ -46,34 +51,42 @@ extension ObservedService {
             }
             decision.writes += note(of: decision.zoneHints[family], family).map { [.announce($0)] } ?? []
         }
-        decision.writes += slices.filter { !families.contains($0.addressType) }.map {
+        decision.writes += set.there.filter { !families.contains($0.addressType) }.map {
             .delete($0.tree, DeleteOptions())
         }
         return decision
     }
 
-    /// The endpoints of an address family, grouped by port.
-    private func groups(_ family: String) -> [EndpointGroup] {
-        var groups: [EndpointGroup] = []
-        let pods = pods.compactMap(PodEndpoint.init).map { (name: $0.pod.metadata.name, pod: $0) }
-            .sorted { $0.name < $1.name }.map(\.pod)
-        var indexes: [[DiscoveryV1.EndpointPort]: Int] = [:]
-        for pod in pods where Budget.spend() {
-            guard let endpoint = endpoint(pod, family) else { continue }
-            let ports = ports(pod)
-            if let index = groups.last?.ports == ports ? groups.count - 1 : indexes[ports] {
-                groups[index].endpoints.append(endpoint)
-            } else {
-                indexes[ports] = groups.count
-                groups.append(EndpointGroup(family: family, ports: ports, endpoints: [endpoint]))
-            }
+    /// The endpoints of an address family, grouped by port, and when each pod became ready or unready, by its uid. Both
+    /// lack the pods of the slices that are current, which are added to `set`.
+    private func groups(_ family: String, _ set: inout SliceSet) -> ([EndpointGroup], [String: Timestamp]) {
+        let (endpoints, lists) = endpoints(family)
+        var groups: [EndpointGroup] = lists.map { EndpointGroup(family: family, ports: Self.ports($0)) }
+        let (publishesAll, distribution) = (service.spec.publishNotReadyAddresses, service.spec.trafficDistribution)
+        var wanted: [Int: Int] = Dictionary(minimumCapacity: endpoints.count)
+        for (index, endpoint) in endpoints.enumerated() {
+            if let fields = fields(of: endpoint, publishesAll, distribution) { wanted[fields.hashValue] = index }
         }
-        return groups
+        for (slice, digest) in zip(set.there, slices) where set.keeps(slice, family) {
+            guard let group = digest.hashes.first.flatMap({ wanted[$0] }).map({ endpoints[$0].ports }),
+                Set(slice.ports) == Set(groups[group].ports), Set(digest.hashes).count == digest.hashes.count,
+                digest.hashes.allSatisfy({ wanted[$0].map { endpoints[$0].ports } == group })
+            else { continue }
+            for hash in digest.hashes { wanted[hash] = nil }
+            set.current.insert(slice.metadata.name)
+        }
+        var changeTimes: [String: Timestamp] = [:]
+        let namespace: String = service.metadata.namespace
+        for endpoint in wanted.values.map({ endpoints[$0] }).sorted(by: { $0.pod.name < $1.pod.name }) {
+            guard let fields = fields(of: endpoint, publishesAll, distribution) else { continue }
+            groups[endpoint.ports].endpoints.append(Self.message(fields, endpoint.reference(in: namespace)))
+            changeTimes[endpoint.pod.uid] = endpoint.pod.readinessChanged
+        }
+        return (groups, changeTimes)
     }
 
-    /// The service's ports, except those whose named port the pod lacks.
-    private func ports(_ pod: PodEndpoint) -> [DiscoveryV1.EndpointPort] {
-        pod.numbers(of: service.spec.ports).map { port, number in
+    private static func ports(_ list: ServicePorts.List) -> [DiscoveryV1.EndpointPort] {
+        list.map { port, number in
             DiscoveryV1.EndpointPort {
                 $0.name = port.name
                 $0.protocol = port.protocol
@@ -83,23 +96,32 @@ extension ObservedService {
         }
     }
 
-    /// Nil if the pod has no address of the family, or if its node is missing and the service has not asked for pods that
-    /// are not ready.
-    private func endpoint(_ pod: PodEndpoint, _ family: String) -> DiscoveryV1.Endpoint? {
-        guard let address = pod.address(family) else { return nil }
-        let node = pod.pod.spec.nodeName
-        let zone = zones[node]
-        let publishesAll = service.spec.publishNotReadyAddresses
-        guard zone != nil || publishesAll else { return nil }
-        return DiscoveryV1.Endpoint {
-            $0.addresses = [address]
-            $0.conditions.ready = publishesAll || (pod.isServing && !pod.isTerminating)
-            $0.conditions.serving = pod.isServing
-            $0.conditions.terminating = pod.isTerminating
-            $0.hostname = pod.hostname(in: service)
-            $0.targetRef = pod.reference
-            $0.nodeName = node.isEmpty ? nil : node
-            $0.zone = zone.flatMap { $0.isEmpty ? nil : $0 }
+    /// Nil if the pod's node is missing, and the service has not asked for pods that are not ready.
+    private func fields(of endpoint: PodEndpoint, _ publishesAll: Bool, _ distribution: String?) -> EndpointFields? {
+        let (pod, node) = (endpoint.pod, endpoint.node)
+        let known: String? = node.flatMap { zones[$0] }
+        guard known != nil || publishesAll else { return nil }
+        let zone: String? = known?.isEmpty == true ? nil : known
+        let isReady: Bool = publishesAll || (pod.isReady && !pod.isBeingDeleted)
+        return EndpointFields(
+            addresses: endpoint.address, hostname: endpoint.hostname, uid: pod.uid, node: node, zone: zone,
+            isReady: isReady, isServing: pod.isReady, isTerminating: pod.isBeingDeleted,
+            hints: TrafficHint(distribution, isReady: isReady, zone: zone, node: node))
+    }
+
+    /// Without hints.
+    private static func message(_ fields: EndpointFields, _ reference: CoreV1.ObjectReference) -> DiscoveryV1.Endpoint {
+        DiscoveryV1.Endpoint {
+            $0.addresses = [fields.addresses]
+            $0.conditions = DiscoveryV1.EndpointConditions {
+                $0.ready = fields.isReady
+                $0.serving = fields.isServing
+                $0.terminating = fields.isTerminating
+            }
+            $0.hostname = fields.hostname
+            $0.targetRef = reference
+            $0.nodeName = fields.node
+            $0.zone = fields.zone
         }
     }
 
@@ -109,7 +131,7 @@ extension ObservedService {
     private func setHints(_ drafts: inout [SliceDraft]) -> ZoneHintsState? {
         if let zoneShares { return ZoneAssignment.assign(&drafts, zoneShares) }
         let distribution = service.spec.trafficDistribution
-        for draft in drafts.indices {
+        for draft in drafts.indices where !drafts[draft].isCurrent || drafts[draft].isChanged {
             // Each access to the field copies the whole list.
             var endpoints = drafts[draft].after.endpoints
             for index in endpoints.indices { endpoints[index].setHints(for: distribution) }
@@ -136,14 +158,6 @@ extension ObservedService {
     }
 
     // MARK: Times
-
-    /// When each pod became ready or unready, by its uid.
-    private var changeTimes: [String: Timestamp] {
-        let times = pods.compactMap { pod in
-            pod.condition("Ready")?.lastTransitionTime.map { (pod.metadata.uid, $0) }
-        }
-        return Dictionary(times) { first, _ in first }
-    }
 
     /// Returns the slice with its trigger time, from which clients measure the propagation delay: the earliest time of its
     /// changed endpoints, or the creation of the service for its first slices.

@@ -32,45 +32,51 @@ extension ObservedService {
     /// The earliest time at which a pod became ready that was not among the previous addresses.
     private func earliestChange(since before: CoreV1.Endpoints) -> Timestamp? {
         let known = Set(before.subsets.flatMap(\.addresses).compactMap(\.targetRef?.uid))
-        return pods.filter { !known.contains($0.metadata.uid) }.compactMap(\.readySince).min()
+        return pods.lazy.filter { !known.contains($0.uid) }.compactMap(\.readySince).min()
     }
 
     private func subsets() -> [CoreV1.EndpointSubset] {
-        let family = service.addressFamilies[0]
-        let publishesAll = service.spec.publishNotReadyAddresses
-        let subsets = pods.compactMap(PodEndpoint.init).compactMap { pod -> CoreV1.EndpointSubset? in
-            guard Budget.spend(), !pod.isTerminating || publishesAll, let address = pod.address(family) else {
-                return nil
+        let (namespace, publishesAll) = (service.metadata.namespace, service.spec.publishNotReadyAddresses)
+        let (endpoints, ports) = endpoints(service.addressFamilies[0])
+        var groups: [(ready: [CoreV1.EndpointAddress], unready: [CoreV1.EndpointAddress])] = ports.map { _ in ([], []) }
+        let order: [Int] = endpoints.indices.sorted { a, b in
+            let (first, second) = (endpoints[a].address, endpoints[b].address)
+            return first == second ? endpoints[a].pod.uid < endpoints[b].pod.uid : first < second
+        }
+        for index in order where !endpoints[index].pod.isBeingDeleted || publishesAll {
+            let endpoint: PodEndpoint = endpoints[index]
+            let address = CoreV1.EndpointAddress {
+                $0.ip = endpoint.address
+                if let hostname = endpoint.hostname { $0.hostname = hostname }
+                $0.nodeName = endpoint.node
+                $0.targetRef = endpoint.reference(in: namespace)
             }
-            let ports = endpointPorts(pod)
-            if ports.isEmpty, !service.spec.ports.isEmpty { return nil }
-            let entry = self.address(pod, address)
-            return CoreV1.EndpointSubset {
-                $0.ports = ports
-                if pod.isServing || publishesAll { $0.addresses = [entry] } else { $0.notReadyAddresses = [entry] }
+            if endpoint.pod.isReady || publishesAll {
+                groups[endpoint.ports].ready.append(address)
+            } else {
+                groups[endpoint.ports].unready.append(address)
             }
         }
-        return subsets.repacked()
+        let hasPorts: Bool = !service.spec.ports.isEmpty
+        let subsets: [CoreV1.EndpointSubset] = zip(groups, ports).compactMap { group, ports in
+            guard !ports.isEmpty || !hasPorts, !group.ready.isEmpty || !group.unready.isEmpty else { return nil }
+            return CoreV1.EndpointSubset {
+                $0.addresses = group.ready
+                $0.notReadyAddresses = group.unready
+                $0.ports = Self.endpointPorts(ports)
+            }
+        }
+        return subsets.count > 1 ? subsets.repacked() : subsets
     }
 
-    private func endpointPorts(_ pod: PodEndpoint) -> [CoreV1.EndpointPort] {
-        pod.numbers(of: service.spec.ports).map { port, number in
+    private static func endpointPorts(_ ports: ServicePorts.List) -> [CoreV1.EndpointPort] {
+        ports.map { port, number in
             CoreV1.EndpointPort {
                 $0.name = port.name
                 $0.port = number
                 $0.protocol = port.protocol
                 $0.appProtocol = port.appProtocol
             }
-        }
-    }
-
-    private func address(_ pod: PodEndpoint, _ address: String) -> CoreV1.EndpointAddress {
-        let node = pod.pod.spec.nodeName
-        return CoreV1.EndpointAddress {
-            $0.ip = address
-            $0.hostname = pod.hostname(in: service) ?? ""
-            $0.nodeName = node.isEmpty ? nil : node
-            $0.targetRef = pod.reference
         }
     }
 }

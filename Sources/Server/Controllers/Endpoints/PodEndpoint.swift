@@ -2,61 +2,75 @@ import APIClient
 import Kubernetes
 import Wire
 
-/// The address of a pod, and whether it can receive requests.
-struct PodEndpoint: Hashable, Sendable {
-    let pod: CoreV1.Pod
-    let isServing: Bool
-    let isTerminating: Bool
+/// What a Service publishes of one pod in one address family.
+struct PodEndpoint: Sendable {
+    let pod: PodDigest
+    let address: String
+    let hostname: String?
+    /// The position of its ports in ``ServicePorts/lists``.
+    let ports: Int
 
-    /// Nil if the pod has no address, or has ended.
-    init?(_ pod: CoreV1.Pod) {
-        guard !pod.status.podIP.isEmpty, !pod.hasEnded else { return nil }
-        self.pod = pod
-        isServing = pod.isReady
-        isTerminating = pod.metadata.isBeingDeleted
-    }
+    var node: String? { pod.isBound ? pod.node : nil }
 
-    /// The pod's address in a family, `IPv4` or `IPv6`.
-    func address(_ family: String) -> String? {
-        let addresses = [pod.status.podIP] + pod.status.podIPs.map(\.ip)
-        return addresses.first { $0.contains(":") == (family == "IPv6") }
-    }
-
-    var reference: CoreV1.ObjectReference {
+    func reference(in namespace: String) -> CoreV1.ObjectReference {
         CoreV1.ObjectReference {
             $0.kind = "Pod"
-            $0.namespace = pod.metadata.namespace
-            $0.name = pod.metadata.name
-            $0.uid = pod.metadata.uid
+            $0.namespace = namespace
+            $0.name = pod.name
+            $0.uid = pod.uid
         }
     }
+}
 
-    /// The pod's host name within the service's domain, if the pod requests one.
-    func hostname(in service: CoreV1.Service) -> String? {
-        let spec = pod.spec
-        let isNamed = !spec.hostname.isEmpty && spec.subdomain == service.metadata.name
-        return isNamed ? spec.hostname : nil
+/// The ports of a Service, as the pods have them. Only one pod is decoded for each set of named ports.
+struct ServicePorts {
+    typealias List = [(port: CoreV1.ServicePort, number: Int)]
+
+    /// Each has the ports of the Service that some pods have, with their numbers in these pods.
+    private(set) var lists: [List] = []
+    private let ports: [CoreV1.ServicePort]
+    private let hasNames: Bool
+    private var byPortsHash: [Int: Int] = [:]
+    private var byNumbers: [[Int?]: Int] = [:]
+
+    init(_ service: CoreV1.Service) {
+        ports = service.spec.ports
+        hasNames = ports.contains { if case .string? = $0.targetPort { true } else { false } }
     }
 
-    /// The ports of a Service that the pod has, each with its number in the pod.
-    func numbers(of ports: [CoreV1.ServicePort]) -> [(port: CoreV1.ServicePort, number: Int)] {
-        // The caller builds a message for each port of each pod.
-        guard Budget.spend(bytes: ports.count * 128) else { return [] }
-        var named: [[String]: Int]?
-        return ports.compactMap { port in
+    /// Returns the position of the pod's list.
+    mutating func add(_ pod: PodDigest) -> Int {
+        guard hasNames || lists.isEmpty else { return 0 }
+        if let known = byPortsHash[pod.portsHash] { return known }
+        let named: [[String]: Int] = hasNames ? pod.pod.namedPorts : [:]
+        // The caller builds a message for each port of each list.
+        let numbers: [Int?] = (Budget.spend(bytes: ports.count * 128) ? ports : []).map { port in
             switch port.targetPort {
-            case .int(let number)?: return (port, number == 0 ? port.port : number)
-            case nil: return (port, port.port)
-            case .string(let name)?:
-                named = named ?? numbersByNameAndProtocol
-                return (named?[[name, port.protocol]]).map { (port, $0) }
+            case .int(let number)?: number == 0 ? port.port : number
+            case nil: port.port
+            case .string(let name)?: named[[name, port.protocol]]
             }
         }
+        let position: Int = byNumbers[numbers] ?? lists.count
+        if position == lists.count {
+            lists.append(zip(ports, numbers).compactMap { port, found in found.map { (port, $0) } })
+        }
+        byNumbers[numbers] = position
+        byPortsHash[pod.portsHash] = position
+        return position
     }
+}
 
-    private var numbersByNameAndProtocol: [[String]: Int] {
-        let ports = (pod.spec.containers + pod.spec.initContainers.filter(\.isSidecar)).flatMap(\.ports)
-        return Dictionary(ports.map { ([$0.name, $0.protocol], $0.containerPort) }) { first, _ in first }
+extension ObservedService {
+    /// The pods that have an address of a family, `IPv4` or `IPv6`, and have not ended.
+    func endpoints(_ family: String) -> (endpoints: [PodEndpoint], ports: [ServicePorts.List]) {
+        let (name, isIPv6) = (service.metadata.name, family == "IPv6")
+        var ports: ServicePorts = ServicePorts(service)
+        let endpoints: [PodEndpoint] = pods.compactMap { pod in
+            guard !pod.hasEnded, let address = pod.address(isIPv6: isIPv6) else { return nil }
+            return PodEndpoint(pod: pod, address: address, hostname: pod.hostname(in: name), ports: ports.add(pod))
+        }
+        return (Budget.spend(steps: endpoints.count) ? endpoints : [], ports.lists)
     }
 }
 

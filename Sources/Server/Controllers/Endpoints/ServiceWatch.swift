@@ -6,19 +6,17 @@ import Wire
 struct ServiceWatch: Sendable {
     let services: Informer
     let pods: Informer
-    let nodes: Informer
 
     init(_ informers: InformerSet) {
         services = informers.informer(CoreV1.Service.messageType)
         pods = informers.informer(CoreV1.Pod.messageType, .label)
-        nodes = informers.informer(CoreV1.Node.messageType)
+        pods.addDigest(PodDigest.self)
     }
 
-    /// Enqueues a service in `loop` when it changes, or what it has of its pods and their nodes.
+    /// Enqueues a service in `loop` when it changes, or what it has of its pods.
     func feed(_ loop: ControllerLoop) {
         loop.reconciles(services)
         loop.ignoresUpdates(of: CoreV1.Pod.self) { $0.looksAlike($1) }
-        loop.ignoresUpdates(of: CoreV1.Node.self) { $0.zone == $1.zone }
     }
 
     /// Returns a service and its pods; nil if the service does not exist.
@@ -27,14 +25,7 @@ struct ServiceWatch: Sendable {
         guard service.selectsPods else { return ObservedService(service: service, pods: []) }
         let selector = service.spec.selector
         let demanded = SelectorKey(key.namespace, selector: selector, in: .label, of: pods)
-        let selected = pods.objects(.label, demanded.text) { $0.objectMeta.labels.contains(all: selector) }
-            .map(CoreV1.Pod.init(unchecked:))
-        var zones: [String: String] = [:]
-        for name in Set(selected.map(\.spec.nodeName)) where !name.isEmpty {
-            guard let node = nodes.view(CoreV1.Node.self, ObjectKey(name: name)) else { continue }
-            zones[name] = node.zone ?? ""
-        }
-        return ObservedService(service: service, pods: selected, zones: zones)
+        return ObservedService(service: service, pods: pods.pods(demanded) { $0.contains(all: selector) })
     }
 }
 

@@ -24,6 +24,8 @@ struct SliceSet: Sendable {
     let endpointsMax: Int
     /// Whether an owner without endpoints has one empty slice.
     var hasPlaceholder = true
+    /// The names of the slices whose endpoints are all as they should be. The groups lack these endpoints.
+    var current: Set<String> = []
 
     static let changeTime = "endpoints.kubernetes.io/last-change-trigger-time"
 
@@ -47,6 +49,11 @@ struct SliceSet: Sendable {
         return plan
     }
 
+    /// Whether a slice is used for an address family.
+    func keeps(_ slice: DiscoveryV1.EndpointSlice, _ family: String) -> Bool {
+        slice.addressType == family && !slice.metadata.isBeingDeleted && isOwned(slice)
+    }
+
     /// Whether a slice belongs to this owner, and not to an earlier one with the same name.
     private func isOwned(_ slice: DiscoveryV1.EndpointSlice) -> Bool {
         slice.metadata.ownerReferences.contains { $0.uid == owner.objectMeta.uid && $0.kind == owner.type.kind }
@@ -58,6 +65,7 @@ struct SliceSet: Sendable {
         var left = Dictionary(group.endpoints.map { (EndpointIdentity($0), $0) }) { first, _ in first }
         var drafts = slices.map { slice in
             var after = relabeled(slice)
+            if current.contains(slice.metadata.name) { return SliceDraft(before: slice, after: after, isCurrent: true) }
             after.endpoints = slice.endpoints.compactMap { known in
                 var same = left.removeValue(forKey: EndpointIdentity(known))
                 same?.hints = known.hints
@@ -66,8 +74,8 @@ struct SliceSet: Sendable {
             return SliceDraft(before: slice, after: after)
         }
         var new = group.endpoints.filter { left.removeValue(forKey: EndpointIdentity($0)) != nil }[...]
-        plan.deleted += drafts.filter { $0.after.endpoints.isEmpty }.compactMap(\.before)
-        drafts.removeAll { $0.after.endpoints.isEmpty }
+        plan.deleted += drafts.filter(\.isEmpty).compactMap(\.before)
+        drafts.removeAll(where: \.isEmpty)
         guard !new.isEmpty else { return plan.drafts += drafts }
         let changed = drafts.indices.filter { drafts[$0].isChanged }
         for index in changed.sorted(by: { drafts[$0].count > drafts[$1].count }) where !new.isEmpty {
@@ -111,10 +119,12 @@ struct SliceSet: Sendable {
     }
 
     private func relabeled(_ slice: DiscoveryV1.EndpointSlice) -> DiscoveryV1.EndpointSlice {
+        var labels: [String: String] = labels
+        labels[EndpointLabel.service] = owner.objectMeta.name
+        labels[EndpointLabel.sliceManager] = manager
+        // A slice that is not modified is compared as bytes.
         var slice = slice
-        slice.metadata.labels = labels
-        slice.metadata.labels[EndpointLabel.service] = owner.objectMeta.name
-        slice.metadata.labels[EndpointLabel.sliceManager] = manager
+        if slice.metadata.labels != labels { slice.metadata.labels = labels }
         if let annotations { slice.metadata.annotations = annotations }
         return slice
     }
@@ -139,8 +149,11 @@ struct SliceDraft: Sendable {
     /// Nil for a new slice.
     let before: DiscoveryV1.EndpointSlice?
     var after: DiscoveryV1.EndpointSlice
+    /// Whether the endpoints that it had are all as they should be.
+    var isCurrent: Bool = false
 
     var isChanged: Bool { before != after }
+    fileprivate var isEmpty: Bool { !isCurrent && after.endpoints.isEmpty }
     fileprivate var count: Int { after.endpoints.count }
 }
 

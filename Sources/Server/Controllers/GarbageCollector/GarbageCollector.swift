@@ -20,6 +20,7 @@ public struct GarbageCollector: Controller {
     public init(_ context: ControllerContext) {
         self.context = context
         tasks = Workers(time: context.time)
+        context.settings.workQueues.show(context.name) { [weak tasks] in tasks?.statistics }
     }
 
     public func run() async {
@@ -81,7 +82,7 @@ public struct GarbageCollector: Controller {
         await follow(type, isComplete)
         // The type is not served, so its objects are gone. An extension API server may come back with them.
         for task in state.forget(type) { tasks.add(state.queued(task)) }
-        do { try await context.time.sleep(for: Self.firstListsMax) } catch { return }
+        do { try await context.time.sleep(for: Retry.pauseMax) } catch { return }
     }
 
     /// Kinds that can be listed, watched and deleted, each in one version. Events are excluded, because they expire.

@@ -20,11 +20,14 @@ public struct HorizontalPodAutoscalerController: Controller {
     private let autoscalers: Informer
     private let pods: Informer
     private let histories = Histories()
+    /// The histories again, for the next leader.
+    private let timers: TimerTable
 
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context)
         writer = Writer(context)
+        timers = loop.timers("autoscalers")
         autoscalers = context.informers.informer(AutoscalingV2.HorizontalPodAutoscaler.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .label)
         loop.ignoresReads(of: pods).reconciles(autoscalers) { change in
@@ -39,6 +42,7 @@ public struct HorizontalPodAutoscalerController: Controller {
         await loop.run { key throws(APIError) in
             guard let autoscaler = autoscalers.view(AutoscalingV2.HorizontalPodAutoscaler.self, key) else {
                 histories.remove(key)
+                timers[key] = [:]
                 return nil
             }
             try await reconcile(autoscaler, key)
@@ -63,7 +67,8 @@ public struct HorizontalPodAutoscalerController: Controller {
             let observed = ObservedAutoscaler(
                 autoscaler: autoscaler, scale: scale, pods: pods, readings: await readings(autoscaler, scale),
                 rivals: histories.rivals(of: key, scale.status.selector, pods),
-                history: histories[key] ?? ScalingHistory(), now: context.time.now,
+                history: histories[key] ?? ScalingHistory(timers[key], uptime: timers.clock.now, now: context.time.now),
+                now: context.time.now,
                 settings: context.settings.autoscalers)
             var outcome = observed.reconcile()
             try Budget.require()
@@ -72,6 +77,7 @@ public struct HorizontalPodAutoscalerController: Controller {
                 notes.append(await self.rescale(scale, rescale, address, regarding, &outcome))
             }
             histories[key] = outcome.history
+            timers[key] = outcome.history.timers(uptime: timers.clock.now, now: context.time.now)
             updated.status = outcome.status
         } catch {
             // The loop reports an exceeded budget.

@@ -1,3 +1,4 @@
+import ByteText
 import Kubernetes
 import Wire
 
@@ -39,6 +40,39 @@ struct ScalingHistory: Hashable, Sendable {
     /// Change of the number of replicas in the last `period`.
     func change(within period: Duration, now: Timestamp) -> Int {
         changes.filter { now - $0.time < period }.reduce(0) { $0 + $1.replicas }
+    }
+}
+
+// MARK: Changes of the leader
+
+extension ScalingHistory {
+    /// The latest recommendation has no time, so that a constant one needs no writes. It counts as made just now.
+    func timers(uptime: Duration, now: Timestamp) -> TimerTable.Starts {
+        var timers: TimerTable.Starts = [:]
+        let latest: Int? = recommendations.last?.replicas
+        for entry in recommendations where entry.replicas != latest {
+            timers["recommended \(entry.replicas)"] = uptime - (now - entry.time)
+        }
+        if let latest { timers["recommends \(latest)"] = .zero }
+        for (index, entry) in changes.enumerated() {
+            timers["changed \(entry.replicas) \(index)"] = uptime - (now - entry.time)
+        }
+        return timers
+    }
+
+    init(_ timers: TimerTable.Starts, uptime: Duration, now: Timestamp) {
+        var latest: [Entry] = []
+        for (name, start) in timers.sorted(by: { $0.value < $1.value }) {
+            let words: [Substring] = name.split(separator: " ")
+            guard words.count > 1, let replicas = Int(words[1]) else { continue }
+            let entry: Entry = Entry(time: now - (uptime - start), replicas: replicas)
+            switch words[0] {
+            case "recommends": latest = [Entry(time: now, replicas: replicas)]
+            case "recommended": recommendations.append(entry)
+            default: changes.append(entry)
+            }
+        }
+        recommendations += latest
     }
 }
 

@@ -21,7 +21,6 @@ public struct JobController: Controller {
     private let pods: ControlledObjects<BatchV1.Job, CoreV1.Pod>
     private let namespaces: Informer
     private let untracking: JobPodUntracking
-    /// Backoffs of Jobs whose last pods failed.
     private let backoffs = BackoffTable()
     /// Nil unless Jobs have Workloads.
     private let workloads: JobWorkloads?
@@ -31,8 +30,14 @@ public struct JobController: Controller {
         loop = ControllerLoop(context, workersMin: Self.workersMin)
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
+        pods.objects.addIndex(.unsettledPodsOfJob)
         namespaces = context.informers.informer(CoreV1.Namespace.messageType)
-        loop.reconciles(pods.owners).retriesAfterQuotaChanges(context)
+        loop.reconciles(pods.owners).measuresProgress { [jobs = pods.owners] key in
+            jobs.view(BatchV1.Job.self, key).map { job in
+                let uncounted = job.status.uncountedTerminatedPods ?? BatchV1.UncountedTerminatedPods()
+                return job.status.succeeded + job.status.failed + uncounted.succeeded.count + uncounted.failed.count
+            } ?? 0
+        }
         untracking = JobPodUntracking(context, pods)
         let features = context.settings.optionalAPIs.features
         workloads = features.has(.workloadWithJob) && features.has(.genericWorkload) ? JobWorkloads(context) : nil
@@ -76,12 +81,18 @@ public struct JobController: Controller {
                 decision.requeue(after: pause)
                 Reads.current?.expire(after: pause)
             }
-            if report.status.isEmpty, report.removals.isEmpty { break }
+            let uid: String = observed.job.metadata.uid
+            if report.status.isEmpty, report.removals.isEmpty {
+                if current?.backoff == nil { backoffs[key] = (uid, report.backoff) }
+                break
+            }
+            // The status may be stored without a response. The pods then tell which failures it has counted.
+            if current?.backoff?.failures == 0 { backoffs[key] = nil }
             try await writer.perform(report.status)
             if case .updatePart(let new, _)? = report.status.first, let old = current?.job {
                 context.settings.metrics.record(BatchV1.Job(unchecked: new), after: old)
             }
-            backoffs[key] = (observed.job.metadata.uid, report.backoff)
+            backoffs[key] = (uid, report.backoff)
             try await writer.perform([.together(report.removals)])
             current = try observe(key, ending)
         }
@@ -97,11 +108,13 @@ public struct JobController: Controller {
         guard let job = pods.owners.view(BatchV1.Job.self, key), !job.isFinished,
             !job.isManagedElsewhere
         else { return nil }
-        let known = backoffs[key]
+        let backoff: PodBackoff? = backoffs[key].flatMap { $0.uid == job.metadata.uid ? $0.backoff : nil }
+        // Settled pods tell nothing but the backoff.
+        let index: ObjectIndex = backoff == nil ? .controller : .unsettledPodsOfJob
         return ObservedJob(
             job: job, selector: try LabelSelector(checked: job.spec.selector),
-            pods: pods.controlled(by: job), orphans: pods.orphans(for: job),
-            backoff: known?.uid == job.metadata.uid ? known?.backoff : nil, ending: ending,
+            pods: pods.objects.views(CoreV1.Pod.self, index, job.metadata.uid), orphans: pods.orphans(for: job),
+            backoff: backoff, ending: ending,
             isBusy: loop.keyCount >= Self.busyCount,
             isInTerminatingNamespace: job.spec.backoffLimitPerIndex != nil
                 && namespaces.object(ObjectKey(name: key.namespace))?.objectMeta.isBeingDeleted == true,
@@ -149,13 +162,13 @@ private struct JobWorkloads: Sendable {
     }
 }
 
-/// Backoffs by Job. Contains only backoffs that a new leader could not compute from the pods.
+/// The backoffs of unfinished Jobs, after the pods that their statuses have counted.
 private final class BackoffTable: Sendable {
     typealias Entry = (uid: String, backoff: PodBackoff)
     private let entries = Mutex<[ObjectKey: Entry]>([:])
 
     subscript(key: ObjectKey) -> Entry? {
         get { entries.withLock { $0[key] } }
-        set { entries.withLock { $0[key] = newValue?.backoff.failures == 0 ? nil : newValue } }
+        set { entries.withLock { $0[key] = newValue } }
     }
 }

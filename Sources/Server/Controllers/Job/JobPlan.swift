@@ -6,7 +6,7 @@ import Wire
 struct ObservedJob: Sendable {
     var job: BatchV1.Job
     var selector: LabelSelector
-    /// Pods that name the Job as their controller.
+    /// Pods that name the Job as their controller. Settled ones may be missing if ``backoff`` is known.
     var pods: [CoreV1.Pod] = []
     /// Pods of the namespace that have no controller.
     var orphans: [CoreV1.Pod] = []

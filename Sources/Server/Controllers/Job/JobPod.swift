@@ -15,6 +15,22 @@ enum JobPodKey {
     static let indexVariable = "JOB_COMPLETION_INDEX"
 }
 
+extension ObjectIndex {
+    /// Pods by the uid of their Job, except those that are settled: they have ended, the Job has counted them, and its
+    /// generated selector still selects them. A long Job has very many of these.
+    static let unsettledPodsOfJob: ObjectIndex = ObjectIndex(
+        "unsettled-job",
+        reading: ObjectFields("metadata.finalizers", "status.phase", of: CoreV1.Pod.messageType)
+            .union(.labels).union(.ownerReferences)
+    ) { object in
+        let pod: CoreV1.Pod = CoreV1.Pod(unchecked: object)
+        guard let owner = pod.metadata.controllerReference, owner.kind == "Job" else { return [] }
+        let isSettled: Bool =
+            !pod.isTracked && pod.hasEnded && pod.metadata.label("batch.kubernetes.io/controller-uid") == owner.uid
+        return isSettled ? [] : [owner.uid]
+    }
+}
+
 extension CoreV1.Pod {
     var isTracked: Bool { metadata.finalizers.contains(JobPodKey.finalizer) }
 

@@ -22,7 +22,8 @@ struct JobPodUntracking: Sendable {
             guard let job = BatchV1.Job(change.object), change.new == nil || job.isFinished else {
                 return []
             }
-            return pods.controlled(by: job).filter(\.isTracked).map { ObjectKey(of: $0.tree) }
+            return pods.objects.views(CoreV1.Pod.self, .unsettledPodsOfJob, job.metadata.uid).filter(\.isTracked)
+                .map { ObjectKey(of: $0.tree) }
         }
     }
 

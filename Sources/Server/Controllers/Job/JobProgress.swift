@@ -28,9 +28,8 @@ struct JobProgress: Sendable {
     ///     of an index, and no failures at all if the Job succeeds.
     init(_ job: BatchV1.Job, pods: [CoreV1.Pod], backoff: PodBackoff?, ending: JobEnding?) {
         self.job = job
-        self.pods = pods.sorted { a, b in
-            (a.completionIndex ?? -1, a.metadata.name) < (b.completionIndex ?? -1, b.metadata.name)
-        }
+        let keyed = pods.map { (index: $0.completionIndex ?? -1, name: $0.metadata.name, pod: $0) }
+        self.pods = keyed.sorted { ($0.index, $0.name) < ($1.index, $1.name) }.map(\.pod)
         active = self.pods.filter(\.isActive)
         terminating = pods.count(where: \.isTerminating)
         let status = job.status

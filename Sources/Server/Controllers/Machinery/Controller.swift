@@ -38,6 +38,10 @@ public struct ControllerContext: Sendable {
     public let time: any TimeSource
     public let logger: Logger
     public let settings: ControllerSettings
+    /// Shared by all controllers.
+    let timers: Timers
+    /// Shared by all controllers.
+    let quotaLines: QuotaLines
 }
 
 /// Settings for operators. The defaults are those of kube-controller-manager.
@@ -100,6 +104,8 @@ public struct ControllerSettings: Sendable {
     /// Metrics of the controllers' work queues.
     public var workQueues = WorkQueueMetrics()
     public var metrics: ControllerMetrics = ControllerMetrics()
+    /// Nil if timers start again with the controllers.
+    public var succession: Succession?
     /// Returns the budget of one reconcile.
     var makeBudget: @Sendable () -> Budget = { Budget() }
 

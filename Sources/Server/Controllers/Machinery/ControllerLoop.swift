@@ -7,6 +7,8 @@ import Wire
 
 /// The control loop of one kind of object. Watches enqueue keys, workers process them, and failures are retried with
 /// backoff. A key is also enqueued when something changes that its last reconcile has read from an informer.
+///
+/// A key that a quota has refused waits in the ``QuotaLines``, and ``Brakes`` slow down one that makes no progress.
 final class ControllerLoop: Sendable {
     private struct Feed {
         let informer: Informer
@@ -21,6 +23,8 @@ final class ControllerLoop: Sendable {
         var own: [MessageType] = []
         var ignored: [MessageType] = []
         var alike: [(type: MessageType, isAlike: Reads.Rules.IsAlike)] = []
+        var tables: [TimerTable] = []
+        var progress: (@Sendable (ObjectKey) -> Int)?
     }
 
     /// The delay before an unchanged object that has exceeded its budget is tried again.
@@ -35,6 +39,9 @@ final class ControllerLoop: Sendable {
     private let failures: FailureLog
     private let events: EventRecorder
     private let time: any TimeSource
+    private let timers: Timers
+    private let brakes: Brakes
+    private let quotaLines: QuotaLines
     private let setup: Mutex<Setup> = Mutex(Setup())
     /// Has the keys that are being reconciled, and those that depend on other objects than their own.
     private let reads: Mutex<[ObjectKey: Reads]> = Mutex([:])
@@ -56,7 +63,15 @@ final class ControllerLoop: Sendable {
         time = context.time
         informers = context.informers
         events = context.events
-        context.settings.workQueues.show(queue ?? context.name) { [weak workers = workers] in workers?.statistics }
+        timers = context.timers
+        brakes = Brakes(context, queue: queue ?? context.name)
+        quotaLines = context.quotaLines
+        context.settings.workQueues.show(queue ?? context.name) { [weak self] in
+            guard let self else { return nil }
+            var statistics: WorkQueueStatistics = workers.statistics
+            brakes.addStalls(to: &statistics)
+            return statistics
+        }
     }
 
     /// Enqueues an object of `informer` when it changes.
@@ -99,16 +114,20 @@ final class ControllerLoop: Sendable {
         return self
     }
 
-    /// Retries the failed objects of a namespace when the limits of one of its quotas change, without their backoff.
+    /// Names a number that changes with the progress of a key whose objects may be short-lived by design. A change of the
+    /// key's generation always counts as progress.
     @discardableResult
-    func retriesAfterQuotaChanges(_ context: ControllerContext) -> ControllerLoop {
-        let quotas = context.informers.informer(CoreV1.ResourceQuota.messageType)
-        // Admission may see the change a moment later.
-        return watches(quotas, after: .milliseconds(500)) { [workers] change in
-            let limits = [change.old, change.new].map { $0.flatMap(CoreV1.ResourceQuota.init)?.status.hard }
-            guard change.old != nil, limits[0] != limits[1] else { return [] }
-            return workers.failedKeys.filter { $0.namespace == change.key.namespace }
-        }
+    func measuresProgress(by measure: @escaping @Sendable (ObjectKey) -> Int) -> ControllerLoop {
+        setup.withLock { $0.progress = measure }
+        return self
+    }
+
+    /// Returns a table of timers for the loop's keys. A key that has timers of an earlier leader is reconciled at the
+    /// start, and must end those that no longer apply.
+    func timers(_ name: String) -> TimerTable {
+        let table: TimerTable = timers.table(name)
+        setup.withLock { $0.tables.append(table) }
+        return table
     }
 
     /// Readers of many objects wait a little, so that the cost of a change does not grow with their number.
@@ -157,50 +176,80 @@ final class ControllerLoop: Sendable {
         for feed in feeds { await feed.informer.waitUntilSynced() }
         // `work` may also read informers that enqueue nothing.
         await informers.waitUntilSynced()
-        // The first informer of a loop has its objects.
-        let object: @Sendable (ObjectKey) -> Message? = { feeds.first?.informer.object($0) }
+        await timers.waitUntilRestored()
+        for key in brakes.restore() + setup.tables.flatMap(\.all.keys) { workers.add(key) }
+        // The first informer of a loop has its objects, or else one whose objects it reconciles.
+        let sources: [Informer] = feeds.prefix(1).map(\.informer) + setup.own.compactMap(informers.existing)
+        let object: @Sendable (ObjectKey) -> Message? = { key in
+            for informer in sources { if let found = informer.object(key) { return found } }
+            return nil
+        }
+        let subjects: Brakes.Subjects = Brakes.Subjects(object: object, progress: setup.progress)
         await workers.run(count: workerCount, object: object) { [self] key in
             if workers.resetDropped() { addAll(feeds) }
-            guard let budget = makeBudget?() else { return await attempt(key, rules, work) }
-            let outcome = await budget.run { await self.attempt(key, rules, work) }
+            guard let budget = makeBudget?() else { return await attempt(key, rules, subjects, work) }
+            let outcome = await budget.run { await self.attempt(key, rules, subjects, work) }
             guard let limit = budget.exceeded, limit != .cancelled else { return outcome }
             if let object = object(key) { report(limit, about: object) }
             return .requeue(after: Self.overBudgetPause)
         }
+        quotaLines.leave(allOf: workers)
         for (informer, id) in handlers { informer.remove(id) }
         for kept in reads.withLock({ exchange(&$0, with: [:]) }).values { kept.forget() }
     }
 
     private func attempt(
-        _ key: ObjectKey, _ rules: Reads.Rules, _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
+        _ key: ObjectKey, _ rules: Reads.Rules, _ subjects: Brakes.Subjects,
+        _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
     ) async -> Workers<ObjectKey>.Outcome {
+        let owner: QuotaLines.Owner = QuotaLines.Owner(key: key, workers: workers)
+        let (record, hold) = brakes.begin(key, subjects)
+        if let hold {
+            quotaLines.leave(owner)
+            return .requeue(after: hold)
+        }
+        let start: Duration = time.uptime
+        let attempt: Attempt = Attempt(key, in: workers, clock: timers.clock, record: record)
+        let result: Result<Duration?, APIError> = await reconcile(key, rules, attempt, work)
+        let results: Attempt.Results = attempt.results
+        if let pause = brakes.end(results, of: key, subjects) { workers.add(key, after: pause) }
+        if let shortage = results.shortage {
+            quotaLines.refuse(owner, shortage) {
+                QuotaLine.Rank(created: subjects.object(key)?.objectMeta.creationTimestamp ?? time.now, arrival: start)
+            }
+        } else {
+            quotaLines.leave(owner)
+        }
+        switch result {
+        case .success(let pause):
+            if brakes.slowsPolling(of: key, for: results.awaited, subjects) { return .requeue(after: Retry.pauseMax) }
+            return (results.hasPostponed ? .zero : pause).map { .requeue(after: $0) } ?? .done
+        case .failure(let error):
+            logError(error, key)
+            let waitsInLine: Bool = error.trigger == .quota && results.shortage != nil && !results.hasOtherFailure
+            return waitsInLine ? .requeue(after: QuotaLines.waitMax) : .failed
+        }
+    }
+
+    private func reconcile(
+        _ key: ObjectKey, _ rules: Reads.Rules, _ attempt: Attempt,
+        _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
+    ) async -> Result<Duration?, APIError> {
         let own: Reads = reads.withLock { all in
             if let known = all[key] { return known }
             let new = Reads(of: key, rules)
             all[key] = new
             return new
         }
-        let outcome = await own.recording { await attempt(key, work) }
-        if own.isEmpty { reads.withLock { $0[key] = nil } }
-        // The backoff of one failed write must not delay the others that become due.
-        if case .failed = outcome, let pause = own.expiry, pause > .zero { workers.add(key, after: pause) }
-        return outcome
-    }
-
-    private func attempt(
-        _ key: ObjectKey, _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
-    ) async -> Workers<ObjectKey>.Outcome {
-        let allowance = CreationAllowance()
-        return await CreationAllowance.$current.withValue(allowance) { () async -> Workers<ObjectKey>.Outcome in
-            do throws(APIError) {
-                let pause = try await work(key)
-                if allowance.hasRefused { return .requeue(after: .zero) }
-                return pause.map { .requeue(after: $0) } ?? .done
-            } catch {
-                logError(error, key)
-                return .failed
+        let result: Result<Duration?, APIError> = await own.recording {
+            await Attempt.$current.withValue(attempt) {
+                do throws(APIError) { return .success(try await work(key)) } catch { return .failure(error) }
             }
         }
+        if own.isEmpty { reads.withLock { $0[key] = nil } }
+        // The backoff of one failed write must not delay the others that become due.
+        if case .failure = result, let pause = own.expiry, pause > .zero { workers.add(key, after: pause) }
+        return result
     }
 
     private func report(_ limit: Budget.Exceeded, about object: Message) {

@@ -18,6 +18,8 @@ public final class ControllerSet: Sendable {
     /// ``run(_:)`` runs.
     public let informers: InformerSet
     private let kinds: ServedKinds
+    private let timers: Timers
+    private let quotaLines: QuotaLines
     private let time: any TimeSource
     private let logger: Logger
     private let failures: FailureLog
@@ -40,6 +42,9 @@ public final class ControllerSet: Sendable {
         let watcher = clients(ControllerSet.watcher)
         informers = InformerSet(client: watcher, time: time, logger: logger)
         kinds = ServedKinds(client: watcher, time: time, logger: logger)
+        timers = Timers(settings.succession, time: time, logger: logger, failures: failures)
+        quotaLines = QuotaLines(informers.scoped(), time: time)
+        settings.workQueues.show("quota-lines") { [weak quotaLines] in quotaLines?.statistics }
         (orders, feed) = AsyncStream.makeStream()
         names = Mutex([])
     }
@@ -61,6 +66,8 @@ public final class ControllerSet: Sendable {
         await withDiscardingTaskGroup { group in
             group.addTask { [informers] in await informers.run() }
             group.addTask { [kinds] in await kinds.run() }
+            group.addTask { [timers] in await timers.run() }
+            group.addTask { [quotaLines] in await quotaLines.run() }
             var tasks: [String: Task<Void, Never>] = [:]
             for await order in orders {
                 switch order {
@@ -92,7 +99,7 @@ public final class ControllerSet: Sendable {
             client: client, name: controller, informers: informers.scoped(), kinds: kinds, events: events,
             failures: failures,
             time: time,
-            logger: logger, settings: settings)
+            logger: logger, settings: settings, timers: timers, quotaLines: quotaLines)
         names.withLock { _ = $0.insert(controller) }
         defer { names.withLock { _ = $0.remove(controller) } }
         await withDiscardingTaskGroup { group in

@@ -97,6 +97,8 @@ struct Decision: Sendable {
     var writes: [Write] = []
     /// Reconcile again after this time, even if nothing changes.
     var requeueAfter: Duration?
+    /// What it polls for, as a sentence. The loop polls less often while that stays the same.
+    var awaited: String?
 
     /// Requests another reconciliation after `pause`, unless an earlier one is already requested.
     mutating func requeue(after pause: Duration) {

@@ -3,16 +3,19 @@ import APIErrors
 import Kubernetes
 import Wire
 
-/// Executes writes, records their events, and waits until the informers show the results, so that the next decision is
-/// based on them.
+/// Executes writes, records their events, and parks the key until the informers show the results, so that the next
+/// decision is based on them.
 struct Writer: Sendable {
     /// Maximum number of concurrent writes of one decision.
     static let concurrencyMax = 256
     private static let options = WriteOptions(returnsMetadata: true)
+    /// How long an informer has to confirm that an object is gone.
+    private static let confirmationMax: Duration = .seconds(3)
 
     let client: any APIClient
     let informers: InformerSet
     let events: EventRecorder
+    let time: any TimeSource
 }
 
 extension Writer {
@@ -21,31 +24,48 @@ extension Writer {
         client = context.client
         informers = context.informers
         events = context.events
+        time = context.time
     }
 
     /// Executes all `writes`, and throws the first error. Returns when the informers show the successful ones.
     ///
     /// Skips the creations that exceed the ``CreationAllowance`` without an error. Writes nothing once the reconcile has
     /// exceeded its budget.
-    func perform(_ writes: [Write]) async throws(APIError) {
+    ///
+    /// - Returns: The metadata of the objects that were created or changed.
+    @discardableResult
+    func perform(_ writes: [Write]) async throws(APIError) -> [Message] {
         try Budget.require()
         let outcome = await execute(writes, areOrdered: false)
-        for trace in outcome.traces { await wait(for: trace) }
-        if let failure = outcome.failure { throw failure }
+        let unconfirmed: APIError? = try await wait(for: outcome.traces.flatMap(expectations))
+        Attempt.current?.note(created: outcome.traces.compactMap(watchedCreation))
+        if let failure = outcome.failure ?? unconfirmed { throw failure }
+        return outcome.traces.compactMap(\.stored)
     }
 
     /// Returns when to reconcile again. The loop keeps that time also if a write fails.
     @discardableResult
     func perform(_ decision: Decision) async throws(APIError) -> Duration? {
         if let pause = decision.requeueAfter { Reads.current?.expire(after: pause) }
+        if let awaited = decision.awaited { Attempt.current?.note(awaited: awaited) }
         try await perform(decision.writes)
         return decision.requeueAfter
     }
 
     /// The result of a write that must become visible in an informer.
     private enum Trace: Sendable {
+        case created(sent: Message, stored: Message)
         case written(Message)
         case deleted(Message)
+        /// The response says that the object is gone. A proxy or a server that is starting says so too.
+        case missing(Message, APIError)
+
+        var stored: Message? {
+            switch self {
+            case .created(_, let object), .written(let object): object
+            case .deleted, .missing: nil
+            }
+        }
     }
 
     private struct Outcome: Sendable {
@@ -63,7 +83,8 @@ extension Writer {
     }
 
     private func execute(_ write: Write) async -> Outcome {
-        let allowance = CreationAllowance.current
+        let attempt: Attempt? = Attempt.current
+        let allowance: CreationAllowance? = attempt?.allowance
         switch write {
         case .together(let writes): return await execute(together: writes)
         case .ordered(let writes): return await execute(writes, areOrdered: true)
@@ -76,6 +97,7 @@ extension Writer {
             try Budget.require()
             return Outcome(traces: try await perform(write).map { [$0] } ?? [])
         } catch {
+            attempt?.note(error, of: write)
             return Outcome(failure: error)
         }
     }
@@ -99,7 +121,8 @@ extension Writer {
     /// fails, so that a full quota costs few requests, and those that are always refused do not hide the others.
     private func execute(together writes: [Write]) async -> Outcome {
         var all = Outcome()
-        var writes = writes
+        // Creations that never last must not hide the others either.
+        var writes = Attempt.current?.allowance.isProbe == true ? writes.shuffled() : writes
         for batch in SlowStart.batches(of: writes.count, batchMax: Writer.concurrencyMax) {
             let hadFailed: Bool = all.failure != nil
             var hasProgressed: Bool = false
@@ -144,23 +167,18 @@ extension Writer {
         case .create(let object, let announcement):
             return try await create(object, announcement)
         case .update(let object, let notes):
-            let written = try await client.update(
-                object, at: ResourceAddress(of: object), Writer.options)
+            let trace: Trace = try await update(object, at: ResourceAddress(of: object))
             for note in notes { events.record(note) }
-            return .written(written)
+            return trace
         case .setOwners(let object):
             try await confirmController(of: object)
-            let address = ResourceAddress(of: object)
-            let patch = Patch(ownersOf: object)
-            return .written(try await client.patch(address, patch, Writer.options))
+            return try await update(object, at: ResourceAddress(of: object), by: Patch(ownersOf: object))
         case .patch(let object, let patch):
-            return try await self.patch(ResourceAddress(of: object), patch)
+            return try await self.patch(object, patch)
         case .updatePart(let object, let part):
-            let address = ResourceAddress(of: object, subresource: part)
-            return .written(try await client.update(object, at: address, Writer.options))
+            return try await update(object, at: ResourceAddress(of: object, subresource: part))
         case .mergeStatus(let pod, let status):
-            return try await self.patch(
-                ResourceAddress(of: pod.tree, subresource: "status"), Patch(merging: status, into: pod))
+            return try await self.patch(pod.tree, subresource: "status", Patch(merging: status, into: pod))
         case .delete(let object, let options, let announcement):
             return try await delete(object, options, announcement)
         case .announce(let note):
@@ -177,7 +195,7 @@ extension Writer {
         do throws(APIError) {
             let created = try await client.create(object, at: address, Writer.options)
             announcement?.succeeded(created.objectMeta.name).map(events.record)
-            return .written(created)
+            return .created(sent: object, stored: created)
         } catch {
             if error.isNamespaceTerminating { return nil }
             if let announcement { events.record(announcement.failed(error)) }
@@ -185,14 +203,29 @@ extension Writer {
         }
     }
 
+    /// - Parameter patch: Has the effect of the update.
+    private func update(_ object: Message, at address: ResourceAddress, by patch: Patch? = nil) async throws(APIError)
+        -> Trace
+    {
+        let attempt: Attempt? = Attempt.current
+        try attempt?.admit(object, at: address)
+        let written: Message =
+            if let patch { try await client.patch(address, patch, Writer.options) } else {
+                try await client.update(object, at: address, Writer.options)
+            }
+        if written.objectMeta.resourceVersion != object.objectMeta.resourceVersion {
+            attempt?.note(object, at: address)
+        }
+        return .written(written)
+    }
+
     /// Patches an object. An object that is gone needs no change.
-    private func patch(
-        _ address: ResourceAddress, _ patch: Patch
-    ) async throws(APIError) -> Trace? {
+    private func patch(_ object: Message, subresource: String? = nil, _ patch: Patch) async throws(APIError) -> Trace {
+        let address: ResourceAddress = ResourceAddress(of: object, subresource: subresource)
         do throws(APIError) {
             return .written(try await client.patch(address, patch, Writer.options))
         } catch {
-            if error.isNotFound { return nil }
+            if error.isNotFound { return .missing(object, error) }
             throw error
         }
     }
@@ -209,26 +242,72 @@ extension Writer {
             return .deleted(object)
         } catch {
             let isAnother = error.isConflict && options.resourceVersion == nil
-            if error.isNotFound || isAnother { return .deleted(object) }
+            if error.isNotFound || isAnother { return .missing(object, error) }
             if let announcement { events.record(announcement.failed(error)) }
             throw error
         }
     }
+}
 
-    private func wait(for trace: Trace) async {
+// MARK: Waiting for informers
+
+extension Writer {
+    private struct Expectation: Sendable {
+        let informer: Informer
+        let condition: Informer.Condition
+        /// The write has failed with this error unless the informer shows the condition soon.
+        var unlessShown: APIError?
+    }
+
+    /// Returns when the informer has an object of its own resource, and all older ones.
+    func wait(for object: Message) async throws(APIError) {
+        _ = try await wait(for: expectations(of: .written(object)))
+    }
+
+    private func watchedCreation(_ trace: Trace) -> (sent: Message, stored: Message)? {
+        guard case .created(let sent, let stored) = trace, informers.existing(sent.type) != nil else { return nil }
+        return (sent, stored)
+    }
+
+    private func expectations(of trace: Trace) -> [Expectation] {
         switch trace {
-        case .written(let object):
-            let revision = ResourceVersion(object.objectMeta.resourceVersion)
-            guard let revision, let informer = informers.existing(object.type) else { return }
-            await informer.waitUntil(revision)
+        case .created(_, let object), .written(let object):
+            guard let revision = ResourceVersion(object.objectMeta.resourceVersion) else { return [] }
             // An update that removes a pod can return the revision before its removal. A Job would count that pod twice.
-            if CoreV1.Pod(object)?.isBeingRemoved == true {
-                await informer.waitUntilGone(ObjectKey(of: object), uid: object.objectMeta.uid)
-            }
+            let isRemoved: Bool = CoreV1.Pod(object)?.isBeingRemoved == true
+            return expect(.revision(revision), of: object)
+                + (isRemoved ? expect(.gone(ObjectKey(of: object), uid: object.objectMeta.uid), of: object) : [])
         case .deleted(let object):
-            guard let informer = informers.existing(object.type) else { return }
-            await informer.waitUntilDoomed(ObjectKey(of: object), uid: object.objectMeta.uid)
+            return expect(.doomed(ObjectKey(of: object), uid: object.objectMeta.uid), of: object)
+        case .missing(let object, let error):
+            return expect(.gone(ObjectKey(of: object), uid: object.objectMeta.uid), of: object, or: error)
         }
+    }
+
+    private func expect(_ condition: Informer.Condition, of object: Message, or error: APIError? = nil) -> [Expectation]
+    {
+        guard let informer = informers.existing(object.type), !informer.shows(condition) else { return [] }
+        return [Expectation(informer: informer, condition: condition, unlessShown: error)]
+    }
+
+    /// Returns the error of a write whose object is not gone after all. Throws if an informer stays behind.
+    private func wait(for expectations: [Expectation]) async throws(APIError) -> APIError? {
+        guard !expectations.isEmpty else { return nil }
+        let start: Duration = time.uptime
+        func findUnmet() async -> Expectation? {
+            var unconfirmed: Expectation?
+            for one in expectations where one.unlessShown == nil || unconfirmed == nil {
+                let deadline: Duration = start + (one.unlessShown == nil ? Informer.lagMax : Self.confirmationMax)
+                if await one.informer.wait(for: one.condition, until: deadline) { continue }
+                guard one.unlessShown != nil else { return one }
+                unconfirmed = one
+            }
+            return unconfirmed
+        }
+        let unmet: Expectation? =
+            if let attempt = Attempt.current { await attempt.park(during: findUnmet) } else { await findUnmet() }
+        guard let unmet, unmet.unlessShown == nil else { return unmet?.unlessShown }
+        throw .noResponse("the watch of \(GroupResource(unmet.informer.type)) has not shown a write")
     }
 }
 

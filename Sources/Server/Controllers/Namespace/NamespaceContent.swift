@@ -12,11 +12,20 @@ struct NamespaceContent: Hashable, Sendable {
     var failures: [String] = []
     /// Why the resources of an API version are not known.
     var undiscovered: [String: String] = [:]
+    /// The kinds that were found empty.
+    var cleared: Set<MessageType> = []
 
     /// Maximum number of finalizers that a condition names.
     private static let listedMax: Int = 100
 
     var isEmpty: Bool { counts.isEmpty && failures.isEmpty && undiscovered.isEmpty }
+
+    /// What the namespace waits for. Errors are left out, since their text may differ in each attempt.
+    var summary: String {
+        let findings: [Finding] = [remaining, held, discovery].filter(\.isBad)
+        return (findings.map(\.message) + (failures.isEmpty ? [] : ["Deletions fail: see its conditions"]))
+            .joined(separator: ". ")
+    }
 
     /// Records the remaining objects of a resource.
     mutating func add(_ resource: String, _ objects: [Message]) {

@@ -2,10 +2,11 @@ import APIClient
 import APIErrors
 import Kubernetes
 import Logging
+import Synchronization
 import Wire
 
 /// Deletes the content of namespaces that are being deleted, then removes their finalizer.
-public struct NamespaceController: Controller {
+public final class NamespaceController: Controller {
     public static let name = "namespace-controller"
     static let finalizer = "kubernetes"
     /// Interval between checks of a namespace that is not empty yet.
@@ -17,6 +18,8 @@ public struct NamespaceController: Controller {
     private let loop: ControllerLoop
     private let writer: Writer
     private let namespaces: Informer
+    /// The kinds that each namespace has no objects of any more. They are not listed while it waits for others.
+    private let cleared: Mutex<[ObjectKey: Set<MessageType>]> = Mutex([:])
 
     public init(_ context: ControllerContext) {
         self.context = context
@@ -28,21 +31,34 @@ public struct NamespaceController: Controller {
 
     public func run() async {
         await context.kinds.waitUntilComplete()
-        await loop.run { key throws(APIError) in
+        await loop.run { [self] key throws(APIError) in
+            var known: Set<MessageType>? = cleared.withLock { $0.removeValue(forKey: key) }
             guard let namespace = namespaces.view(CoreV1.Namespace.self, key),
                 namespace.metadata.isBeingDeleted,
                 namespace.spec.finalizers.contains(Self.finalizer)
             else { return nil }
-            var content = try await empty(key.name)
+            var content = try await empty(key.name, skipping: known)
+            // A creation that was admitted before the deletion may have arrived since.
+            if known != nil, content.counts.isEmpty, content.failures.isEmpty,
+                content.undiscovered.isEmpty || hasWaitedForDiscovery(namespace)
+            {
+                known = nil
+                content = try await empty(key.name, skipping: nil)
+            }
             stopWaitingForDiscovery(of: namespace, &content)
+            if !content.isEmpty { cleared.withLock { [all = content.cleared.union(known ?? [])] in $0[key] = all } }
             return try await writer.perform(Self.decide(namespace, content, now: context.time.now))
         }
+    }
+
+    private func hasWaitedForDiscovery(_ namespace: CoreV1.Namespace) -> Bool {
+        namespace.metadata.deletionTimestamp.map { context.time.now - $0 >= Self.discoveryWaitMax } ?? false
     }
 
     /// Gives up on extension API servers that are the only thing left, and have been down for too long.
     private func stopWaitingForDiscovery(of namespace: CoreV1.Namespace, _ content: inout NamespaceContent) {
         guard !content.undiscovered.isEmpty, content.counts.isEmpty, content.failures.isEmpty,
-            let since = namespace.metadata.deletionTimestamp, context.time.now - since >= Self.discoveryWaitMax
+            hasWaitedForDiscovery(namespace)
         else { return }
         let message =
             "the namespace \(namespace.metadata.name) is deleted without its objects in APIs that are unavailable: "
@@ -64,13 +80,21 @@ public struct NamespaceController: Controller {
         updated.status.phase = "Terminating"
         content.apply(to: &updated.status, now: now)
         let writes = updated == namespace ? [] : [Write.updatePart(updated.tree, "status")]
-        return Decision(writes: writes, requeueAfter: pause)
+        return Decision(writes: writes, requeueAfter: pause, awaited: content.summary)
     }
 
     /// Deletes the content of a namespace, starting with pods, and returns what remains.
-    private func empty(_ namespace: String) async throws(APIError) -> NamespaceContent {
+    ///
+    /// - Parameter known: The kinds that earlier checks have found empty; nil for the first check.
+    private func empty(_ namespace: String, skipping known: Set<MessageType>?) async throws(APIError)
+        -> NamespaceContent
+    {
         var content = NamespaceContent()
-        await empty(namespace, of: CoreV1.Pod.messageType, &content)
+        func clear(_ type: MessageType) async {
+            guard known?.contains(type) != true, !content.cleared.contains(type) else { return }
+            await empty(namespace, of: type, isRepeated: known != nil, &content)
+        }
+        await clear(CoreV1.Pod.messageType)
         guard content.isEmpty else { return content }
         let discovered = try await context.kinds.discover()
         let custom = context.kinds.custom.filter { $0.resource?.isNamespaced == true && $0.serves("list", "delete") }
@@ -79,23 +103,24 @@ public struct NamespaceController: Controller {
             !discovered.known.contains(apiVersion) || custom.contains { $0.apiVersion == apiVersion }
         }
         for type in Self.contentTypes + custom where discovered.failures[type.apiVersion] == nil {
-            await empty(namespace, of: type, &content)
+            await clear(type)
         }
         return content
     }
 
-    private func empty(
-        _ namespace: String, of type: MessageType, _ content: inout NamespaceContent
-    ) async {
+    private func empty(_ namespace: String, of type: MessageType, isRepeated: Bool, _ content: inout NamespaceContent)
+        async
+    {
         let address = ResourceAddress(type, namespace: namespace)
         do throws(APIError) {
-            guard try await !isEmpty(address) else { return }
-            try await deleteAll(address)
-            let left = try await objects(address)
+            var left: [Message] = try await objects(address, isOneEnough: !isRepeated)
+            if isRepeated ? !left.allSatisfy(\.isBeingFinalized) : !left.isEmpty {
+                try await deleteAll(address)
+                left = try await objects(address)
+            }
             content.add("\(address.resource.name).\(type.group)", left)
+            if left.isEmpty { content.cleared.insert(type) }
         } catch {
-            // A resource that is not served has no objects.
-            if error.isNotFound || error.reason == .methodNotAllowed { return }
             content.failures.append("\(address.resource.name): \(error.message)")
         }
     }
@@ -115,14 +140,16 @@ public struct NamespaceController: Controller {
         if let failure { throw failure }
     }
 
-    private func isEmpty(_ address: ResourceAddress) async throws(APIError) -> Bool {
-        try await context.client.list(address, ListOptions(limit: 1)).items.isEmpty
-    }
-
-    private func objects(_ address: ResourceAddress) async throws(APIError) -> [Message] {
-        var objects: [Message] = []
-        for item in try await Pager(address, of: context.client).all() { objects.append(try item.tree()) }
-        return objects
+    /// A resource that is not served has no objects.
+    private func objects(_ address: ResourceAddress, isOneEnough: Bool = false) async throws(APIError) -> [Message] {
+        let items: [StoredObject]
+        do throws(APIError) {
+            items =
+                isOneEnough
+                ? try await context.client.list(address, ListOptions(limit: 1)).items
+                : try await Pager(address, of: context.client).all()
+        } catch  where error.isNotFound || error.reason == .methodNotAllowed { return [] }
+        return try items.map { item throws(APIError) in try item.tree() }
     }
 
     /// Namespaced kinds that can be listed and deleted, each in one version.
@@ -135,4 +162,12 @@ public struct NamespaceController: Controller {
             return seen.insert("\(resource.name).\(type.group)").inserted
         }
     }()
+}
+
+extension Message {
+    /// Whether another deletion would change nothing.
+    fileprivate var isBeingFinalized: Bool {
+        let metadata: MetaV1.ObjectMeta = objectMeta
+        return metadata.isBeingDeleted && (!metadata.finalizers.isEmpty || metadata.deletionGracePeriodSeconds ?? 0 > 0)
+    }
 }

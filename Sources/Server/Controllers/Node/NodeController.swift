@@ -19,6 +19,10 @@ public final class NodeController: Controller {
     private let leases: NodeLeases
     private let pods: Informer
     private let clock: ListeningClock
+    /// When each node with an overdue lease has last reported its status.
+    private let silences: TimerTable
+    private let zoneTimers: TimerTable
+    private static let allZones: ObjectKey = ObjectKey(name: "*")
     /// By node name. Has one entry for each node.
     private let known = Mutex<[String: KnownNode]>([:])
     private let zones: Mutex<ZoneDisruption>
@@ -37,7 +41,9 @@ public final class NodeController: Controller {
         writer = Writer(context)
         nodes = context.informers.informer(CoreV1.Node.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .node)
-        clock = ListeningClock(context.time)
+        clock = context.timers.clock
+        silences = loop.timers("silent-nodes")
+        zoneTimers = context.timers.table("zones")
         leases = NodeLeases(context.informers, clock)
         zones = Mutex(
             ZoneDisruption(context.settings.nodeEvictionRates, grace: context.settings.nodeMonitorGrace))
@@ -49,12 +55,13 @@ public final class NodeController: Controller {
 
     public func run() async {
         await withDiscardingTaskGroup { group in
-            group.addTask { [clock] in await clock.run() }
             group.addTask { [leases] in await leases.run() }
             group.addTask { [self] in
                 await loop.tick(every: ZoneDisruption.period) {
                     let now = clock.now
-                    return zones.withLock { $0.admit(now: now) }.map { ObjectKey(name: $0) }
+                    let (admitted, timers) = zones.withLock { ($0.admit(now: now), $0.timers(now: now)) }
+                    if let timers { zoneTimers[Self.allZones] = timers }
+                    return admitted.map { ObjectKey(name: $0) }
                 }
             }
             await leases.waitUntilSynced()
@@ -74,8 +81,10 @@ public final class NodeController: Controller {
 
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         let node = nodes.view(CoreV1.Node.self, key)
+        zones.withLock { $0.resume(zoneTimers[Self.allZones], now: clock.now) }
         for other in observe(key, node) { loop.add(other) }
         guard let node else {
+            silences[key] = [:]
             if let old = known.withLock({ $0.removeValue(forKey: key.name) }) {
                 recordEvent(old.reference, "RemovingNode", "Removing Node \(key.name) from Controller")
             }
@@ -110,18 +119,29 @@ public final class NodeController: Controller {
 
     private func listen(to node: CoreV1.Node, now: Duration) -> (NodeHealth, markedPods: Set<String>) {
         let name = node.metadata.name
-        let renewedAt = leases.renewedAt(name)
+        let key: ObjectKey = ObjectKey(name: name)
+        let ready: CoreV1.NodeCondition? = node.condition("Ready")
+        let report: String = "\(node.metadata.uid) \(ready?.lastHeartbeatTime?.seconds ?? 0)"
+        let renewedAt: Duration? = leases.renewedAt(name)
         let (current, isNew) = known.withLock { all in
             let old = all[name].flatMap { $0.reference.uid == node.metadata.uid ? $0 : nil }
-            var current =
-                old ?? KnownNode(reference: CoreV1.ObjectReference(to: node.tree), health: NodeHealth(uptime: now))
-            current.health.listen(node, renewedAt: renewedAt, uptime: now)
+            var current: KnownNode = old ?? firstSight(of: node, reportedAt: silences[key][report])
+            current.health.listen(node, renewedAt: max(renewedAt ?? .zero, clock.listeningSince), uptime: now)
             if node.condition("Ready")?.status == "True" { current.markedPods = [] }
             all[name] = current
             return (current, old == nil)
         }
+        // Other writers change the node's revision, which then no longer tells the next leader when the node has reported.
+        let isOverdue: Bool = renewedAt.map { now - $0 > context.settings.nodeMonitorGrace / 2 } ?? true
+        silences[key] = isOverdue && ready?.status != "Unknown" ? [report: current.health.heardAt] : [:]
         if isNew { recordEvent(current.reference, "RegisteredNode", "Registered Node \(name) in Controller") }
         return (current.health, current.markedPods)
+    }
+
+    private func firstSight(of node: CoreV1.Node, reportedAt: Duration?) -> KnownNode {
+        let writtenAt: Duration = reportedAt ?? clock.time(of: ResourceVersion(node.metadata.resourceVersion))
+        return KnownNode(
+            reference: CoreV1.ObjectReference(to: node.tree), health: NodeHealth(node, writtenAt: writtenAt))
     }
 
     private func recordEvent(_ node: CoreV1.ObjectReference, _ reason: String, _ text: String) {

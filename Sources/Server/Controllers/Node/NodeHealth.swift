@@ -7,11 +7,17 @@ struct NodeHealth: Hashable, Sendable {
     /// Timestamp of the node's last status report, by its own clock. It is only compared for changes, because that
     /// clock may be set back.
     private var reportedAt: Timestamp?
-    /// When the node was last heard, by this machine's uptime, because the time of day may be set too.
+    /// When the node was last heard, by the ``ListeningClock``.
     private(set) var heardAt: Duration
 
     /// A newly observed node gets the full grace period.
     init(uptime: Duration) { heardAt = uptime }
+
+    /// The health of a node whose present status had been written at `writtenAt`.
+    init(_ node: CoreV1.Node, writtenAt: Duration) {
+        reportedAt = node.condition("Ready")?.lastHeartbeatTime
+        heardAt = writtenAt
+    }
 
     /// Records the latest renewals of a node.
     ///
@@ -25,6 +31,11 @@ struct NodeHealth: Hashable, Sendable {
 
     /// Returns the remaining time before the node counts as unhealthy.
     func remainingGrace(_ grace: Duration, uptime: Duration) -> Duration { heardAt + grace - uptime }
+}
+
+extension ControllerContext {
+    /// When every healthy node has had the time to report, after a start or a loss of the quorum.
+    var hearsNodesAt: Duration { timers.clock.listeningSince + settings.nodeMonitorGrace }
 }
 
 extension CoreV1.Node {

@@ -28,7 +28,9 @@ final class NodeLeases: Sendable {
     func run() async {
         await reflector.run { [self] effect throws(APIError) in
             let now = clock.now
-            try renewals.withLock { renewals throws(APIError) in try renewals.apply(effect, now: now) }
+            try renewals.withLock { renewals throws(APIError) in
+                try renewals.apply(effect, now: now, writtenAt: clock.time(of:))
+            }
             if case .page(_, _, completesAt: _?) = effect { isSynced.open() }
         }
     }
@@ -51,12 +53,15 @@ struct LeaseRenewals: Sendable {
 
     func renewedAt(_ node: String) -> Duration? { renewals[node]?.heardAt }
 
+    /// - Parameter writtenAt: Returns when a listed lease was written; nil for now.
     /// - Throws: An ``APIError`` if the bytes are not a valid lease.
-    mutating func apply(_ effect: ReflectorState.Effect, now: Duration) throws(APIError) {
+    mutating func apply(
+        _ effect: ReflectorState.Effect, now: Duration, writtenAt: (ResourceVersion) -> Duration? = { _ in nil }
+    ) throws(APIError) {
         switch effect {
         case .page(let leases, let isFirst, let revision):
             if isFirst { unlisted = Set(renewals.keys) }
-            for lease in leases { unlisted.remove(try put(lease, now: now)) }
+            for lease in leases { unlisted.remove(try put(lease, now: writtenAt(lease.resourceVersion) ?? now)) }
             guard revision != nil else { return }
             for name in unlisted { renewals[name] = nil }
             unlisted = []

@@ -36,7 +36,7 @@ public final class NodeNetworkController: Controller {
         await loop.run { [self] key throws(APIError) in
             guard let node = nodes.view(CoreV1.Node.self, key), node.needsNetwork else { return nil }
             // While the informer lists again, it can show a node before older ones.
-            if let version = ResourceVersion(node.metadata.resourceVersion) { await nodes.waitUntil(version) }
+            try await writer.wait(for: node.tree)
             let decision: Decision? = pool.withLock { pool in
                 guard let current = nodes.view(CoreV1.Node.self, key), current == node else { return nil }
                 return pool.decide(current)

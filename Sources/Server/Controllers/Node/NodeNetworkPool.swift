@@ -7,7 +7,7 @@ struct NodeNetworkPool: Sendable {
     /// IPv4 first.
     private var families: [DividedRange]
     /// While all networks are taken.
-    private static let pause: Duration = .seconds(30)
+    private static let pause: Duration = Retry.pauseMax
 
     init(_ networks: NodeNetworks) {
         families = [DividedRange(networks.range.range, bits: networks.bits)]

@@ -1,7 +1,6 @@
 import APIClient
 import APIErrors
 import Kubernetes
-import Synchronization
 import Wire
 
 /// Deletes pods that nobody else will: those whose node no longer exists or is out of service, those that were to be
@@ -17,7 +16,7 @@ public final class PodCollector: Controller {
     private let nodes: Informer
     private let pods: Informer
     /// Missing nodes that pods are bound to, with the time when each was first missed.
-    private let missed = Mutex<[String: Timestamp]>([:])
+    private let missed: TimerTable
     /// Stands for all pods that have ended. No node has this name.
     private static let endedPods = ObjectKey(name: "*")
     private static let endedPeriod = Duration.seconds(20)
@@ -37,6 +36,7 @@ public final class PodCollector: Controller {
         self.context = context
         loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
+        missed = loop.timers("missing-nodes")
         let nodes = context.informers.informer(CoreV1.Node.messageType, Self.outOfService)
         self.nodes = nodes
         pods = context.informers.informer(CoreV1.Pod.messageType, .node)
@@ -107,16 +107,12 @@ public final class PodCollector: Controller {
             try await writer.perform(orphans.filter(\.awaitsDeletion).flatMap { Self.deletion(of: $0) })
         }
         guard isGone, !orphans.isEmpty else {
-            missed.withLock { _ = $0.removeValue(forKey: key.name) }
+            missed[key] = [:]
             return nil
         }
         let now = context.time.now
-        let since = missed.withLock { missed in
-            let since = missed[key.name] ?? now
-            missed[key.name] = since
-            return since
-        }
-        let pause = since + Self.quarantine - now
+        let since: Duration = missed.keep(["missing"], of: key).values.reduce(missed.clock.listeningSince, max)
+        let pause: Duration = since + Self.quarantine - missed.clock.now
         if pause > .zero { return pause }
         guard try await isMissing(key) else { return nil }
         try await writer.perform(orphans.flatMap { Self.collection(of: $0, now) })

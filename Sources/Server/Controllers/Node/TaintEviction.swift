@@ -1,7 +1,6 @@
 import APIClient
 import APIErrors
 import Kubernetes
-import Synchronization
 import Wire
 
 /// Deletes pods from nodes whose taints they do not tolerate, or no longer tolerate.
@@ -15,14 +14,13 @@ public final class TaintEviction: Controller {
     private let writer: Writer
     private let nodes: Informer
     private let pods: Informer
-    /// By node name. Has one entry for each node with a taint that evicts pods.
-    private let times = Mutex<[String: TaintTimes]>([:])
-    private let clock: ListeningClock
+    private let timers: TimerTable
+
     public init(_ context: ControllerContext) {
         self.context = context
         loop = ControllerLoop(context, hasBudget: false)
         writer = Writer(context)
-        clock = ListeningClock(context.time)
+        timers = loop.timers("tolerations")
         nodes = context.informers.informer(CoreV1.Node.messageType)
         pods = context.informers.informer(CoreV1.Pod.messageType, .node)
         loop.reconciles(nodes) { change in
@@ -33,29 +31,19 @@ public final class TaintEviction: Controller {
     }
 
     public func run() async {
-        await withDiscardingTaskGroup { group in
-            group.addTask { [clock] in await clock.run() }
-            await evict(startedAt: clock.now)
-            group.cancelAll()
-        }
-    }
-
-    private func evict(startedAt start: Duration) async {
         await loop.run { [self] key throws(APIError) in
             let taints = nodes.view(CoreV1.Node.self, key)?.spec.taints.filter { $0.effect == "NoExecute" } ?? []
             guard !taints.isEmpty else {
-                times.withLock { $0[key.name] = nil }
+                timers[key] = [:]
                 return nil
             }
             let observed = pods.views(CoreV1.Pod.self, .node, key.name)
-            let (now, uptime) = (context.time.now, clock.now)
-            let known = times.withLock { times in
-                times[key.name, default: TaintTimes()].observe(taints, observed, uptime: uptime)
-                return times[key.name] ?? TaintTimes()
-            }
+            let uptime: Duration = timers.clock.now
+            var known: TaintTimes = TaintTimes(times: timers[key])
+            known.observe(taints, observed, uptime: uptime)
+            timers[key] = known.times
             let decision = Self.decide(
-                taints, observed, known, now: now, uptime: uptime,
-                hearsNodesAt: start + context.settings.nodeMonitorGrace)
+                taints, observed, known, now: context.time.now, uptime: uptime, hearsNodesAt: context.hearsNodesAt)
             return try await writer.perform(decision)
         }
     }
@@ -65,7 +53,7 @@ public final class TaintEviction: Controller {
     /// - Parameters:
     ///   - taints: Taints with the effect NoExecute.
     ///   - times: Has observed the taints and the pods.
-    ///   - hearsNodesAt: Until then, a node may be ready without having said so to this process. Pods stay for as long
+    ///   - hearsNodesAt: Until then, a node may be ready without having been able to say so. Pods stay for as long
     ///     if a taint says that it is not.
     static func decide(
         _ taints: [CoreV1.Taint], _ pods: [CoreV1.Pod], _ times: TaintTimes, now: Timestamp, uptime: Duration,

@@ -1,41 +1,36 @@
 import Kubernetes
 import Wire
 
-/// Since when the taints of a node apply to its pods, by this machine's uptime, because the time of day may be set.
+/// Since when the taints of a node apply to its pods, by the ``ListeningClock``.
 ///
-/// As in Kubernetes, the time starts when this process first observes the taint and the pod. A taint's `timeAdded` does
-/// not count, because clients copy it from other nodes and from files.
+/// As in Kubernetes, the time starts when a leader first observes the taint and the pod. A taint's `timeAdded` does not
+/// count, because clients copy it from other nodes and from files.
 struct TaintTimes: Sendable {
-    private var taints: [CoreV1.Taint: Duration] = [:]
-    /// When pods were first observed on the tainted node, by their uid.
-    private var pods: [String: Duration] = [:]
-    /// Of each pod that has to leave: since when that has been so without a pause, and until when it can stay. A taint
-    /// that replaces another does not restart the time.
-    private var stays: [String: (since: Duration, until: Duration)] = [:]
+    /// The first observation of each pod that has to leave, and of each taint that it has to leave for. Also since when
+    /// that has been so without a pause, and until when the pod can stay: a taint that replaces another does not restart
+    /// the time.
+    private(set) var times: TimerTable.Starts = [:]
 
     /// Records the taints and the pods of the node, and removes all others.
     mutating func observe(_ taints: [CoreV1.Taint], _ pods: [CoreV1.Pod], uptime: Duration) {
-        let (knownTaints, knownPods) = (self.taints, self.pods)
-        (self.taints, self.pods) = ([:], [:])
-        for taint in taints { self.taints[taint] = knownTaints[taint] ?? uptime }
-        for pod in pods {
-            let uid = pod.metadata.uid
-            self.pods[uid] = knownPods[uid] ?? uptime
-        }
-        let knownStays = stays
-        stays = [:]
-        for pod in pods {
+        let known: TimerTable.Starts = exchange(&times, with: [:])
+        for pod in pods where !pod.metadata.isBeingDeleted {
             let tolerations = Tolerations(pod.spec.tolerations)
             let limits = taints.compactMap { taint in
-                tolerations.time(under: taint).map { (since: start(of: taint, on: pod, uptime), tolerated: $0) }
+                tolerations.time(under: taint).map { tolerated in
+                    for name in [taint.timer, pod.timer] { times[name] = known[name] ?? uptime }
+                    return (since: start(of: taint, on: pod, uptime), tolerated: tolerated)
+                }
             }
             guard var since = limits.map(\.since).min(), let shortest = limits.map(\.tolerated).min(),
                 var until = limits.map({ $0.since + $0.tolerated }).min()
             else { continue }
-            if let known = knownStays[pod.metadata.uid] {
-                (since, until) = (known.since, min(until, max(known.since + shortest, known.until)))
+            if let stay = pod.stay(in: known) {
+                since = stay.since
+                until = min(until, max(stay.since + shortest, stay.until))
             }
-            stays[pod.metadata.uid] = (since, until)
+            times["since \(pod.metadata.uid)"] = since
+            times["until \(pod.metadata.uid)"] = until
         }
     }
 
@@ -45,11 +40,23 @@ struct TaintTimes: Sendable {
     {
         guard let tolerated = tolerations.time(under: taint) else { return nil }
         let own = start(of: taint, on: pod, uptime) + tolerated
-        return stays[pod.metadata.uid].map { min(own, max($0.since + tolerated, $0.until)) } ?? own
+        return pod.stay(in: times).map { min(own, max($0.since + tolerated, $0.until)) } ?? own
     }
 
     /// For a pod that was bound after the taint was added, the time starts at the binding.
     private func start(of taint: CoreV1.Taint, on pod: CoreV1.Pod, _ uptime: Duration) -> Duration {
-        max(taints[taint] ?? uptime, pods[pod.metadata.uid] ?? uptime)
+        max(times[taint.timer] ?? uptime, times[pod.timer] ?? uptime)
+    }
+}
+
+extension CoreV1.Taint {
+    fileprivate var timer: String { "taint \(key)=\(value) \(timeAdded?.seconds ?? 0)" }
+}
+
+extension CoreV1.Pod {
+    fileprivate var timer: String { "pod \(metadata.uid)" }
+
+    fileprivate func stay(in times: TimerTable.Starts) -> (since: Duration, until: Duration)? {
+        times["since \(metadata.uid)"].flatMap { since in times["until \(metadata.uid)"].map { (since, $0) } }
     }
 }

@@ -64,6 +64,7 @@ struct ZoneDisruption: Sendable {
     private var admitted: Set<String> = []
     /// No node gets the taint before.
     private var earliest = Duration.zero
+    private var isResumed: Bool = false
 
     init(_ rates: NodeEvictionRates = NodeEvictionRates(), grace: Duration) {
         (self.rates, self.grace) = (rates, grace)
@@ -166,6 +167,29 @@ struct ZoneDisruption: Sendable {
         }
         admitted.formUnion(names)
         return names
+    }
+}
+
+// MARK: Changes of the leader
+
+extension ZoneDisruption {
+    /// What the next leader must know; nil before ``resume(_:now:)``.
+    func timers(now: Duration) -> TimerTable.Starts? {
+        guard isResumed else { return nil }
+        var timers: TimerTable.Starts = [:]
+        for (name, zone) in zones { timers["turn \(name)"] = zone.lastTurn }
+        if isTotal { timers["total"] = .zero }
+        if earliest > now { timers["earliest"] = earliest }
+        return timers
+    }
+
+    /// Continues where the last leader has stopped. Call it when all nodes have been observed. Later calls do nothing.
+    mutating func resume(_ timers: @autoclosure () -> TimerTable.Starts, now: Duration) {
+        guard !exchange(&isResumed, with: true) else { return }
+        let timers: TimerTable.Starts = timers()
+        for name in zones.keys { zones[name]?.lastTurn = timers["turn \(name)"] }
+        // The first nodes of a list are no total disruption.
+        earliest = timers["total"] != nil && !isTotal ? now + grace : timers["earliest"] ?? .zero
     }
 }
 

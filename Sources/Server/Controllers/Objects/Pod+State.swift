@@ -44,6 +44,15 @@ extension CoreV1.Pod {
         return (.zero - timeMax..<timeMax).contains(waited) ? timeMax - waited : nil
     }
 
+    /// The numbers of its ports by name and protocol.
+    var namedPorts: [[String]: Int] {
+        let spec: CoreV1.PodSpec = spec
+        let ports = (spec.containers + spec.initContainers.filter(\.isSidecar)).flatMap(\.ports)
+        return Dictionary(ports.filter { !$0.name.isEmpty }.map { ([$0.name, $0.protocol], $0.containerPort) }) {
+            first, _ in first
+        }
+    }
+
     /// The highest restart count of its containers.
     var restartsMax: Int { status.containerStatuses.map(\.restartCount).max() ?? 0 }
 

@@ -47,48 +47,120 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
         let stored: StoredObject
         let (name, uid): (String, String)
         let node: String?
+        let address: String
+        /// Nil for most pods.
+        let naming: Naming?
 
         init(_ pod: CoreV1.Pod, _ stored: StoredObject) {
             (self.stored, name, uid, node) = (stored, pod.metadata.name, pod.metadata.uid, pod.daemonNode)
+            address = pod.status.podIP
+            naming = address.isEmpty ? nil : Naming(pod)
+        }
+    }
+
+    /// The further addresses of a pod, and its name in a Service's domain.
+    private final class Naming: Sendable {
+        let addresses: [String]
+        let hostname: String
+        let subdomain: String
+
+        init?(_ pod: CoreV1.Pod) {
+            let (spec, all) = (pod.spec, pod.status.podIPs)
+            guard all.count > 1 || !spec.subdomain.isEmpty else { return nil }
+            addresses = all.map(\.ip)
+            hostname = spec.hostname
+            subdomain = spec.subdomain
+        }
+    }
+
+    /// What rarely or never changes. A question about the hashed fields is asked once for all pods with the same hash.
+    private struct Traits: Sendable {
+        var labels: [String: String] = [:]
+        var labelsHash: Int = 0
+        var controllerHash: Int?
+        let portsHash: Int
+
+        init(_ pod: CoreV1.Pod) {
+            portsHash = pod.namedPorts.hashValue
+            update(pod.metadata, changed: PodDigest.keptFields)
+        }
+
+        mutating func update(_ metadata: MetaV1.ObjectMeta, changed: ObjectFields) {
+            if !changed.isDisjoint(with: .labels) {
+                labels = metadata.labels
+                labelsHash = labels.hashValue
+            }
+            if !changed.isDisjoint(with: .ownerReferences) {
+                controllerHash = metadata.controllerReference?.uid.hashValue
+            }
         }
     }
 
     private let details: Details
-    private(set) var labels: [String: String]
+    private var traits: Traits
     let phase: String
-    let readySince: Timestamp?
+    /// When the pod became ready or unready.
+    let readinessChanged: Timestamp?
     let created: Timestamp
     let isBeingDeleted: Bool
     let isReady: Bool
     let isBound: Bool
 
-    static let keptFields: ObjectFields = .labels
+    static let keptFields: ObjectFields = .labels.union(.ownerReferences)
 
-    init(_ object: Message, _ stored: StoredObject) { self.init(object, stored, labels: object.objectMeta.labels) }
-
-    mutating func update(_ object: Message, _ stored: StoredObject, changed: ObjectFields) {
-        self = PodDigest(object, stored, labels: changed.isDisjoint(with: .labels) ? labels : object.objectMeta.labels)
+    init(_ object: Message, _ stored: StoredObject) {
+        let pod: CoreV1.Pod = CoreV1.Pod(object) ?? CoreV1.Pod()
+        self.init(pod, stored, Traits(pod))
     }
 
-    private init(_ object: Message, _ stored: StoredObject, labels: [String: String]) {
-        let pod = CoreV1.Pod(object) ?? CoreV1.Pod()
+    mutating func update(_ object: Message, _ stored: StoredObject, changed: ObjectFields) {
+        let pod: CoreV1.Pod = CoreV1.Pod(unchecked: object)
+        let (uid, before) = (self.uid, traits)
+        self = PodDigest(pod, stored, before)
+        // A list can find another pod under the name.
+        if self.uid == uid { traits.update(pod.metadata, changed: changed) } else { traits = Traits(pod) }
+    }
+
+    private init(_ pod: CoreV1.Pod, _ stored: StoredObject, _ traits: Traits) {
         let (metadata, status) = (pod.metadata, pod.status)
         details = Details(pod, stored)
-        self.labels = labels
+        self.traits = traits
         (phase, isBeingDeleted) = (status.phase, metadata.isBeingDeleted)
         created = metadata.creationTimestamp ?? Timestamp(seconds: 0)
         isBound = !pod.spec.nodeName.isEmpty
-        let ready = status.conditions.first { $0.type == "Ready" && $0.status == "True" }
-        (isReady, readySince) = (ready != nil, ready?.lastTransitionTime)
+        let ready = status.conditions.first { $0.type == "Ready" }
+        isReady = ready?.status == "True"
+        readinessChanged = ready?.lastTransitionTime
     }
 
     init(_ pod: CoreV1.Pod) { self.init(pod.tree, StoredObject(pod.tree)) }
 
     mutating func share(with other: PodDigest) {
-        if labels == other.labels { labels = other.labels }
+        if traits.labelsHash == other.traits.labelsHash { traits.labels = other.labels }
+    }
+
+    var labels: [String: String] { traits.labels }
+    var labelsHash: Int? { traits.labelsHash }
+    /// Of its controller's uid; nil if it has none.
+    var controllerHash: Int? { traits.controllerHash }
+    /// Of its ``CoreV1/Pod/namedPorts``.
+    var portsHash: Int { traits.portsHash }
+    var readySince: Timestamp? { isReady ? readinessChanged : nil }
+
+    /// Its address in one family; nil if it has none.
+    func address(isIPv6: Bool) -> String? {
+        func fits(_ address: String) -> Bool { address.utf8.contains(UInt8(ascii: ":")) == isIPv6 }
+        guard !details.address.isEmpty else { return nil }
+        return fits(details.address) ? details.address : details.naming?.addresses.first(where: fits)
+    }
+
+    /// Its host name within a Service's domain, if it has an address and asks for one.
+    func hostname(in service: String) -> String? {
+        details.naming.flatMap { !$0.hostname.isEmpty && $0.subdomain == service ? $0.hostname : nil }
     }
 
     var name: String { details.name }
+    var version: ResourceVersion { details.stored.resourceVersion }
     var uid: String { details.uid }
     /// The node that the pod is bound to; for a pod of a daemon set, also the one that it was created for.
     var node: String? { details.node }

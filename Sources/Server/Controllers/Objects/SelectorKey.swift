@@ -24,6 +24,16 @@ struct SelectorKey: Hashable, Sendable {
     }
 }
 
+extension Informer {
+    /// The pods that a selector selects. Changes of other pods wake no reader.
+    func pods(_ key: SelectorKey, where selects: @escaping @Sendable ([String: String]) -> Bool) -> [PodDigest] {
+        var isSelected: LabelTest = LabelTest(selects)
+        var pods: [PodDigest] = digests(PodDigest.self, .label, key.text) { selects($0.objectMeta.labels) }
+        pods.removeAll { !isSelected($0) }
+        return pods
+    }
+}
+
 extension ObjectIndex {
     /// Objects by each of their labels.
     static let label = ObjectIndex("label", reading: .labels) { object in SelectorKey.all(of: object).map(\.text) }

@@ -38,7 +38,7 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
         pods.objects.addDigest(PodDigest.self)
-        loop.reconciles(pods.owners).retriesAfterQuotaChanges(context)
+        loop.reconciles(pods.owners)
     }
 
     func run() async {
@@ -66,8 +66,7 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
             failure = error
         }
         guard let result = writes.isEmpty ? observed : try observe(key) else { return nil }
-        var report = result.report(failure: failure)
-        if let pause = plan.requeueAfter { report.requeue(after: pause) }
+        let report = result.report(failure: failure)
         try await writer.perform(report)
         if let failure { throw failure }
         return report.requeueAfter

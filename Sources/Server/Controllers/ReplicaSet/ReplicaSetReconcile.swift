@@ -31,9 +31,7 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         guard !owner.tree.objectMeta.isBeingDeleted else { return decision }
         let active = claim.owned.filter(\.isActive)
         let lacking = wanted - active.count
-        if lacking > 0, let pause = backoff(claim.owned, lacking: lacking) {
-            decision.requeue(after: pause)
-        } else if lacking > 0 {
+        if lacking > 0 {
             let pod = CoreV1.Pod(from: owner.template, for: owner.tree)
             let creation = Write.create(pod.tree, .podCreation(by: owner.tree))
             decision.writes.append(.together(Array(repeating: creation, count: min(lacking, Self.burstMax))))
@@ -58,18 +56,6 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         return chosen
     }
 
-    /// How long to wait before pods are created, if their nodes keep rejecting them: after three rounds of failed pods
-    /// within ten minutes, one second from the last creation, which doubles with each round up to a minute.
-    private func backoff(_ pods: [PodDigest], lacking: Int) -> Duration? {
-        let times = pods.filter { $0.phase == "Failed" && now - $0.created < .seconds(600) }.map(\.created)
-        let rounds = times.count / lacking - 3
-        guard rounds >= 0, let last = times.max() else { return nil }
-        let length = Duration.seconds(min(60, 1 << min(rounds, 6)))
-        let pause = length - (now - last)
-        // A time in the future is that of another clock.
-        return pause > .zero && pause <= length ? pause : nil
-    }
-
     /// Returns the status that matches the pods; no write if it is current.
     ///
     /// - Parameter failure: The error that occurred while the plan was executed.
@@ -91,7 +77,7 @@ struct ObservedReplicaSet<Owner: ReplicaOwner>: Sendable {
         var status = owner.replicaStatus
         status.replicas = active.count
         var isLabeled = LabelTest { $0.contains(all: labels) }
-        status.fullyLabeledReplicas = active.count { isLabeled($0.labels) }
+        status.fullyLabeledReplicas = active.count { isLabeled($0) }
         status.readyReplicas = active.count(where: \.isReady)
         status.availableReplicas = active.count { $0.isAvailable(minReadySeconds: minReadySeconds, now: now) }
         status.terminatingReplicas = pods.count(where: \.isTerminating)

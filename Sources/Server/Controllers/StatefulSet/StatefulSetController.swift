@@ -24,7 +24,7 @@ public struct StatefulSetController: Controller {
         claims = context.informers.informer(CoreV1.PersistentVolumeClaim.messageType, .controller)
         pods.objects.addDigest(PodDigest.self)
         claims.addDigest(ClaimDigest.self)
-        loop.reconciles(pods.owners).retriesAfterQuotaChanges(context)
+        loop.reconciles(pods.owners)
         loop.ignoresUpdates(of: claims.type) { old, new in
             ObjectFields.ownerReferences.isSame(in: old, new)
                 && old.objectMeta.isBeingDeleted == new.objectMeta.isBeingDeleted

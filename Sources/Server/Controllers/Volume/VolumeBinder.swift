@@ -135,7 +135,7 @@ public struct VolumeBinder: Controller {
 
 extension CoreV1.PersistentVolume {
     /// The key of the claim that the volume refers to.
-    fileprivate var claimKey: ObjectKey? {
+    var claimKey: ObjectKey? {
         spec.claimRef.map { ObjectKey(namespace: $0.namespace, name: $0.name) }
     }
 }

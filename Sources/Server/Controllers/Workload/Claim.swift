@@ -6,11 +6,14 @@ import Wire
 protocol Claimable: Sendable {
     var tree: Message { get set }
     var labels: [String: String] { get }
+    /// Nil unless it is known already.
+    var labelsHash: Int? { get }
     var isBeingDeleted: Bool { get }
 }
 
 extension Claimable where Self: MessageView {
     var labels: [String: String] { tree.objectMeta.labels }
+    var labelsHash: Int? { nil }
     var isBeingDeleted: Bool { tree.objectMeta.isBeingDeleted }
 }
 
@@ -44,7 +47,7 @@ struct Claim<Object: Claimable>: Sendable {
         var isSelected = LabelTest { selector.matches($0) }
         owned.reserveCapacity(controlled.count)
         for object in controlled {
-            if isSelected(object.labels) {
+            if isSelected(object) {
                 owned.append(object)
             } else if !isOwnerGoing {
                 release(object, from: owner)

@@ -1,17 +1,15 @@
-import ByteText
-
-/// A question about the labels of many objects, which is asked again only if they differ from the last ones. The pods of
-/// a template share their labels in memory, so that comparing them costs nothing.
+/// A question about the labels of many objects, which is asked once for each set of labels.
 struct LabelTest {
     private let test: ([String: String]) -> Bool
-    private var last: (labels: [String: String], result: Bool)?
+    private var results: [Int: Bool] = [:]
 
     init(_ test: @escaping ([String: String]) -> Bool) { self.test = test }
 
-    mutating func callAsFunction(_ labels: [String: String]) -> Bool {
-        if let last, last.labels == labels { return last.result }
-        let result = test(labels)
-        last = (labels, result)
+    mutating func callAsFunction(_ object: some Claimable) -> Bool {
+        guard let hash = object.labelsHash else { return test(object.labels) }
+        if let known = results[hash] { return known }
+        let result: Bool = test(object.labels)
+        results[hash] = result
         return result
     }
 }

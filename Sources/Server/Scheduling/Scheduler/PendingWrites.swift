@@ -1,3 +1,4 @@
+import APIClient
 import SchedulerEngine
 
 /// The status of one object, as the scheduler has decided it.
@@ -25,7 +26,7 @@ struct PendingWrites<Write: StatusWrite> {
         var backoff: Duration = .seconds(1)
     }
 
-    static var backoffMax: Duration { .seconds(60) }
+    static var backoffMax: Duration { Retry.pauseMax }
 
     private let concurrencyMax: Int
     private var runningCount: Int = 0

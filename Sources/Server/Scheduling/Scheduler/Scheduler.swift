@@ -4,6 +4,9 @@ import SchedulerEngine
 package import StrategyHost
 import Wire
 
+/// Returns for how long a revision has existed at least.
+package typealias RevisionAge = @Sendable (ResourceVersion) -> Duration
+
 /// The scheduler. Uses the API like any other client.
 ///
 /// A strategy that does not return blocks the engine and its thread forever. Scheduling then continues in a new
@@ -15,6 +18,7 @@ public final class Scheduler: Sendable {
     private let placesGroups: Bool
     private let plugins: PluginLoader
     private let members: MemberLibraries.Lister?
+    private let revisionAge: RevisionAge
     private let crashes: CrashGuard?
     private let logger: Logger
     private let metrics: SchedulerMetrics
@@ -26,10 +30,11 @@ public final class Scheduler: Sendable {
     ///   - worker: Runs strategies that did not come with Martlet; nil to run them in this process.
     ///   - crashes: Blocks strategies that were in use at unclean exits.
     ///   - members: For the policy's status; nil outside of a control plane.
+    ///   - revisionAge: Lets probations continue that have begun under another leader.
     package init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration = SchedulerConfiguration(),
         placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil, crashes: CrashGuard? = nil,
-        members: MemberLibraries.Lister? = nil, logger: Logger,
+        members: MemberLibraries.Lister? = nil, revisionAge: @escaping RevisionAge = { _ in .zero }, logger: Logger,
         metrics: SchedulerMetrics = SchedulerMetrics()
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
@@ -41,6 +46,7 @@ public final class Scheduler: Sendable {
         }
         self.crashes = crashes
         self.members = members
+        self.revisionAge = revisionAge
         plugins = .martlet(directory: pluginDirectory, worker: worker)
         HostServices.shared.setLog { level, line, strategy in
             logger.log(level: level.logLevel, "\(line)", metadata: ["strategy": "\(strategy)"])
@@ -53,7 +59,8 @@ public final class Scheduler: Sendable {
         repeat {
             let session = SchedulingSession(
                 client: client, time: time, configuration: configuration, placesGroups: placesGroups, plugins: plugins,
-                crashes: crashes, hung: hung, members: members, logger: logger, metrics: metrics)
+                crashes: crashes, hung: hung, members: members, revisionAge: revisionAge, logger: logger,
+                metrics: metrics)
             hung = await session.run()
         } while hung != nil && !Task.isCancelled
         crashes?.setLibrariesInUse([])

@@ -34,7 +34,7 @@ final class SchedulingSession: Sendable {
     init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration, placesGroups: Bool = false,
         plugins: PluginLoader, crashes: CrashGuard?, hung: EngineDriver.HungStrategy?,
-        members: MemberLibraries.Lister? = nil, logger: Logger, metrics: SchedulerMetrics
+        members: MemberLibraries.Lister?, revisionAge: @escaping RevisionAge, logger: Logger, metrics: SchedulerMetrics
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
         let profiles = configuration.profiles
@@ -50,7 +50,7 @@ final class SchedulingSession: Sendable {
         preparation = StrategyPreparation(plugins: plugins, crashes: crashes, time: time, hung: hung)
         rebalancer = RebalancingSession(
             link: rebalancing, strategies: SimulatedStrategies(plugins: plugins, time: time),
-            rules: configuration.rules, writer: writer, metrics: metrics.rebalancing)
+            rules: configuration.rules, writer: writer, metrics: metrics.rebalancing, revisionAge: revisionAge)
         let calls = StrategyCalls()
         self.calls = calls
         thread = WatchedThread {

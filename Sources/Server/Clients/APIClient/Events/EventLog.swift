@@ -69,8 +69,8 @@ struct EventLog: Sendable {
         let regarding = note.regarding
         let subject: Int = Self.hash(
             note.severity.hashValue, regarding.kind, regarding.namespace, regarding.name, regarding.uid)
-        guard spend(subject, now) else { return nil }
         let topic: Int = Self.hash(subject, note.reason)
+        guard spend(note.hasOwnLimit ? topic : subject, now) else { return nil }
         let message: Int = note.message.hashValue
         let isCombined = combines(message, topic, now)
         let key: Int = isCombined ? topic : Self.hash(topic ^ message, regarding.fieldPath)

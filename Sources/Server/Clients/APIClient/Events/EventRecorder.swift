@@ -18,6 +18,8 @@ public struct EventNote: Hashable, Sendable {
     public var message: String
     /// The node that reports the event; empty for other components.
     public var host = ""
+    /// Whether it is written even if other reasons have used up the events of its object.
+    public var hasOwnLimit: Bool = false
 
     public init(
         _ severity: Severity, about regarding: CoreV1.ObjectReference, _ reason: String,

@@ -9,7 +9,7 @@ public import Wire
 /// share one informer.
 ///
 /// Reads are synchronous. They may return slightly outdated state. Callers that must
-/// see their own writes call ``waitUntil(_:)`` first. Each read is recorded in the task's ``Reads``, if it has any.
+/// see their own writes call ``wait(for:until:)`` first. Each read is recorded in the task's ``Reads``, if it has any.
 public final class Informer: Sendable {
     public typealias Handler = @Sendable (ObjectChange) -> Void
 
@@ -30,17 +30,26 @@ public final class Informer: Sendable {
         var isSynced = false
         var waiting = WaitingTasks()
         var waiterCount: UInt64 = 0
+        /// Whether a task will look for waits whose deadline has passed.
+        var checksDeadlines: Bool = false
     }
 
-    /// A state of the copy that a task can wait for.
-    enum Condition: Sendable {
-        case synced
+    /// A state of the copy that a task can wait for. Each includes that the first list is complete.
+    public enum Condition: Sendable {
+        /// The copy contains this revision or a later one. It must be that of a write to this resource, since others may
+        /// take long to appear.
         case revision(ResourceVersion)
-        case ended(ObjectKey, WaitingTasks.End)
+        /// The object with this uid is gone or being deleted.
+        case doomed(ObjectKey, uid: String)
+        case gone(ObjectKey, uid: String)
     }
+
+    /// How long work waits to see its own write, as in Kubernetes. Without it, the work is repeated on older data.
+    public static let lagMax: Duration = .seconds(300)
 
     public let type: MessageType
     private let reflector: Reflector
+    private let time: any TimeSource
     private let state = Mutex(State())
 
     public init(
@@ -48,6 +57,7 @@ public final class Informer: Sendable {
         client: any APIClient, time: any TimeSource, logger: Logger
     ) {
         self.type = type
+        self.time = time
         reflector = Reflector(
             ResourceAddress(type, namespace: namespace), selection, client: client,
             time: time, logger: logger)
@@ -116,7 +126,7 @@ public final class Informer: Sendable {
             state.withLock { $0.cache.advance(to: revision) }
             changed = []
         }
-        for waiter in state.withLock({ $0.removeSatisfied(changed) }) { waiter.resume() }
+        for waiter in state.withLock({ $0.removeSatisfied(changed) }) { waiter.resume(returning: true) }
     }
 
     /// Completes a list.
@@ -151,22 +161,22 @@ public final class Informer: Sendable {
 
 extension Informer.State {
     fileprivate func satisfies(_ condition: Informer.Condition) -> Bool {
+        guard isSynced else { return false }
         switch condition {
-        case .synced: return isSynced
-        case .revision(let revision): return isSynced && cache.revision >= revision
-        case .ended(let key, let end): return isSynced && hasReached(key, end)
+        case .revision(let revision): return cache.revision >= revision
+        case .doomed(let key, let uid): return metadata(key, uid).map { $0.deletionTimestamp != nil } ?? true
+        case .gone(let key, let uid): return metadata(key, uid) == nil
         }
     }
 
-    private func hasReached(_ key: ObjectKey, _ end: WaitingTasks.End) -> Bool {
-        guard let metadata = cache.object(key)?.knownTree.objectMeta, metadata.uid == end.uid else { return true }
-        return !end.isRemoval && metadata.deletionTimestamp != nil
+    private func metadata(_ key: ObjectKey, _ uid: String) -> MetaV1.ObjectMeta? {
+        (cache.object(key)?.knownTree.objectMeta).flatMap { $0.uid == uid ? $0 : nil }
     }
 
     /// - Parameter changed: The objects that have changed since the last call; nil for all.
     fileprivate mutating func removeSatisfied(_ changed: [ObjectKey]?) -> [WaitingTasks.Continuation] {
         guard isSynced else { return [] }
-        return waiting.remove(upTo: cache.revision) + waiting.remove(changed, where: hasReached)
+        return waiting.remove(upTo: cache.revision) + waiting.remove(changed, where: satisfies)
     }
 }
 
@@ -227,8 +237,14 @@ extension Informer {
     }
 
     /// The digests of the objects with `value` in `index`, in no particular order; see ``addDigest(_:)``.
-    public func digests<Digest: ObjectDigest>(_ type: Digest.Type, _ index: ObjectIndex, _ value: String) -> [Digest] {
-        read({ .indexed($0.position(of: index), value) }, count: { $0.count }) { $0.digests(type, index, value) }
+    ///
+    /// - Parameter concerns: Changes of objects that it does not accept wake no reader. Their digests are returned too.
+    public func digests<Digest: ObjectDigest>(
+        _ type: Digest.Type, _ index: ObjectIndex, _ value: String, concerns: (@Sendable (Message) -> Bool)? = nil
+    ) -> [Digest] {
+        read({ .indexed($0.position(of: index), value) }, count: { $0.count }, where: concerns) {
+            $0.digests(type, index, value)
+        }
     }
 
     public func digest<Digest: ObjectDigest>(_ type: Digest.Type, _ key: ObjectKey) -> Digest? {
@@ -280,45 +296,48 @@ extension Informer {
 
 extension Informer {
     /// Returns when the first list is complete, or the task is cancelled.
-    public func waitUntilSynced() async { await wait(for: .synced) }
+    public func waitUntilSynced() async { await wait(for: .revision(ResourceVersion(0)), until: nil) }
 
-    /// Returns when the copy contains `revision` or a later one, or the task is cancelled.
-    ///
-    /// The revision must be that of a write to this resource. Revisions of other resources may take long to appear.
-    public func waitUntil(_ revision: ResourceVersion) async {
-        await wait(for: .revision(revision))
-    }
+    public func shows(_ condition: Condition) -> Bool { state.withLock { $0.satisfies(condition) } }
 
-    /// Returns when the copy shows that the object with this uid is gone or being deleted.
-    public func waitUntilDoomed(_ key: ObjectKey, uid: String) async {
-        await wait(for: .ended(key, WaitingTasks.End(uid: uid, isRemoval: false)))
-    }
-
-    /// Returns when the copy shows that the object with this uid is gone.
-    public func waitUntilGone(_ key: ObjectKey, uid: String) async {
-        await wait(for: .ended(key, WaitingTasks.End(uid: uid, isRemoval: true)))
-    }
-
-    private func wait(for condition: Condition) async {
+    /// Returns true when the copy shows `condition`. Returns false when the task is cancelled, or within a second after
+    /// the uptime `deadline`.
+    @discardableResult
+    public func wait(for condition: Condition, until deadline: Duration?) async -> Bool {
         let id = state.withLock { state in
             state.waiterCount += 1
             return state.waiterCount
         }
-        await withTaskCancellationHandler {
+        return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
-                let isDone = state.withLock { state in
-                    if Task.isCancelled || state.satisfies(condition) { return true }
-                    switch condition {
-                    case .synced: state.waiting.add(id, continuation, for: ResourceVersion(0))
-                    case .revision(let revision): state.waiting.add(id, continuation, for: revision)
-                    case .ended(let key, let end): state.waiting.add(id, continuation, for: key, end)
-                    }
-                    return false
+                let (result, startsChecks): (Bool?, Bool) = state.withLock { state in
+                    if state.satisfies(condition) { return (true, false) }
+                    if Task.isCancelled { return (false, false) }
+                    state.waiting.add(id, continuation, for: condition, until: deadline)
+                    return (nil, deadline != nil && !exchange(&state.checksDeadlines, with: true))
                 }
-                if isDone { continuation.resume() }
+                if let result { continuation.resume(returning: result) }
+                if startsChecks { Task { [start = time.uptime] in await checkDeadlines(from: start) } }
             }
         } onCancel: {
-            state.withLock { $0.waiting.remove(id) }?.resume()
+            state.withLock { $0.waiting.remove(id) }?.resume(returning: false)
+        }
+    }
+
+    /// One timer serves all waits, since nearly all end within a millisecond.
+    private func checkDeadlines(from start: Duration) async {
+        var now: Duration = start
+        var goesOn: Bool = true
+        while goesOn {
+            do { try await time.wait(until: now + .seconds(1)) } catch { return }
+            now = time.uptime
+            let expired: [WaitingTasks.Continuation] = state.withLock { state in
+                let expired: [WaitingTasks.Continuation] = state.waiting.remove(expiredAt: now)
+                goesOn = state.waiting.hasDeadlines
+                state.checksDeadlines = goesOn
+                return expired
+            }
+            for waiter in expired { waiter.resume(returning: false) }
         }
     }
 }

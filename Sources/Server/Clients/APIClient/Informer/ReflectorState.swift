@@ -34,7 +34,7 @@ public struct ReflectorState: Sendable {
 
     static let pageSize = 500
     static let backoffFirst = Duration.milliseconds(800)
-    static let backoffMax = Duration.seconds(30)
+    static let backoffMax: Duration = Retry.pauseMax
 
     private let selection: Selection
     /// Whether pages of a list were received, and more follow.

@@ -1,11 +1,11 @@
 public import APIErrors
 
-// Conditions that clients react to.
+// Conditions that clients react to. A webhook chooses its code and reason freely, so its denial is none of them.
 extension APIError {
-    public var isNotFound: Bool { code == 404 }
+    public var isNotFound: Bool { code == 404 && trigger != .webhook }
     /// Whether another client changed the object in between, or a precondition failed.
-    public var isConflict: Bool { reason == .conflict }
-    public var isAlreadyExists: Bool { reason == .alreadyExists }
+    public var isConflict: Bool { reason == .conflict && trigger != .webhook }
+    public var isAlreadyExists: Bool { reason == .alreadyExists && trigger != .webhook }
     /// Whether the requested revision was compacted, so that the client must list again.
     public var isExpired: Bool { code == 410 }
 

@@ -15,7 +15,7 @@ public struct WorkQueue<Key: WorkKey>: Sendable {
 
         public init(
             keysMax: Int = 1_000_000, backoffFirst: Duration = .milliseconds(5),
-            backoffMax: Duration = .seconds(1000)
+            backoffMax: Duration = Retry.pauseMax
         ) {
             self.keysMax = keysMax
             self.backoffFirst = backoffFirst
@@ -30,6 +30,13 @@ public struct WorkQueue<Key: WorkKey>: Sendable {
         static func == (a: Delayed, b: Delayed) -> Bool { a.due == b.due && a.key == b.key }
     }
 
+    private struct Failures {
+        /// The retries that have waited for their backoff.
+        var count: Int = 0
+        let since: Duration
+        var retryAt: Duration
+    }
+
     private let limits: Limits
     /// Waiting keys, with the time of arrival.
     private var ready: NamespaceTurns<(key: Key, since: Duration)> = NamespaceTurns()
@@ -37,13 +44,15 @@ public struct WorkQueue<Key: WorkKey>: Sendable {
     private var wanted: Set<Key> = []
     /// The keys that are being processed, with their start times.
     private var atWork: [Key: Duration] = [:]
+    /// Those of them that have no worker at the moment, and since when.
+    private var parked: [Key: Duration] = [:]
     /// The latest time that was passed to the queue.
     private var clock = Duration.zero
     private var measured = WorkQueueStatistics()
     private var delayed = Heap<Delayed>()
     /// The current due time of each delayed key. Other heap entries of the key are stale.
     private var dues: [Key: Duration] = [:]
-    private var failures: [Key: Int] = [:]
+    private var failures: [Key: Failures] = [:]
     /// Whether a key was dropped since this was last set to false. All keys must then be added again.
     public var hasDropped = false
 
@@ -58,9 +67,16 @@ public struct WorkQueue<Key: WorkKey>: Sendable {
     /// Number of keys that wait or are being processed.
     public var keyCount: Int { ready.count + atWork.count }
 
-    public var statistics: WorkQueueStatistics {
+    var parkedCount: Int { parked.count }
+
+    public func statistics(now: Duration) -> WorkQueueStatistics {
         var statistics = measured
         statistics.depth = Int64(ready.count)
+        statistics.running = atWork.count - parked.count
+        statistics.unfinished = atWork.values.reduce(.zero) { $0 + (now - $1) }
+        statistics.longestUnfinished = now - (atWork.values.min() ?? now)
+        statistics.addStall(.informer, parked.lazy.map { ($0.key.subject, now - $0.value) })
+        statistics.addStall(.failing, failures.lazy.map { ($0.key.subject, now - $0.value.since) })
         return statistics
     }
 
@@ -87,12 +103,17 @@ public struct WorkQueue<Key: WorkKey>: Sendable {
         delayed.insert(Delayed(due: due, key: key))
     }
 
-    /// Adds `key` after a delay that doubles with each failure since ``forget(_:)``.
+    /// Adds `key` after a delay that doubles with each failure since ``forget(_:)``. An attempt that a change has caused
+    /// before the delay was over does not count.
     public mutating func retry(_ key: Key, now: Duration) {
         measured.retries += 1
-        let count = failures[key, default: 0]
-        if count > 0 || failures.count < limits.keysMax { failures[key] = count + 1 }
-        add(key, due: now + limits.backoff(afterFailures: count), now: now)
+        var known: Failures = failures[key] ?? Failures(since: now, retryAt: now)
+        if known.retryAt <= now {
+            known.retryAt = now + limits.backoff(afterFailures: known.count)
+            known.count += 1
+        }
+        if known.count > 1 || failures.count < limits.keysMax { failures[key] = known }
+        add(key, due: known.retryAt, now: now)
     }
 
     /// Resets the backoff of `key` after a success.
@@ -100,10 +121,8 @@ public struct WorkQueue<Key: WorkKey>: Sendable {
         if !failures.isEmpty { failures[key] = nil }
     }
 
-    /// Number of failures of `key` since ``forget(_:)``.
-    public func failureCount(_ key: Key) -> Int { failures[key, default: 0] }
-
-    var failedKeys: [Key] { Array(failures.keys) }
+    /// Records whether a key that is being processed waits without a worker.
+    mutating func set(_ key: Key, isParked: Bool) { parked[key] = isParked ? clock : nil }
 
     /// Returns the next key to process, or nil. The caller must call ``finish(_:)`` afterwards.
     public mutating func next(now: Duration) -> Key? {

@@ -17,6 +17,40 @@ public struct WorkQueueStatistics: Sendable {
     var waiting = Histogram(Self.buckets)
     /// Processing time of keys.
     var working = Histogram(Self.buckets)
+    /// Number of keys that have a worker.
+    var running: Int = 0
+    /// The sum of the ages of all work that has begun and not ended, and the largest of them.
+    var unfinished: Duration = .zero
+    var longestUnfinished: Duration = .zero
+    var stalls: [Stall] = []
+
+    /// Why the work on a key makes no progress.
+    public enum StallCause: String, Sendable {
+        /// Its write does not appear in the informer.
+        case informer
+        /// Each attempt fails.
+        case failing
+        /// Its writes are undone.
+        case looping
+        /// It polls for something that does not change.
+        case waiting
+    }
+
+    struct Stall: Sendable {
+        let cause: StallCause
+        let count: Int
+        let oldest: (key: ObjectKey, age: Duration)
+    }
+
+    /// Shorter stalls are ordinary, and would add a time series each.
+    private static let stallMin: Duration = .seconds(30)
+
+    /// Records for how long some keys have made no progress.
+    public mutating func addStall(_ cause: StallCause, _ ages: some Sequence<(ObjectKey, Duration)>) {
+        let long: [(ObjectKey, Duration)] = ages.filter { $0.1 >= Self.stallMin }
+        guard let oldest = long.max(by: { ($0.1, $1.0) < ($1.1, $0.0) }) else { return }
+        stalls.append(Stall(cause: cause, count: long.count, oldest: oldest))
+    }
 }
 
 /// The work queues of a process by name, with the metric names of Kubernetes' client library.
@@ -32,10 +66,14 @@ public final class WorkQueueMetrics: Sendable {
         queues.withLock { $0[name] = statistics }
     }
 
+    var statistics: [(name: String, queue: WorkQueueStatistics)] {
+        queues.withLock { $0 }.sorted { $0.key < $1.key }.compactMap { name, read in read().map { (name, $0) } }
+    }
+
     public var families: [MetricFamily] {
-        var all: [(name: String, queue: WorkQueueStatistics)] = []
-        for (name, statistics) in queues.withLock({ $0 }).sorted(by: { $0.key < $1.key }) {
-            if let queue = statistics() { all.append((name, queue)) }
+        let all: [(name: String, queue: WorkQueueStatistics)] = statistics
+        let stalls = all.flatMap { name, queue in
+            queue.stalls.map { (labels: [(name: "cause", value: $0.cause.rawValue), ("name", name)], stall: $0) }
         }
         func samples(
             _ value: (WorkQueueStatistics) -> MetricFamily.Value
@@ -58,6 +96,23 @@ public final class WorkQueueMetrics: Sendable {
             MetricFamily(
                 "workqueue_retries_total", .counter, "Keys whose work has failed.",
                 samples { .integer($0.retries) }),
+            MetricFamily(
+                "workqueue_unfinished_work_seconds", .gauge, "The sum of the ages of all work that has not ended.",
+                samples { .number($0.unfinished / .seconds(1)) }),
+            MetricFamily(
+                "workqueue_longest_running_processor_seconds", .gauge, "The age of the oldest work that has not ended.",
+                samples { .number($0.longestUnfinished / .seconds(1)) }),
+            MetricFamily(
+                "martlet_controller_stalled_objects", .gauge,
+                "Objects on which a controller has made no progress for 30 seconds or more.",
+                stalls.map { MetricFamily.Sample($0.labels, .integer(Int64($0.stall.count))) }),
+            MetricFamily(
+                "martlet_controller_stalled_seconds", .gauge,
+                "For how long a controller has made no progress on the object that has stalled longest.",
+                stalls.map { labels, stall in
+                    MetricFamily.Sample(
+                        labels + [("object", "\(stall.oldest.key)")], .integer(stall.oldest.age.components.seconds))
+                }),
         ]
     }
 }

@@ -1,8 +1,10 @@
 internal import Crashes
+import DequeModule
 import Synchronization
 public import Wire
 
-/// Processes the keys of a ``WorkQueue`` concurrently.
+/// Processes the keys of a ``WorkQueue`` concurrently. Work that waits for another task parks its key, and gives its
+/// worker to the next one.
 public final class Workers<Key: WorkKey>: Sendable {
     /// The result of processing a key.
     public enum Outcome: Sendable {
@@ -15,11 +17,22 @@ public final class Workers<Key: WorkKey>: Sendable {
 
     private struct State {
         var queue: WorkQueue<Key>
-        /// Workers that wait for a key.
+        var workerCount: Int = 0
+        /// The number of workers without a key.
+        var freeCount: Int = 0
+        /// Tasks that wait for a key.
         var idle: [CheckedContinuation<Key?, Never>] = []
+        /// Parked work that needs a worker to continue.
+        var resuming: Deque<CheckedContinuation<Key?, Never>> = []
+        /// Starts a task for each element. Nil unless the workers run.
+        var starter: AsyncStream<Void>.Continuation?
+        /// The tasks that were asked for, and do not wait for a key yet.
+        var startingCount: Int = 0
         var timer: (due: Duration, task: Task<Void, Never>)?
-        var isStopped = false
     }
+
+    /// Each parked key holds the objects of its work in memory.
+    private static var parkedMax: Int { 1024 }
 
     private let state: Mutex<State>
     private let time: any TimeSource
@@ -35,22 +48,16 @@ public final class Workers<Key: WorkKey>: Sendable {
     public var depth: Int { state.withLock { $0.queue.depth } }
     /// Number of keys that wait or are being processed.
     public var keyCount: Int { state.withLock { $0.queue.keyCount } }
-    public var statistics: WorkQueueStatistics { state.withLock { $0.queue.statistics } }
+    public var statistics: WorkQueueStatistics { state.withLock { $0.queue.statistics(now: time.uptime) } }
 
     // Without specializations, looking up the metadata of generic types is most of the cost of a key.
     @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey) @specialized(where Key == String)
-    public func add(_ key: Key) { change { queue, _ in queue.add(key) } }
+    public func add(_ key: Key) { change { state, _ in state.queue.add(key) } }
 
     @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey) @specialized(where Key == String)
     public func add(_ key: Key, after delay: Duration) {
-        change { queue, now in queue.add(key, due: now + delay, now: now) }
+        change { state, now in state.queue.add(key, due: now + delay, now: now) }
     }
-
-    /// Number of consecutive failures of `key`.
-    public func failureCount(_ key: Key) -> Int { state.withLock { $0.queue.failureCount(key) } }
-
-    /// The keys whose last attempt has failed.
-    public var failedKeys: [Key] { state.withLock { $0.queue.failedKeys } }
 
     /// Returns whether keys were dropped since the last call, so that all must be added again.
     public func resetDropped() -> Bool {
@@ -75,77 +82,111 @@ public final class Workers<Key: WorkKey>: Sendable {
             }
             return CrashGuard.admits(activity, object(key)) ? await activity.run { await work(key) } : .done
         }
-        state.withLock { $0.isStopped = false }
-        await withTaskCancellationHandler {
-            await withDiscardingTaskGroup { group in
-                for _ in 0..<count {
-                    group.addTask {
-                        while let key = await self.next() {
-                            self.finish(key, await guarded(key))
-                        }
+        let (starts, starter) = AsyncStream<Void>.makeStream()
+        change { state, _ in
+            state.workerCount = count
+            state.freeCount = count
+            state.startingCount = 0
+            state.starter = starter
+        }
+        await withDiscardingTaskGroup { group in
+            for await _ in starts {
+                group.addTask {
+                    var next: Key? = await withCheckedContinuation { self.start($0) }
+                    while let key = next {
+                        let outcome: Outcome = await guarded(key)
+                        next = await withCheckedContinuation { self.finish(key, outcome, $0) }
                     }
                 }
             }
-        } onCancel: {
             stop()
         }
     }
 
-    private func next() async -> Key? {
-        await withCheckedContinuation { wait($0) }
+    /// Lets the worker of `key` process other keys during `wait`. The work continues before any key that has not begun.
+    ///
+    /// Only the work on `key` may call this.
+    public func park<Result>(_ key: Key, during wait: () async -> Result) async -> Result {
+        guard release(key) else { return await wait() }
+        let result: Result = await wait()
+        _ = await withCheckedContinuation { resume(key, $0) }
+        return result
+    }
+
+    @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey)
+    private func release(_ key: Key) -> Bool {
+        var isReleased: Bool = false
+        change { state, _ in
+            guard state.queue.parkedCount < Self.parkedMax else { return }
+            isReleased = true
+            state.queue.set(key, isParked: true)
+            state.freeCount += 1
+        }
+        return isReleased
+    }
+
+    @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey)
+    private func resume(_ key: Key, _ work: CheckedContinuation<Key?, Never>) {
+        change { state, _ in
+            state.queue.set(key, isParked: false)
+            state.resuming.append(work)
+        }
+    }
+
+    private func start(_ task: CheckedContinuation<Key?, Never>) {
+        change { state, _ in
+            state.startingCount -= 1
+            state.idle.append(task)
+        }
     }
 
     @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey) @specialized(where Key == String)
-    private func wait(_ worker: CheckedContinuation<Key?, Never>) { exchange { _, _ in worker } }
-
-    @specialized(where Key == ObjectKey) @specialized(where Key == IndexedKey) @specialized(where Key == String)
-    private func finish(_ key: Key, _ outcome: Outcome) {
-        change { queue, now in
-            queue.finish(key)
+    private func finish(_ key: Key, _ outcome: Outcome, _ task: CheckedContinuation<Key?, Never>) {
+        change { state, now in
+            state.freeCount += 1
+            state.idle.append(task)
+            state.queue.finish(key)
             switch outcome {
-            case .done: queue.forget(key)
+            case .done: state.queue.forget(key)
             case .requeue(let delay):
-                queue.forget(key)
-                queue.add(key, due: now + delay, now: now)
-            case .failed: queue.retry(key, now: now)
+                state.queue.forget(key)
+                state.queue.add(key, due: now + delay, now: now)
+            case .failed: state.queue.retry(key, now: now)
             }
         }
     }
 
-    private func change(_ body: (inout WorkQueue<Key>, Duration) -> Void) {
-        exchange { queue, now in
-            body(&queue, now)
-            return nil
-        }
-    }
-
-    /// Changes the queue, records an idle worker, and passes ready keys to workers.
-    private func exchange(
-        _ body: (inout WorkQueue<Key>, Duration) -> CheckedContinuation<Key?, Never>?
-    ) {
+    /// Changes the state, and gives the free workers to parked work and to ready keys.
+    private func change(_ body: (inout State, Duration) -> Void) {
         let now = time.uptime
-        let woken = state.withLock { state in
+        var woken: [(CheckedContinuation<Key?, Never>, Key?)] = []
+        let (starter, taskCount) = state.withLock { state in
             state.queue.advance(to: now)
-            if let waiting = body(&state.queue, now) { state.idle.append(waiting) }
-            var woken: [(CheckedContinuation<Key?, Never>, Key?)] = []
-            while !state.idle.isEmpty {
-                if state.isStopped {
-                    woken.append((state.idle.removeLast(), nil))
-                } else if let key = state.queue.next(now: now) {
-                    woken.append((state.idle.removeLast(), key))
-                } else {
-                    break
-                }
+            body(&state, now)
+            let isStopped: Bool = state.starter == nil
+            while state.freeCount > 0 || isStopped, let work = state.resuming.popFirst() {
+                state.freeCount -= 1
+                woken.append((work, nil))
+            }
+            while !isStopped, state.freeCount > 0, !state.idle.isEmpty, let key = state.queue.next(now: now) {
+                state.freeCount -= 1
+                woken.append((state.idle.removeLast(), key))
+            }
+            while state.idle.count > (isStopped ? 0 : 2 * state.workerCount) {
+                woken.append((state.idle.removeLast(), nil))
             }
             scheduleTimer(&state)
-            return woken
+            let lacking: Int = isStopped ? 0 : max(0, min(state.freeCount, state.queue.depth) - state.startingCount)
+            state.startingCount += lacking
+            return (lacking > 0 ? state.starter : nil, lacking)
         }
-        for (worker, key) in woken { worker.resume(returning: key) }
+        for (task, key) in woken { task.resume(returning: key) }
+        for _ in 0..<taskCount { starter?.yield() }
     }
 
     /// Schedules a check of the queue when its first delayed key is due.
     private func scheduleTimer(_ state: inout State) {
-        guard let due = state.queue.nextDue, !state.isStopped else { return }
+        guard let due = state.queue.nextDue, state.starter != nil else { return }
         if let timer = state.timer {
             guard due < timer.due else { return }
             timer.task.cancel()
@@ -167,7 +208,7 @@ public final class Workers<Key: WorkKey>: Sendable {
 
     private func stop() {
         state.withLock { state in
-            state.isStopped = true
+            state.starter = nil
             state.timer?.task.cancel()
             state.timer = nil
         }

@@ -19,6 +19,9 @@ protocol RebalancedCluster {
     /// The controllers of pods by UID; nil until they are listed.
     var owners: [String: OwnerDescription]? { get }
 
+    /// For how long a pod has been in this state at least, including the terms of earlier leaders.
+    func timeUnchanged(_ pod: CoreV1.Pod) -> Duration
+
     /// Runs `body` between two decisions of the engine. Returns nil if the scheduler is stopping.
     func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) async -> Answer?
 
@@ -45,6 +48,10 @@ protocol RebalancedCluster {
 
     func report(_ outcome: RebalanceProgress.Outcome)
     func warn(_ message: String)
+}
+
+extension RebalancedCluster {
+    func timeUnchanged(_ pod: CoreV1.Pod) -> Duration { .zero }
 }
 
 /// The nodes that concern rebalancing even if it has no plan.

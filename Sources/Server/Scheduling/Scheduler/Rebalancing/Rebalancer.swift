@@ -41,15 +41,30 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         needsAdoption = true
         guard let status = cluster.policy?.status, let moves = status.rebalance?.moves else { return }
         let recorded: [RunningMove] = moves.compactMap { RunningMove($0, now: now) }
+        let readyFor: [String: Duration] = await readiness(of: recorded)
         let running: [RunningMove]? = await cluster.ask { [uptime = cluster.uptime] engine in
             recorded.filter {
                 engine.resume(
                     $0.move, owner: $0.owner, replacement: $0.replacement, startSeconds: $0.startedAt.seconds,
+                    readyFor: readyFor[$0.move.uid] ?? .zero,
                     now: uptime)
             }
         }
         progress = RebalanceProgress(status, running: running ?? recorded)
         hasReservations = !progress.running.isEmpty
+    }
+
+    /// For how long the replacements of evicted pods have been ready, by the UIDs of those pods.
+    private func readiness(of moves: [RunningMove]) async -> [String: Duration] {
+        var times: [String: Duration] = [:]
+        for entry in moves where !entry.move.surges {
+            guard let name = entry.replacement else { continue }
+            do throws(APIError) {
+                let pod: CoreV1.Pod? = try await cluster.client.pod(named: PodName(entry.move.pod.namespace, name))
+                if let pod, pod.readyCondition != nil { times[entry.move.uid] = cluster.timeUnchanged(pod) }
+            } catch { cluster.warn("the probation of \(name) begins again: \(error.message)") }
+        }
+        return times
     }
 
     mutating func step() async {

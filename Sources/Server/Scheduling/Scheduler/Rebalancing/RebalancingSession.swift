@@ -12,17 +12,23 @@ struct RebalancingSession: RebalancedCluster, Sendable {
     private let rules: ResourceRules
     private let writer: SchedulingWriter
     private let metrics: RebalanceMetrics
+    private let revisionAge: RevisionAge
     private let ownerFeeds = OwnerFeeds()
 
     init(
         link: EngineLink, strategies: SimulatedStrategies, rules: ResourceRules, writer: SchedulingWriter,
-        metrics: RebalanceMetrics
+        metrics: RebalanceMetrics, revisionAge: @escaping RevisionAge
     ) {
+        self.revisionAge = revisionAge
         self.link = link
         self.rules = rules
         self.writer = writer
         self.metrics = metrics
         simulations = SimulationQueue(strategies)
+    }
+
+    func timeUnchanged(_ pod: CoreV1.Pod) -> Duration {
+        ResourceVersion(pod.metadata.resourceVersion).map(revisionAge) ?? .zero
     }
 
     /// Rebalances as the policy asks, until the task is cancelled.

@@ -20,6 +20,8 @@ struct Surge: Equatable, Sendable {
         var surroundings: SurgeSurroundings
         var isWanted: Bool
         var probation: Duration
+        /// For how long the replacement has not changed.
+        var newUnchangedFor: Duration = .zero
     }
 
     enum Action: Equatable {
@@ -51,6 +53,7 @@ struct Surge: Equatable, Sendable {
     /// The kubelet's time of that, which reveals an interruption between two observations.
     private var readyTransition: Timestamp?
     private var replicas: Int?
+    private var hasStepped: Bool = false
 
     init(_ record: SurgeRecord, startedAt: Timestamp) {
         self.record = record
@@ -69,7 +72,8 @@ struct Surge: Equatable, Sendable {
         isCreated = isCreated || seen.new != nil
         let ready: CoreV1.PodCondition? = seen.surroundings.isTargetHealthy ? seen.new?.readyCondition : nil
         if ready?.lastTransitionTime != readyTransition { readySince = nil }
-        readySince = ready == nil ? nil : readySince ?? now
+        readySince = ready == nil ? nil : readySince ?? now - (hasStepped ? .zero : seen.newUnchangedFor)
+        hasStepped = true
         readyTransition = ready?.lastTransitionTime
         if let new = seen.new, new.controller?.uid != record.setUID { return step(ofLeased: new, seen, now: now) }
         if let new = seen.new, record.isRecorded(on: new) { return .unmark(new) }

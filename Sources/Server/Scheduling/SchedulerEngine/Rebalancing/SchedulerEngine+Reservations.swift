@@ -20,10 +20,13 @@ extension SchedulerEngine {
 
     /// Keeps the place of a move that another leader began with an eviction. Call before the first decision.
     ///
-    /// - Parameter replacement: Its name, if it is known.
+    /// - Parameters:
+    ///   - replacement: Its name, if it is known.
+    ///   - readyFor: How much of its probation it has passed.
     /// - Returns: false if the move has had no effect, or its replacement is gone.
     public mutating func resume(
-        _ move: PodMove, owner: String, replacement: String?, startSeconds: Int64, now: Duration
+        _ move: PodMove, owner: String, replacement: String?, startSeconds: Int64, readyFor: Duration = .zero,
+        now: Duration
     ) -> Bool {
         let evicted: PodEntry? = evictedPod(of: move)
         guard activePod(of: move) == nil, reservations.places[owner] == nil else { return false }
@@ -33,6 +36,7 @@ extension SchedulerEngine {
         if let replacement {
             guard let pod = pods[PodName(move.pod.namespace, replacement)] else { return false }
             place.replacement = pod
+            if readyFor > .zero { place.readySince = now - readyFor }
             keep(place, like: nil)
         } else {
             // The controller may not have created the replacement yet, and an earlier one may look like it.

@@ -1,0 +1,122 @@
+import APIClient
+import Wire
+
+/// Slows down the work on one key while the objects that it creates do not last.
+///
+/// It follows a few of those objects. It engages when they keep being lost soon after their creation, and is released
+/// when one survives. The number of creations alone never engages it.
+struct CreationBrake: Sendable {
+    /// What has happened to a created object.
+    enum Loss: Sendable {
+        case deleted, failed, released
+        /// The controller has tried to create it again.
+        case unrecognized
+    }
+
+    /// A created object that stands for some others.
+    struct Witness: Sendable {
+        let type: MessageType
+        let key: ObjectKey
+        let uid: String
+        /// The uid of the controller that it was meant to have.
+        let owner: String?
+        fileprivate var weight: Int = 1
+        fileprivate var createdAt: Duration = .zero
+        /// The key's creations before those of this witness's round.
+        fileprivate var createdBefore: Int = 0
+
+        init(type: MessageType, key: ObjectKey, uid: String, owner: String?) {
+            self.type = type
+            self.key = key
+            self.uid = uid
+            self.owner = owner
+        }
+    }
+
+    /// The creations of one round while the brake is engaged.
+    static let probeCount: Int = 2
+    static let witnessesPerRound: Int = 4
+    /// An object that lasts for this time has survived.
+    static let youth: Duration = .seconds(4)
+    /// Among many creations, it must last as long as kube-controller-manager would need for them.
+    private static let youthPerCreation: Duration = .milliseconds(50)
+    private static let youthMax: Duration = .seconds(30)
+    /// One loss, such as `kubectl delete pods --all`, is no loop however large it is.
+    private static let lostRoundsMin: Int = 2
+    private static let lostCountMin: Int = 20
+    private static let pauseFirst: Duration = .milliseconds(500)
+
+    private(set) var witnesses: [Witness] = []
+    private var createdCount: Int = 0
+    private var lostCount: Int = 0
+    private var lostRounds: Int = 0
+    private var pause: Duration = .zero
+    private(set) var pausedUntil: Duration = .zero
+    /// Whether the last round has left creations for later.
+    private var isProbing: Bool = false
+    /// Nil unless it is engaged.
+    private(set) var engagedAt: Duration?
+
+    init() {}
+
+    /// The brake that an earlier leader has engaged.
+    init(engagedAt: Duration, pausedUntil: Duration) {
+        self.engagedAt = engagedAt
+        self.pausedUntil = pausedUntil
+        pause = Retry.pauseMax
+    }
+
+    /// Returns how long the key must not be reconciled; nil if it may.
+    func hold(now: Duration) -> Duration? {
+        guard engagedAt != nil else { return nil }
+        if pausedUntil > now { return witnesses.isEmpty ? pausedUntil - now : min(pausedUntil - now, Self.youth) }
+        return isProbing && !witnesses.isEmpty ? Self.youth : nil
+    }
+
+    /// Finds out what has become of the witnesses. Returns the loss for which a pause begins.
+    ///
+    /// - Parameter taken: The objects that could not be created, because they exist.
+    mutating func review(now: Duration, taken: [ObjectKey] = [], loss: (Witness) -> Loss?) -> (Witness, Loss)? {
+        var lost: [(Witness, Loss)] = []
+        var pending: [Witness] = []
+        for witness in witnesses {
+            let youth: Duration = Self.youthPerCreation * (createdCount - witness.createdBefore)
+            let isOld: Bool = now - witness.createdAt >= min(max(youth, Self.youth), Self.youthMax)
+            // While the brake is engaged, a loss may be noticed late.
+            let isJudged: Bool = !isOld || engagedAt != nil
+            if let found = taken.contains(witness.key) ? .unrecognized : isJudged ? loss(witness) : nil {
+                lost.append((witness, found))
+            } else if isOld {
+                self = CreationBrake()
+                return nil
+            } else {
+                pending.append(witness)
+            }
+        }
+        witnesses = pending
+        guard !lost.isEmpty, pausedUntil <= now else { return nil }
+        lostCount += lost.reduce(0) { $0 + $1.0.weight }
+        lostRounds += 1
+        guard engagedAt != nil || lostRounds >= Self.lostRoundsMin && lostCount >= Self.lostCountMin else { return nil }
+        if engagedAt == nil {
+            engagedAt = now
+            createdCount = 0
+        }
+        pause = min(max(pause * 2, Self.pauseFirst), Retry.pauseMax)
+        pausedUntil = now + pause
+        return lost.first
+    }
+
+    /// Records a round of work, with some of the `count` objects that it has created.
+    mutating func record(_ created: [Witness], count: Int, hasPostponed: Bool, now: Duration) {
+        for var witness in created.prefix(2 * Self.witnessesPerRound - witnesses.count) {
+            witness.weight = (count + created.count - 1) / created.count
+            witness.createdAt = now
+            witness.createdBefore = createdCount
+            witnesses.append(witness)
+        }
+        createdCount += count
+        isProbing = hasPostponed
+        if engagedAt != nil, count == 0, witnesses.isEmpty, pausedUntil <= now { self = CreationBrake() }
+    }
+}

@@ -1,0 +1,79 @@
+import APIClient
+import Kubernetes
+import Testing
+import Wire
+
+@testable import Controllers
+
+@Suite("The brake on creations")
+struct CreationBrakeTests {
+    var brake = CreationBrake()
+    var now = Duration.zero
+
+    /// Reviews the earlier objects, and creates more. Returns the pause that follows.
+    mutating func round(of count: Int, loss: CreationBrake.Loss?, after time: Duration = .milliseconds(10)) -> Duration?
+    {
+        now += time
+        _ = brake.review(now: now) { _ in loss }
+        let witness = CreationBrake.Witness(
+            type: CoreV1.Pod.messageType, key: ObjectKey(name: "p"), uid: "u", owner: nil)
+        brake.record(Array(repeating: witness, count: min(count, 4)), count: count, hasPostponed: false, now: now)
+        return brake.engagedAt.map { _ in brake.pausedUntil - now }
+    }
+
+    @Test("leaves a large rollout alone")
+    mutating func rollout() {
+        for _ in 0..<100 { #expect(round(of: 500, loss: nil) == nil) }
+    }
+
+    @Test("leaves one large loss alone, but not two")
+    mutating func largeLosses() {
+        #expect(round(of: 500, loss: nil) == nil)
+        #expect(round(of: 500, loss: .deleted) == nil)
+        #expect(round(of: 500, loss: .deleted) == .milliseconds(500))
+    }
+
+    @Test("leaves the replacement of objects that have lasted alone")
+    mutating func lasting() {
+        for _ in 0..<100 { #expect(round(of: 3, loss: .deleted, after: .seconds(5)) == nil) }
+    }
+
+    @Test("doubles its pause up to ten seconds, and is released by a survivor")
+    mutating func loop() {
+        for _ in 0..<20 { #expect(round(of: 1, loss: .failed) == nil) }
+        var pauses: [Duration] = []
+        for _ in 0..<7 { pauses.append(round(of: 1, loss: .failed, after: pauses.last ?? .zero) ?? .zero) }
+        #expect(pauses == [0.5, 1, 2, 4, 8, 10, 10].map { .seconds($0) })
+        #expect(brake.hold(now: now) == CreationBrake.youth)
+        #expect(round(of: 0, loss: nil, after: CreationBrake.youth) == nil)
+    }
+}
+
+@Suite("The brake on repeated updates")
+struct RepetitionBrakeTests {
+    var brake = RepetitionBrake()
+
+    func map(_ value: Int, stamp: Int = 0) -> Message {
+        CoreV1.ConfigMap {
+            $0.metadata.name = "a"
+            $0.metadata.annotations = ["stamp": "\(stamp)"]
+            $0.data = ["value": "\(value)"]
+        }.tree
+    }
+
+    @Test("leaves alternating updates alone")
+    mutating func flapping() {
+        let results = (0..<100).map { brake.record(map($0 % 2), at: ResourceAddress(of: map(0)), now: .zero) }
+        #expect(!results.contains(true))
+    }
+
+    @Test("delays only the update that is repeated, whatever annotations it carries")
+    mutating func repeated() {
+        let address = ResourceAddress(of: map(0))
+        let results = (0..<30).map { brake.record(map(1, stamp: $0), at: address, now: .zero) }
+        #expect(results.firstIndex(of: true) == 18)
+        #expect(brake.hold(map(1), at: address, now: .seconds(1)) == .seconds(9))
+        #expect(brake.hold(map(1), at: address, now: .seconds(10)) == nil)
+        #expect(brake.hold(map(2), at: address, now: .seconds(1)) == nil)
+    }
+}

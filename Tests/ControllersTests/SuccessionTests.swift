@@ -1,0 +1,68 @@
+import APIClient
+import Kubernetes
+import Testing
+import Wire
+
+@testable import Controllers
+
+@Suite("What a new leader knows of the past")
+struct SuccessionTests {
+    @Test("is never too early for a revision, and precise for recent ones")
+    func revisions() {
+        var time = ListeningTime(uptime: .zero)
+        for second in 1...20_000 {
+            time.record(ResourceVersion(UInt64(10 * second)), hasQuorum: true, uptime: .seconds(second))
+        }
+        for second in stride(from: 1, through: 20_000, by: 7) {
+            let found = time.time(of: ResourceVersion(UInt64(10 * second - 3))) ?? .zero
+            #expect(found >= .seconds(second) && (second < 19_000 || found == .seconds(second)))
+        }
+        #expect(time.time(of: ResourceVersion(200_001)) == nil)
+    }
+
+    @Test(
+        "counts from the end of a loss of the quorum, but not from an election",
+        arguments: [("+-+++++++-++++++-+", 0), ("++-----++", 7), ("+--+--+", 6)])
+    func quorum(seconds: String, listeningSince: Int) {
+        var time = ListeningTime(uptime: .zero)
+        for (second, sign) in seconds.enumerated() {
+            time.record(ResourceVersion(1), hasQuorum: sign == "+", uptime: .seconds(second + 1))
+        }
+        #expect(time.listeningSince == .seconds(listeningSince))
+    }
+
+    @Test("includes an autoscaler's recommendations and changes")
+    func autoscaler() {
+        let start = Timestamp(seconds: 1_000_000)
+        var history = ScalingHistory()
+        for (second, replicas) in [(0, 9), (15, 9), (30, 4), (45, 2), (60, 2)] {
+            history.recommend(replicas, now: start + .seconds(second), window: .seconds(300))
+        }
+        history.change(by: 3, now: start)
+        let timers = history.timers(uptime: .seconds(60), now: start + .seconds(60))
+        // The other member's time of day is an hour behind.
+        let now = start - .seconds(3600)
+        let restored = ScalingHistory(timers, uptime: .seconds(100), now: now)
+        #expect(restored.recommendations(within: .seconds(86), now: now) == [9, 4, 2])
+        #expect(restored.recommendations(within: .seconds(85), now: now) == [4, 2])
+        #expect([100, 101].map { restored.change(within: .seconds($0), now: now) } == [0, 3])
+        #expect(restored.timers(uptime: .seconds(100), now: now) == timers)
+    }
+
+    @Test("includes the last turn of a zone, whichever node is listed first")
+    func zones() throws {
+        func observed(_ timers: TimerTable.Starts) -> ZoneDisruption {
+            var zones = ZoneDisruption(grace: .seconds(50))
+            for name in ["lost", "also-lost", "a", "b", "c"] {
+                _ = zones.observe(name, ZoneDisruption.Member(zone: "z", isReady: name.count == 1), now: .seconds(100))
+            }
+            zones.resume(timers, now: .seconds(100))
+            return zones
+        }
+        var first = observed([:])
+        #expect(first.permission(for: "lost", needsTaint: true, now: .seconds(100)) == .granted)
+        var second = observed(try #require(first.timers(now: .seconds(100))))
+        #expect(second.permission(for: "also-lost", needsTaint: true, now: .seconds(105)) == .withheld)
+        #expect(second.admit(now: .seconds(110)) == ["also-lost"])
+    }
+}
