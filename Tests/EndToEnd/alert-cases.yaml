@@ -156,3 +156,15 @@ MartletWebhookFailing:
   - martlet_webhook_consecutive_failures: 3
   quiet:
   - martlet_webhook_consecutive_failures: 1
+MartletControllerStuck:
+  fires:
+  - martlet_controller_stalled_seconds{cause="informer",name="job-controller",object="a/b"}: 200
+  - workqueue_longest_running_processor_seconds{name="job-controller"}: 2000
+  quiet:
+  - martlet_controller_stalled_seconds{cause="failing",name="job-controller",object="a/b"}: 200
+    workqueue_longest_running_processor_seconds{name="namespace-controller"}: 300
+MartletControllerNoProgress:
+  fires:
+  - martlet_controller_stalled_seconds{cause="looping",name="replicaset-controller",object="a/b"}: 700
+  quiet:
+  - martlet_controller_stalled_seconds{cause="failing",name="job-controller",object="a/b"}: 200

@@ -169,3 +169,19 @@ groups:
     annotations:
       summary: "Calls of the {{ $labels.type }} webhook {{ $labels.name }} fail."
       description: Check its Service, pods and caBundle, or remove it.
+  - alert: MartletControllerStuck
+    expr: |
+      max by (instance, name) (max_over_time(martlet_controller_stalled_seconds{cause="informer"}[2m])) > 60
+      or max by (instance, name) (workqueue_longest_running_processor_seconds) > 1800
+    for: 3m
+    labels: {severity: critical}
+    annotations:
+      summary: "{{ $labels.name }} on {{ $labels.instance }} does not finish its work."
+      description: Run martlet doctor, read the server's log, and restart that member.
+  - alert: MartletControllerNoProgress
+    expr: martlet_controller_stalled_seconds{cause!="informer"} > 600
+    for: 1m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ $labels.name }} makes no progress on {{ $labels.object }}."
+      description: See the cause in the events of that object.

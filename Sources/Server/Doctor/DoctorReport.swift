@@ -36,6 +36,7 @@ package struct DoctorReport: Sendable {
             findings += (results.isEmpty ? [Finding(.unknown, "not checked")] : results.merged).map { (check, $0) }
         }
         findings += cluster.encryptionFindings.merged.map { (check: "encryption", finding: $0) }
+        findings += cluster.controllerFindings.merged.map { (check: "controllers", finding: $0) }
         findings += cluster.networkFindings.merged.map { (check: "network", finding: $0) }
         self.findings = findings + cluster.unreadableFindings.merged.map { (check: "objects", finding: $0) }
         largestResources = cluster.largestResources
