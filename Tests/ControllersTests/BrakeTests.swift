@@ -33,6 +33,19 @@ struct CreationBrakeTests {
         #expect(round(of: 500, loss: .deleted) == .milliseconds(500))
     }
 
+    @Test("leaves one loss alone that is noticed piece by piece")
+    mutating func gradualLoss() {
+        func witness(_ name: String) -> CreationBrake.Witness {
+            CreationBrake.Witness(type: CoreV1.Pod.messageType, key: ObjectKey(name: name), uid: name, owner: nil)
+        }
+        brake.record((0..<4).map { witness("old-\($0)") }, count: 500, hasPostponed: false, now: .zero)
+        for number in 0..<4 {
+            #expect(brake.review(now: .seconds(number)) { $0.uid == "old-\(number)" ? .deleted : nil } == nil)
+            brake.record([witness("new-\(number)")], count: 125, hasPostponed: false, now: .seconds(number))
+        }
+        #expect(brake.engagedAt == nil)
+    }
+
     @Test("leaves the replacement of objects that have lasted alone")
     mutating func lasting() {
         for _ in 0..<100 { #expect(round(of: 3, loss: .deleted, after: .seconds(5)) == nil) }
@@ -40,12 +53,14 @@ struct CreationBrakeTests {
 
     @Test("doubles its pause up to ten seconds, and is released by a survivor")
     mutating func loop() {
-        for _ in 0..<20 { #expect(round(of: 1, loss: .failed) == nil) }
+        for _ in 0..<21 { #expect(round(of: 1, loss: .failed) == nil) }
         var pauses: [Duration] = []
         for _ in 0..<7 { pauses.append(round(of: 1, loss: .failed, after: pauses.last ?? .zero) ?? .zero) }
         #expect(pauses == [0.5, 1, 2, 4, 8, 10, 10].map { .seconds($0) })
         #expect(brake.hold(now: now) == CreationBrake.youth)
         #expect(round(of: 0, loss: nil, after: CreationBrake.youth) == nil)
+        #expect(round(of: 1, loss: nil) == nil)
+        #expect(round(of: 1, loss: .failed) == .seconds(10))
     }
 }
 

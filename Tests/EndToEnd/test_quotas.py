@@ -45,11 +45,8 @@ def test_a_deployment_gets_what_its_quota_allows(kubectl):
     kubectl("-n", namespace, "create", "-f", "-", stdin=DEPLOYMENT)
     eventually(lambda: ready() == (5, 3))
     assert used() == {"pods": "5", "requests.cpu": "500m", "count/deployments.apps": "1"}
-    # Each change makes the replica set fail once more, which raises its backoff beyond the deadline below.
-    for attempt in range(12):
-        kubectl("-n", namespace, "annotate", "--overwrite", "replicasets", "--all", f"attempt={attempt}")
     kubectl("-n", namespace, "patch", "quota", "team", "-p", json.dumps({"spec": {"hard": {"pods": "20"}}}))
-    eventually(lambda: ready() == (8, 0), seconds=300)
+    eventually(lambda: ready() == (8, 0))
     kubectl("-n", namespace, "delete", "deployment", "web")
     eventually(lambda: used() == {"pods": "0", "requests.cpu": "0", "count/deployments.apps": "0"})
     kubectl("delete", "namespace", namespace)

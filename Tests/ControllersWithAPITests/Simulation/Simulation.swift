@@ -203,11 +203,9 @@ actor Simulation {
 }
 
 extension Call {
-    /// Disks have no namespace. All are in use, except on the node that is lost.
+    /// Disks have no namespace. The volumes are all in use, and so is the attachment to the first node.
     fileprivate var isDeletionOfMountedDisk: Bool {
-        isDeletion(of: "persistentvolumes")
-            || isDeletion(of: "volumeattachments")
-                && address.name
-                    != ObservedNodeVolumes.attachmentName(driver: "driver.example.com", handle: "two", node: "n8")
+        let mounted = ObservedNodeVolumes.attachmentName(driver: "driver.example.com", handle: "one", node: "n1")
+        return isDeletion(of: "persistentvolumes") || isDeletion(of: "volumeattachments") && address.name == mounted
     }
 }

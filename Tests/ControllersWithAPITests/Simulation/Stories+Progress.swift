@@ -1,6 +1,7 @@
 import APIClient
 import Kubernetes
 import Synchronization
+import Testing
 import Wire
 
 @testable import Controllers
@@ -8,7 +9,7 @@ import Wire
 // MARK: Obstacles that end
 
 extension Story {
-    static let obstacles = [refusedDeletions, outage, fullQuota]
+    static let obstacles = [refusedDeletions, outage, fullQuota, failingJob, sharedDisk]
 
     /// There are more StatefulSets than workers.
     private static let refusedDeletions = Story(
@@ -52,6 +53,64 @@ extension Story {
             Step { try await $0.patch(CoreV1.Pod.self, "first", #"{"metadata":{"labels":{"ends":"now"}}}"#) },
             .soon { try await $0.all(CoreV1.Pod.self).count == 2 },
         ])
+
+    /// The Job fails because of a pod that it has long counted by the time that it may delete the other.
+    private static let failingJob = Story(
+        namespace: "failing-job",
+        objects: [
+            object(
+                "batch/v1", "Job", "j",
+                """
+                spec: {parallelism: 2, \(jobSpec(labels: "app: j")),
+                       podFailurePolicy: {rules: [{action: FailJob, onPodConditions: [{type: Ready, status: "True"}]}]}}
+                """)
+        ],
+        refuses: { $0.isDeletion(of: "pods") },
+        steps: [
+            Step { try await $0.running().count >= 2 },
+            .act { scene in
+                let name = try await scene.running()[0].metadata.name
+                try await scene.api.change(CoreV1.Pod.self, name, in: scene.namespace, "status") {
+                    $0.status.phase = "Failed"
+                }
+            },
+            .pause(seconds: 60), .endObstacle,
+            Step { try await $0.all(BatchV1.Job.self).first?.status.trueCondition("Failed") != nil },
+        ])
+
+    /// Two volumes name one disk, and their pods are on different nodes.
+    private static let sharedDisk = Story(
+        namespace: "shared-disk",
+        objects: ["n4", "n5"].flatMap { mountedDisk("three", as: "twin-\($0)", on: $0) },
+        steps: [
+            attachedOnce { try await $0.running().count == 1 }, attachedOnce { $0.stepAge >= .seconds(30) },
+            Step { try await $0.delete(CoreV1.Pod.self, $0.running()[0].metadata.name) },
+            attachedOnce { try await $0.running().count == 1 },
+        ])
+
+    private static func attachedOnce(until isDone: @escaping @Sendable (Scene) async throws -> Bool) -> Step {
+        Step { scene in
+            let all = try await scene.all(StorageV1.VolumeAttachment.self)
+            #expect(all.count { $0.spec.source.persistentVolumeName?.hasPrefix("twin-") == true } <= 1)
+            return try await isDone(scene)
+        }
+    }
+
+    /// A volume, its claim and a pod, all with one name.
+    private static func mountedDisk(_ handle: String, as name: String, on node: String) -> [String] {
+        let volume = """
+            spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, storageClassName: \(name),
+                   csi: {driver: driver.example.com, volumeHandle: \(handle)}}
+            """
+        let claim = "spec: {volumeName: \(name), storageClassName: \(name), \(claimSpec)}"
+        let volumes = "volumes: [{name: v, persistentVolumeClaim: {claimName: \(name)}}]"
+        return [
+            object("v1", "PersistentVolume", name, volume), object("v1", "PersistentVolumeClaim", name, claim),
+            object(
+                "v1", "Pod", "\(name), labels: {disk: \(handle)}",
+                "spec: {nodeName: \(node), \(volumes), \(containers)}"),
+        ]
+    }
 }
 
 // MARK: Loops
@@ -161,24 +220,12 @@ extension Story {
 
     private static let forcedDetach = Story(
         namespace: "forced-detach",
-        objects: [
-            object(
-                "v1", "PersistentVolume", "lost",
-                """
-                spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, storageClassName: lost,
-                       csi: {driver: driver.example.com, volumeHandle: two}}
-                """),
-            object(
-                "v1", "PersistentVolumeClaim", "data", "spec: {volumeName: lost, storageClassName: lost, \(claimSpec)}"),
-            object(
-                "v1", "Pod", "db, labels: {disk: two}",
-                "spec: {nodeName: n8, volumes: [{name: v, persistentVolumeClaim: {claimName: data}}], \(containers)}"),
-        ],
+        objects: mountedDisk("two", as: "lost", on: "n8"),
         steps: [
             Step { try await $0.api.find(CoreV1.Node.self, "n8")?.status.volumesInUse.isEmpty == false }, silence("n8"),
             .act {
                 try await $0.api.admin.delete(
-                    CoreV1.Pod.self, namespace: $0.namespace, name: "db", DeleteOptions(gracePeriodSeconds: 0))
+                    CoreV1.Pod.self, namespace: $0.namespace, name: "lost", DeleteOptions(gracePeriodSeconds: 0))
             },
             Step(seconds: 360...380) {
                 try await !$0.all(StorageV1.VolumeAttachment.self).contains { $0.spec.nodeName == "n8" }

@@ -77,7 +77,9 @@ extension ObservedService {
         }
         var changeTimes: [String: Timestamp] = [:]
         let namespace: String = service.metadata.namespace
-        for endpoint in wanted.values.map({ endpoints[$0] }).sorted(by: { $0.pod.name < $1.pod.name }) {
+        let names: [(name: String, index: Int)] = wanted.values.map { (endpoints[$0].pod.name, $0) }
+        for (_, index) in names.sorted(by: { $0.name < $1.name }) {
+            let endpoint: PodEndpoint = endpoints[index]
             guard let fields = fields(of: endpoint, publishesAll, distribution) else { continue }
             groups[endpoint.ports].endpoints.append(Self.message(fields, endpoint.reference(in: namespace)))
             changeTimes[endpoint.pod.uid] = endpoint.pod.readinessChanged

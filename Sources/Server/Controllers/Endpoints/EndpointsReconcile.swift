@@ -39,9 +39,9 @@ extension ObservedService {
         let (namespace, publishesAll) = (service.metadata.namespace, service.spec.publishNotReadyAddresses)
         let (endpoints, ports) = endpoints(service.addressFamilies[0])
         var groups: [(ready: [CoreV1.EndpointAddress], unready: [CoreV1.EndpointAddress])] = ports.map { _ in ([], []) }
+        let addresses: [String] = endpoints.map(\.address)
         let order: [Int] = endpoints.indices.sorted { a, b in
-            let (first, second) = (endpoints[a].address, endpoints[b].address)
-            return first == second ? endpoints[a].pod.uid < endpoints[b].pod.uid : first < second
+            addresses[a] == addresses[b] ? endpoints[a].pod.uid < endpoints[b].pod.uid : addresses[a] < addresses[b]
         }
         for index in order where !endpoints[index].pod.isBeingDeleted || publishesAll {
             let endpoint: PodEndpoint = endpoints[index]

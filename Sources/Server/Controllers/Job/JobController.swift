@@ -101,6 +101,16 @@ public struct JobController: Controller {
         return decision.requeueAfter
     }
 
+    /// Settled pods tell only the backoff, and whether a rule fails the Job.
+    private func relevantPods(of job: BatchV1.Job) -> [CoreV1.Pod] {
+        let mayFail: Bool = job.spec.podFailurePolicy?.rules.contains { $0.action == "FailJob" } == true
+        let values: [String] = [job.metadata.uid] + (mayFail ? [job.metadata.uid + "/failed"] : [])
+        // A pod can be settled between the two reads.
+        var seen: Set<String> = []
+        return values.flatMap { pods.objects.views(CoreV1.Pod.self, .unsettledPodsOfJob, $0) }
+            .filter { !mayFail || seen.insert($0.metadata.uid).inserted }
+    }
+
     /// Returns nil if the Job needs no work.
     private func observe(
         _ key: ObjectKey, _ ending: JobEnding? = nil
@@ -109,11 +119,9 @@ public struct JobController: Controller {
             !job.isManagedElsewhere
         else { return nil }
         let backoff: PodBackoff? = backoffs[key].flatMap { $0.uid == job.metadata.uid ? $0.backoff : nil }
-        // Settled pods tell nothing but the backoff.
-        let index: ObjectIndex = backoff == nil ? .controller : .unsettledPodsOfJob
         return ObservedJob(
             job: job, selector: try LabelSelector(checked: job.spec.selector),
-            pods: pods.objects.views(CoreV1.Pod.self, index, job.metadata.uid), orphans: pods.orphans(for: job),
+            pods: backoff == nil ? pods.controlled(by: job) : relevantPods(of: job), orphans: pods.orphans(for: job),
             backoff: backoff, ending: ending,
             isBusy: loop.keyCount >= Self.busyCount,
             isInTerminatingNamespace: job.spec.backoffLimitPerIndex != nil

@@ -17,7 +17,8 @@ enum JobPodKey {
 
 extension ObjectIndex {
     /// Pods by the uid of their Job, except those that are settled: they have ended, the Job has counted them, and its
-    /// generated selector still selects them. A long Job has very many of these.
+    /// generated selector still selects them. A long Job has very many of these. Those that have failed have the value
+    /// `UID/failed`.
     static let unsettledPodsOfJob: ObjectIndex = ObjectIndex(
         "unsettled-job",
         reading: ObjectFields("metadata.finalizers", "status.phase", of: CoreV1.Pod.messageType)
@@ -27,7 +28,7 @@ extension ObjectIndex {
         guard let owner = pod.metadata.controllerReference, owner.kind == "Job" else { return [] }
         let isSettled: Bool =
             !pod.isTracked && pod.hasEnded && pod.metadata.label("batch.kubernetes.io/controller-uid") == owner.uid
-        return isSettled ? [] : [owner.uid]
+        return !isSettled ? [owner.uid] : pod.phase == "Failed" ? [owner.uid + "/failed"] : []
     }
 }
 

@@ -39,7 +39,7 @@ public final class NamespaceController: Controller {
             else { return nil }
             var content = try await empty(key.name, skipping: known)
             // A creation that was admitted before the deletion may have arrived since.
-            if known != nil, content.counts.isEmpty, content.failures.isEmpty,
+            if known?.isEmpty == false, content.counts.isEmpty, content.failures.isEmpty,
                 content.undiscovered.isEmpty || hasWaitedForDiscovery(namespace)
             {
                 known = nil
@@ -113,8 +113,9 @@ public final class NamespaceController: Controller {
     {
         let address = ResourceAddress(type, namespace: namespace)
         do throws(APIError) {
-            var left: [Message] = try await objects(address, isOneEnough: !isRepeated)
-            if isRepeated ? !left.allSatisfy(\.isBeingFinalized) : !left.isEmpty {
+            var left: [Message] = try await objects(address, isOneEnough: true)
+            if isRepeated, left.first?.isBeingFinalized == true { left = try await objects(address) }
+            if !left.allSatisfy({ isRepeated && $0.isBeingFinalized }) {
                 try await deleteAll(address)
                 left = try await objects(address)
             }

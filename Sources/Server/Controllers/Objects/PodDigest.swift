@@ -42,7 +42,7 @@ extension CoreV1.Pod: PodState {
 /// The fields of a pod that controllers of many pods read at every change. The whole pod is decoded only when it is
 /// changed or deleted.
 struct PodDigest: ObjectDigest, PodState, Claimable {
-    /// What is read of few pods. Behind one reference, so that lists of thousands are cheap to copy.
+    /// Behind one reference, so that lists of thousands are cheap to copy.
     private final class Details: Sendable {
         let stored: StoredObject
         let (name, uid): (String, String)
@@ -50,11 +50,20 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
         let address: String
         /// Nil for most pods.
         let naming: Naming?
+        let labels: [String: String]
 
-        init(_ pod: CoreV1.Pod, _ stored: StoredObject) {
+        init(_ pod: CoreV1.Pod, _ stored: StoredObject, labels: [String: String]) {
             (self.stored, name, uid, node) = (stored, pod.metadata.name, pod.metadata.uid, pod.daemonNode)
             address = pod.status.podIP
             naming = address.isEmpty ? nil : Naming(pod)
+            self.labels = labels
+        }
+
+        init(_ other: Details, labels: [String: String]) {
+            (stored, name, uid, node) = (other.stored, other.name, other.uid, other.node)
+            address = other.address
+            naming = other.naming
+            self.labels = labels
         }
     }
 
@@ -73,31 +82,15 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
         }
     }
 
-    /// What rarely or never changes. A question about the hashed fields is asked once for all pods with the same hash.
-    private struct Traits: Sendable {
-        var labels: [String: String] = [:]
-        var labelsHash: Int = 0
-        var controllerHash: Int?
-        let portsHash: Int
-
-        init(_ pod: CoreV1.Pod) {
-            portsHash = pod.namedPorts.hashValue
-            update(pod.metadata, changed: PodDigest.keptFields)
-        }
-
-        mutating func update(_ metadata: MetaV1.ObjectMeta, changed: ObjectFields) {
-            if !changed.isDisjoint(with: .labels) {
-                labels = metadata.labels
-                labelsHash = labels.hashValue
-            }
-            if !changed.isDisjoint(with: .ownerReferences) {
-                controllerHash = metadata.controllerReference?.uid.hashValue
-            }
-        }
+    /// Of fields that rarely or never change. A question about one is asked once for all pods with the same hash.
+    private struct Hashes: Sendable {
+        var labels: Int
+        var controller: Int?
+        let ports: Int
     }
 
-    private let details: Details
-    private var traits: Traits
+    private var details: Details
+    private let hashes: Hashes
     let phase: String
     /// When the pod became ready or unready.
     let readinessChanged: Timestamp?
@@ -110,21 +103,32 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
 
     init(_ object: Message, _ stored: StoredObject) {
         let pod: CoreV1.Pod = CoreV1.Pod(object) ?? CoreV1.Pod()
-        self.init(pod, stored, Traits(pod))
+        let labels: [String: String] = pod.metadata.labels
+        let hashes: Hashes = Hashes(
+            labels: labels.hashValue, controller: pod.metadata.controllerReference?.uid.hashValue,
+            ports: pod.namedPorts.hashValue)
+        self.init(pod, stored, labels: labels, hashes)
     }
 
     mutating func update(_ object: Message, _ stored: StoredObject, changed: ObjectFields) {
         let pod: CoreV1.Pod = CoreV1.Pod(unchecked: object)
-        let (uid, before) = (self.uid, traits)
-        self = PodDigest(pod, stored, before)
+        var (labels, hashes) = (labels, hashes)
+        if !changed.isDisjoint(with: .labels) {
+            labels = pod.metadata.labels
+            hashes.labels = labels.hashValue
+        }
+        if !changed.isDisjoint(with: .ownerReferences) {
+            hashes.controller = pod.metadata.controllerReference?.uid.hashValue
+        }
+        let next: PodDigest = PodDigest(pod, stored, labels: labels, hashes)
         // A list can find another pod under the name.
-        if self.uid == uid { traits.update(pod.metadata, changed: changed) } else { traits = Traits(pod) }
+        self = next.uid == uid ? next : PodDigest(object, stored)
     }
 
-    private init(_ pod: CoreV1.Pod, _ stored: StoredObject, _ traits: Traits) {
+    private init(_ pod: CoreV1.Pod, _ stored: StoredObject, labels: [String: String], _ hashes: Hashes) {
         let (metadata, status) = (pod.metadata, pod.status)
-        details = Details(pod, stored)
-        self.traits = traits
+        details = Details(pod, stored, labels: labels)
+        self.hashes = hashes
         (phase, isBeingDeleted) = (status.phase, metadata.isBeingDeleted)
         created = metadata.creationTimestamp ?? Timestamp(seconds: 0)
         isBound = !pod.spec.nodeName.isEmpty
@@ -136,15 +140,15 @@ struct PodDigest: ObjectDigest, PodState, Claimable {
     init(_ pod: CoreV1.Pod) { self.init(pod.tree, StoredObject(pod.tree)) }
 
     mutating func share(with other: PodDigest) {
-        if traits.labelsHash == other.traits.labelsHash { traits.labels = other.labels }
+        if hashes.labels == other.hashes.labels { details = Details(details, labels: other.labels) }
     }
 
-    var labels: [String: String] { traits.labels }
-    var labelsHash: Int? { traits.labelsHash }
+    var labels: [String: String] { details.labels }
+    var labelsHash: Int? { hashes.labels }
     /// Of its controller's uid; nil if it has none.
-    var controllerHash: Int? { traits.controllerHash }
+    var controllerHash: Int? { hashes.controller }
     /// Of its ``CoreV1/Pod/namedPorts``.
-    var portsHash: Int { traits.portsHash }
+    var portsHash: Int { hashes.ports }
     var readySince: Timestamp? { isReady ? readinessChanged : nil }
 
     /// Its address in one family; nil if it has none.

@@ -74,6 +74,7 @@ final class Brakes: Sendable {
         guard hasCreated || isEngaged || results.hasUpdated else { return results.repetitionHold }
         var record: Record = results.record ?? Record()
         let now: Duration = clock.now
+        if !isEngaged, now - record.usedAt >= Self.memory { record.creations = CreationBrake() }
         if hasCreated, !record.creations.witnesses.isEmpty {
             review(&record, of: key, subjects, taken: results.taken, now: now)
         }

@@ -3,7 +3,7 @@ import Wire
 
 /// Slows down the work on one key while the objects that it creates do not last.
 ///
-/// It follows a few of those objects. It engages when they keep being lost soon after their creation, and is released
+/// It follows a few of those objects. It engages when they and their replacements are lost soon after their creation, and is released
 /// when one survives. The number of creations alone never engages it.
 struct CreationBrake: Sendable {
     /// What has happened to a created object.
@@ -24,6 +24,8 @@ struct CreationBrake: Sendable {
         fileprivate var createdAt: Duration = .zero
         /// The key's creations before those of this witness's round.
         fileprivate var createdBefore: Int = 0
+        /// Whether it was created after a loss. One loss, such as `kubectl delete pods --all`, is no loop however large.
+        fileprivate var isReplacement: Bool = false
 
         init(type: MessageType, key: ObjectKey, uid: String, owner: String?) {
             self.type = type
@@ -41,15 +43,14 @@ struct CreationBrake: Sendable {
     /// Among many creations, it must last as long as kube-controller-manager would need for them.
     private static let youthPerCreation: Duration = .milliseconds(50)
     private static let youthMax: Duration = .seconds(30)
-    /// One loss, such as `kubectl delete pods --all`, is no loop however large it is.
-    private static let lostRoundsMin: Int = 2
     private static let lostCountMin: Int = 20
     private static let pauseFirst: Duration = .milliseconds(500)
 
     private(set) var witnesses: [Witness] = []
     private var createdCount: Int = 0
+    private var hasLost: Bool = false
+    /// The replacements that were lost too.
     private var lostCount: Int = 0
-    private var lostRounds: Int = 0
     private var pause: Duration = .zero
     private(set) var pausedUntil: Duration = .zero
     /// Whether the last round has left creations for later.
@@ -87,7 +88,7 @@ struct CreationBrake: Sendable {
             if let found = taken.contains(witness.key) ? .unrecognized : isJudged ? loss(witness) : nil {
                 lost.append((witness, found))
             } else if isOld {
-                self = CreationBrake()
+                release()
                 return nil
             } else {
                 pending.append(witness)
@@ -95,9 +96,9 @@ struct CreationBrake: Sendable {
         }
         witnesses = pending
         guard !lost.isEmpty, pausedUntil <= now else { return nil }
-        lostCount += lost.reduce(0) { $0 + $1.0.weight }
-        lostRounds += 1
-        guard engagedAt != nil || lostRounds >= Self.lostRoundsMin && lostCount >= Self.lostCountMin else { return nil }
+        hasLost = true
+        lostCount += lost.reduce(0) { $0 + ($1.0.isReplacement ? $1.0.weight : 0) }
+        guard engagedAt != nil || lostCount >= Self.lostCountMin else { return nil }
         if engagedAt == nil {
             engagedAt = now
             createdCount = 0
@@ -109,14 +110,28 @@ struct CreationBrake: Sendable {
 
     /// Records a round of work, with some of the `count` objects that it has created.
     mutating func record(_ created: [Witness], count: Int, hasPostponed: Bool, now: Duration) {
-        for var witness in created.prefix(2 * Self.witnessesPerRound - witnesses.count) {
+        for var witness in created {
+            witness.isReplacement = hasLost
             witness.weight = (count + created.count - 1) / created.count
             witness.createdAt = now
             witness.createdBefore = createdCount
             witnesses.append(witness)
         }
+        // The oldest reveal a loop of many objects, and the newest one of a few among many that last.
+        let kept: Int = Self.witnessesPerRound
+        if witnesses.count > 2 * kept { witnesses.removeSubrange(kept..<witnesses.count - kept) }
         createdCount += count
         isProbing = hasPostponed
-        if engagedAt != nil, count == 0, witnesses.isEmpty, pausedUntil <= now { self = CreationBrake() }
+        if engagedAt != nil, count == 0, witnesses.isEmpty, pausedUntil <= now { release() }
+    }
+
+    /// One slow eviction must not start the count again. Until a further object survives, any loss engages the brake.
+    private mutating func release() {
+        var released: CreationBrake = CreationBrake()
+        if engagedAt != nil {
+            released.lostCount = Self.lostCountMin
+            released.pause = pause / 2
+        }
+        self = released
     }
 }

@@ -1,0 +1,96 @@
+"""Controllers that meet quotas, policies and elections. The simulation in ControllersWithAPITests checks the times."""
+import datetime
+import json
+import subprocess
+import time
+
+import pytest
+
+from api_requests import post, request
+from members import Members
+from plane import BIN
+from production import is_populated
+from waiting import eventually
+
+SPEC = {"containers": [{"name": "main", "image": "web:1"}]}
+
+
+def populated(plane, namespace):
+    post(plane, "/api/v1/namespaces", {"metadata": {"name": namespace}})
+    eventually(lambda: is_populated(plane, namespace))
+    return f"/api/v1/namespaces/{namespace}"
+
+
+def martlet(plane, *words):
+    return subprocess.run([BIN / "martlet", *words, "--kubeconfig", plane.kubeconfig], capture_output=True, text=True)
+
+
+def test_jobs_behind_a_quota_start_in_order(plane):
+    space, jobs = populated(plane, "line"), "/apis/batch/v1/namespaces/line/jobs"
+    post(plane, f"{space}/resourcequotas", {"metadata": {"name": "team"}, "spec": {"hard": {"pods": "1"}}})
+    eventually(lambda: plane.get(f"{space}/resourcequotas/team")["status"]["used"])
+    spec = {**SPEC, "restartPolicy": "Never", "schedulerName": "none"}
+    post(plane, f"{space}/pods", {"metadata": {"name": "earlier"}, "spec": spec})
+    names = ["e", "c", "a", "d", "b"]
+    for name in names:
+        post(plane, jobs, {"metadata": {"name": name}, "spec": {"template": {"spec": spec}}})
+        # A Job that reports its status has been refused, and is not woken by that write any more.
+        eventually(lambda name=name: plane.get(f"{jobs}/{name}")["status"]["startTime"])
+    eventually(lambda: 'workqueue_depth{name="job-controller"} 0' in plane.curl("/metrics")[1])
+    order = []
+    for _ in range(len(names) + 1):
+        pod, = eventually(lambda: plane.get(f"{space}/pods?fieldSelector=status.phase%3DPending")["items"])
+        order.append(pod["metadata"].get("labels", {}).get("job-name"))
+        path = f"{space}/pods/{pod['metadata']['name']}/status"
+        ended = {"metadata": {"name": pod["metadata"]["name"]}, "status": {"phase": "Succeeded"}}
+        assert request(plane, "PUT", path, {**pod, **ended})[0] == 200
+    assert order == [None, *names]
+
+
+def test_a_loop_slows_down_is_reported_and_ends_with_its_cause(plane):
+    space = populated(plane, "loop")
+    post(plane, "/api/v1/nodes", {"metadata": {"name": "closed"},
+                                  "spec": {"taints": [{"key": "closed", "effect": "NoExecute"}]}})
+    template = {"metadata": {"labels": {"app": "web"}}, "spec": {**SPEC, "nodeName": "closed"}}
+    post(plane, "/apis/apps/v1/namespaces/loop/replicasets", {"metadata": {"name": "web"}, "spec": {
+        "replicas": 3, "selector": {"matchLabels": {"app": "web"}}, "template": template}})
+    event, = eventually(lambda: plane.get(f"{space}/events?fieldSelector=reason%3DNoProgress")["items"])
+    assert event["message"].startswith(
+        "The controller slows down on ReplicaSet loop/web, because each Pod that it creates is deleted at once")
+
+    def findings():
+        report = json.loads(martlet(plane, "doctor", "--json").stdout)
+        return [one for one in report["findings"] if one["check"] == "controllers" and "loop/web" in one["message"]]
+
+    assert eventually(findings, seconds=400)[0]["status"] == "note"
+    eventually(lambda: request(plane, "PUT", "/api/v1/nodes/closed",
+                               {**plane.get("/api/v1/nodes/closed"), "spec": {}})[0] == 200)
+    eventually(lambda: not findings())
+
+
+@pytest.fixture
+def three(tmp_path):
+    members = Members(tmp_path, 3, "--node-monitor-grace-period", "20s", "--node-startup-grace-period", "20s").start()
+    yield members
+    members.stop()
+
+
+def test_elections_restart_no_timer(three):
+    plane = three.planes[0]
+    pods = populated(plane, "timers") + "/pods"
+    now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+    post(plane, "/api/v1/nodes", {
+        "metadata": {"name": "lost"}, "spec": {"taints": [{"key": "closed", "effect": "NoExecute"}]},
+        "status": {"conditions": [{"type": "Ready", "status": "True", "lastHeartbeatTime": now}]}})
+    began = time.monotonic()
+    post(plane, pods, {"metadata": {"name": "web"}, "spec": {**SPEC, "nodeName": "lost", "tolerations": [
+        {"key": "closed", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 20}]}})
+
+    def has_expired():
+        martlet(plane, "store", "transfer")
+        time.sleep(3)
+        return "deletionTimestamp" in plane.get(f"{pods}/web")["metadata"]
+
+    eventually(has_expired)
+    assert time.monotonic() - began >= 20
+    eventually(lambda: has_expired() and plane.get("/api/v1/nodes/lost")["status"]["conditions"][0]["status"] == "Unknown")
