@@ -28,7 +28,7 @@ final class ReadsTests: Sendable {
 
     private func reads(of name: String, isAlike: @escaping Reads.Rules.IsAlike = { _, _ in false }) -> Reads {
         let rules = Reads.Rules(own: [informer.type], ignored: [], alike: [(informer.type, isAlike)]) {
-            [weak self] key, _ in self?.woken.withLock { $0.append(key.name) }
+            [weak self] key, _, _ in self?.woken.withLock { $0.append(key.name) }
         }
         return Reads(of: Self.key(name), rules)
     }

@@ -116,6 +116,7 @@ actor Simulation {
         let age = now - script.stepStart
         let namespace = script.story.namespace
         let scene = Scene(api: api, world: world, namespace: namespace, stepAge: age) { await self.stop() }
+        let number = script.story.steps.count - script.steps.count
         var problem: String?
         if world.overdrawn.contains(namespace) {
             problem = "too many requests"
@@ -127,7 +128,7 @@ actor Simulation {
             problem = "too late"
         }
         guard let problem else { return script }
-        problems.append("\(namespace), step \(script.story.steps.count - script.steps.count): \(problem)")
+        problems.append("\(namespace), step \(number): \(problem)")
         script.steps = []
         return script
     }
@@ -150,11 +151,22 @@ actor Simulation {
         let lost = try await Machines(api: api, world: world).step(renewsLeases: isHeard)
         if !lost.isEmpty, problems.isEmpty { problems.append("healthy nodes are taken for lost: \(lost)") }
         members.tick(hasQuorum: hasQuorum)
-        // Two requests per second, which is a tenth of what one of Kubernetes' controllers may send.
-        world.state.withLock { [rounds, terms] in $0.requestsMax = 400 + 10 * rounds + 40 * terms }
+        if rounds == 0 || rounds == Self.roundsWithFaults {
+            world.state.withLock { state in
+                state.requests = state.requests.filter { $0.value > state.requestsMax }
+                state.requestsMax = 400
+            }
+        }
+        allowRequests(perSecond: rounds < Self.roundsWithFaults ? 20 : 2)
         if hasQuorum { setFaults() }
         api.time.advance(by: Self.round)
         if let process { try await process.faults.settle(process.queues) }
+    }
+
+    /// A story may cause what one of Kubernetes' controllers may send while there are faults, and a tenth of that
+    /// afterwards. A new leader needs some more.
+    private func allowRequests(perSecond: Int = 0, once: Int = 0) {
+        world.state.withLock { $0.requestsMax += once + perSecond * Int(Self.round.components.seconds) }
     }
 
     private func setFaults() {
@@ -163,6 +175,7 @@ actor Simulation {
             let faults = Faults(stories, world, random: random.split())
             faults.state.withLock { $0.writesLeft = hasElections ? 1 + $0.random.below(400) : .max }
             terms += 1
+            allowRequests(once: 40)
             process = start(faults)
         }
         if !hasFaults { exhaustion?.end() }

@@ -116,7 +116,7 @@ extension Story {
 // MARK: Loops
 
 extension Story {
-    static let loops = [alteredTemplates, releasedPods, evictedPods, alteredEndpoints, heldNamespace]
+    static let loops = [alteredTemplates, releasedPods, evictedPods, undoneScaling, heldNamespace]
 
     private static func slowed(_ kind: String) -> Step {
         Step { scene in
@@ -170,17 +170,15 @@ extension Story {
         ])
 
     /// Each write changes the object, which wakes its controller.
-    private static let alteredEndpoints = Story(
-        namespace: "altered-endpoints",
-        objects: [object("v1", "Service", "s", "spec: {selector: {app: w}, ports: [{port: 80}]}")],
+    private static let undoneScaling = Story(
+        namespace: "undone-scaling", objects: [workload("Deployment", "replicas: 2")],
         alters: { object in
-            guard DiscoveryV1.EndpointSlice(object) != nil else { return }
-            object.objectMeta.labels["checked"] = "v\(object.objectMeta.resourceVersion)"
+            guard var set = AppsV1.ReplicaSet(object) else { return }
+            set.spec.replicas = 1
+            set.metadata.annotations["checked"] = set.metadata.resourceVersion
+            object = set.tree
         },
-        steps: [
-            slowed("Service"), .pause(seconds: 30), .endObstacle,
-            .soon { try await $0.all(DiscoveryV1.EndpointSlice.self).map { $0.metadata.label("checked") } == [nil] },
-        ])
+        steps: [slowed("Deployment"), .pause(seconds: 30), .endObstacle, hasPods(2)])
 
     private static let heldNamespace = Story(
         namespace: "held-namespace", objects: [object("v1", "ConfigMap", "held, finalizers: [example.com/f]", "")],
@@ -211,7 +209,8 @@ extension Story {
         ],
         steps: [
             Step { try await $0.running().count == 1 }, silence("n7"),
-            Step(seconds: 40...65) {
+            // Its last renewal can be older than the step.
+            Step(seconds: 30...65) {
                 try await $0.api.find(CoreV1.Node.self, "n7")?.condition("Ready")?.status == "Unknown"
             },
             // Another node may have the zone's turn.

@@ -12,6 +12,8 @@ struct RolloutPlan: Sendable {
     private var notes: [String: [EventNote]] = [:]
     /// Oldest first.
     private var order: [String]
+    /// Of the set that has the deployment's template: the oldest if there are several.
+    private var newUID: String?
     /// Placeholder for the uid of the set that is to be created.
     private static let newSetUID = ""
 
@@ -21,26 +23,23 @@ struct RolloutPlan: Sendable {
         observed = Dictionary(pairs) { first, _ in first }
         sets = observed
         order = owned.sorted(by: AppsV1.ReplicaSet.isOlder).map(\.metadata.uid)
+        newUID = all.first { $0.hasTemplate(of: deployment) }?.metadata.uid
     }
 
     /// All replica sets, oldest first.
     var all: [AppsV1.ReplicaSet] { order.compactMap { sets[$0] } }
 
-    /// The replica set that has the deployment's template: the oldest if there are several.
-    var new: AppsV1.ReplicaSet? {
-        all.first { $0.hasTemplate(of: deployment) }
-    }
+    /// The replica set that has the deployment's template.
+    var new: AppsV1.ReplicaSet? { newUID.flatMap { sets[$0] } }
 
     /// All replica sets except the new one, oldest first.
-    var old: [AppsV1.ReplicaSet] {
-        let newUID = new?.metadata.uid
-        return all.filter { $0.metadata.uid != newUID }
-    }
+    var old: [AppsV1.ReplicaSet] { order.filter { $0 != newUID }.compactMap { sets[$0] } }
 
     /// Adds a replica set to be created.
     mutating func create(_ set: AppsV1.ReplicaSet) {
         sets[Self.newSetUID] = set
         order.append(Self.newSetUID)
+        newUID = newUID ?? Self.newSetUID
         guard set.size > 0 else { return }
         notes[Self.newSetUID] = [
             deployment.scalingNote(set.metadata.name, from: 0, to: set.size)

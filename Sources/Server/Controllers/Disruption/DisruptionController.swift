@@ -30,7 +30,7 @@ public struct DisruptionController: Controller {
         pods = context.informers.informer(CoreV1.Pod.messageType, .label)
         pods.addDigest(PodDigest.self)
         sets = context.informers.informer(AppsV1.ReplicaSet.messageType)
-        loop.reconciles(budgets).ignoresUpdates(of: CoreV1.Pod.self) { $0.countsLike($1) }
+        loop.reconciles(budgets).ignoresOwnUpdates().ignoresUpdates(of: CoreV1.Pod.self) { $0.countsLike($1) }
         for type in Self.scaledTypes {
             loop.ignoresUpdates(of: type) { old, new in
                 old.objectMeta.generation == new.objectMeta.generation

@@ -127,8 +127,6 @@ public final class EndpointsController: Controller {
     private let endpoints: Informer
     /// Services that were deleted, and whose Endpoints object may still exist.
     private let deleted = Mutex<Set<ObjectKey>>([])
-    /// What each Endpoints object was last derived from, with its version after that. Its own write wakes a key again.
-    private let derivations: Mutex<[ObjectKey: (fingerprint: Int, version: String?)]> = Mutex([:])
 
     public init(_ context: ControllerContext) {
         loop = ControllerLoop(context)
@@ -148,12 +146,8 @@ public final class EndpointsController: Controller {
             let there = endpoints.view(CoreV1.Endpoints.self, key)
             if let observed = watch.observe(key) {
                 deleted.withLock { _ = $0.remove(key) }
-                let derivation = (fingerprint: observed.fingerprint, version: there?.metadata.resourceVersion)
-                if derivations.withLock({ $0[key].map { $0 == derivation } }) == true { return nil }
                 do throws(APIError) {
-                    let written = try await writer.perform(observed.reconcileEndpoints(there))
-                    let version: String? = written.first?.objectMeta.resourceVersion ?? derivation.version
-                    derivations.withLock { $0[key] = (derivation.fingerprint, version) }
+                    try await writer.perform(observed.reconcileEndpoints(there))
                 } catch {
                     writer.report(
                         error, about: there?.tree ?? observed.service.tree,
@@ -164,7 +158,6 @@ public final class EndpointsController: Controller {
                 }
                 return nil
             }
-            derivations.withLock { $0[key] = nil }
             let isDeleted = deleted.withLock { $0.remove(key) != nil }
             do throws(APIError) {
                 try await writer.perform(Self.remove(there, withService: isDeleted))

@@ -57,7 +57,7 @@ extension ObservedService {
         return decision
     }
 
-    /// The endpoints of an address family, grouped by port, and when each pod became ready or unready, by its uid. Both
+    /// The endpoints of an address family, grouped by port, and when each changed pod became ready or unready, by its uid. Both
     /// lack the pods of the slices that are current, which are added to `set`.
     private func groups(_ family: String, _ set: inout SliceSet) -> ([EndpointGroup], [String: Timestamp]) {
         let (endpoints, lists) = endpoints(family)
@@ -67,22 +67,27 @@ extension ObservedService {
         for (index, endpoint) in endpoints.enumerated() {
             if let fields = fields(of: endpoint, publishesAll, distribution) { wanted[fields.hashValue] = index }
         }
+        var others: [Int] = []
         for (slice, digest) in zip(set.there, slices) where set.keeps(slice, family) {
             guard let group = digest.hashes.first.flatMap({ wanted[$0] }).map({ endpoints[$0].ports }),
                 Set(slice.ports) == Set(groups[group].ports), Set(digest.hashes).count == digest.hashes.count,
                 digest.hashes.allSatisfy({ wanted[$0].map { endpoints[$0].ports } == group })
-            else { continue }
+            else {
+                others += digest.hashes
+                continue
+            }
             for hash in digest.hashes { wanted[hash] = nil }
             set.current.insert(slice.metadata.name)
         }
         var changeTimes: [String: Timestamp] = [:]
+        let published: Set<Int> = Set(others)
         let namespace: String = service.metadata.namespace
-        let names: [(name: String, index: Int)] = wanted.values.map { (endpoints[$0].pod.name, $0) }
-        for (_, index) in names.sorted(by: { $0.name < $1.name }) {
+        let names: [(name: String, index: Int, hash: Int)] = wanted.map { (endpoints[$1].pod.name, $1, $0) }
+        for (_, index, hash) in names.sorted(by: { $0.name < $1.name }) {
             let endpoint: PodEndpoint = endpoints[index]
             guard let fields = fields(of: endpoint, publishesAll, distribution) else { continue }
             groups[endpoint.ports].endpoints.append(Self.message(fields, endpoint.reference(in: namespace)))
-            changeTimes[endpoint.pod.uid] = endpoint.pod.readinessChanged
+            if !published.contains(hash) { changeTimes[endpoint.pod.uid] = endpoint.pod.readinessChanged }
         }
         return (groups, changeTimes)
     }
@@ -166,8 +171,9 @@ extension ObservedService {
     private func timed(
         _ draft: SliceDraft, _ isFirst: Bool, _ changeTimes: [String: Timestamp]
     ) -> DiscoveryV1.EndpointSlice {
-        let known = Set((draft.before?.endpoints ?? []).map(\.withoutHints))
-        let changed = draft.after.endpoints.filter { !known.contains($0.withoutHints) }
+        func hasTime(_ endpoint: DiscoveryV1.Endpoint) -> Bool { changeTimes[endpoint.targetRef?.uid ?? ""] != nil }
+        let known = Set((draft.before?.endpoints ?? []).filter(hasTime).map(\.withoutHints))
+        let changed = draft.after.endpoints.filter { hasTime($0) && !known.contains($0.withoutHints) }
         let time =
             isFirst
             ? service.metadata.creationTimestamp

@@ -39,9 +39,10 @@ extension ObservedService {
         let (namespace, publishesAll) = (service.metadata.namespace, service.spec.publishNotReadyAddresses)
         let (endpoints, ports) = endpoints(service.addressFamilies[0])
         var groups: [(ready: [CoreV1.EndpointAddress], unready: [CoreV1.EndpointAddress])] = ports.map { _ in ([], []) }
-        let addresses: [String] = endpoints.map(\.address)
+        let prefixes: [UInt128] = endpoints.map(\.address.sortPrefix)
         let order: [Int] = endpoints.indices.sorted { a, b in
-            addresses[a] == addresses[b] ? endpoints[a].pod.uid < endpoints[b].pod.uid : addresses[a] < addresses[b]
+            guard prefixes[a] == prefixes[b] else { return prefixes[a] < prefixes[b] }
+            return (endpoints[a].address, endpoints[a].pod.uid) < (endpoints[b].address, endpoints[b].pod.uid)
         }
         for index in order where !endpoints[index].pod.isBeingDeleted || publishesAll {
             let endpoint: PodEndpoint = endpoints[index]
@@ -78,5 +79,14 @@ extension ObservedService {
                 $0.appProtocol = port.appProtocol
             }
         }
+    }
+}
+
+extension String {
+    /// Its first 16 bytes as a number, which sorts like them and compares much faster.
+    fileprivate var sortPrefix: UInt128 {
+        var number: UInt128 = 0
+        for (index, byte) in zip(0..<16, utf8) { number |= UInt128(byte) << (120 - 8 * index) }
+        return number
     }
 }

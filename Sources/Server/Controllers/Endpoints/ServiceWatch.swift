@@ -15,7 +15,7 @@ struct ServiceWatch: Sendable {
 
     /// Enqueues a service in `loop` when it changes, or what it has of its pods.
     func feed(_ loop: ControllerLoop) {
-        loop.reconciles(services)
+        loop.reconciles(services).ignoresOwnUpdates()
         loop.ignoresUpdates(of: CoreV1.Pod.self) { $0.looksAlike($1) }
     }
 

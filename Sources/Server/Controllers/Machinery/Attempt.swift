@@ -16,7 +16,8 @@ final class Attempt: Sendable {
         /// Objects that could not be created, because they exist.
         var taken: [ObjectKey] = []
         var hasPostponed: Bool = false
-        var hasUpdated: Bool = false
+        /// The resourceVersions of its updates.
+        var versions: [String] = []
         /// An object whose update has been repeated too often.
         var repeated: Message?
         /// How long a repeated update has to wait.
@@ -66,12 +67,12 @@ final class Attempt: Sendable {
     }
 
     /// Records an update that has changed its object.
-    func note(_ update: Message, at address: ResourceAddress) {
+    func note(_ update: Message, at address: ResourceAddress, version: String) {
         state.withLock { results in
             var record: Brakes.Record = results.record.take() ?? Brakes.Record()
             if record.repetitions.record(update, at: address, now: clock.now) { results.repeated = update }
             results.record = record
-            results.hasUpdated = true
+            results.versions.append(version)
         }
     }
 

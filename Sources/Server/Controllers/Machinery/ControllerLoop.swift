@@ -24,6 +24,7 @@ final class ControllerLoop: Sendable {
         var ignored: [MessageType] = []
         var alike: [(type: MessageType, isAlike: Reads.Rules.IsAlike)] = []
         var tables: [TimerTable] = []
+        var echoes: Echoes?
         var progress: (@Sendable (ObjectKey) -> Int)?
     }
 
@@ -114,6 +115,13 @@ final class ControllerLoop: Sendable {
         return self
     }
 
+    /// Lets no update that a reconcile has made wake its own key. For work that leaves no next step to a later reconcile.
+    @discardableResult
+    func ignoresOwnUpdates() -> ControllerLoop {
+        setup.withLock { $0.echoes = Echoes() }
+        return self
+    }
+
     /// Names a number that changes with the progress of a key whose objects may be short-lived by design. A change of the
     /// key's generation always counts as progress.
     @discardableResult
@@ -163,13 +171,16 @@ final class ControllerLoop: Sendable {
     ) async {
         let setup = self.setup.withLock { $0 }
         let feeds = setup.feeds
-        let rules = Reads.Rules(own: setup.own, ignored: setup.ignored, alike: setup.alike) { [workers] key, count in
-            workers.add(key, after: Self.delay(objectCount: count))
+        let wake: @Sendable (ObjectKey, ObjectChange, Duration) -> Void = { [workers] key, change, delay in
+            if setup.echoes?.holds(key, wokenBy: change, after: delay) != true { workers.add(key, after: delay) }
+        }
+        let rules = Reads.Rules(own: setup.own, ignored: setup.ignored, alike: setup.alike) { key, change, count in
+            wake(key, change, Self.delay(objectCount: count))
         }
         // Handlers are added before the first list, so that all loops share its decoded objects.
         let handlers = feeds.map { feed in
-            let id = feed.informer.onChange(only: feed.filter) { [workers] change in
-                for key in feed.keys(change) { workers.add(key, after: feed.delay) }
+            let id = feed.informer.onChange(only: feed.filter) { change in
+                for key in feed.keys(change) { wake(key, change, feed.delay) }
             }
             return (feed.informer, id)
         }
@@ -187,8 +198,8 @@ final class ControllerLoop: Sendable {
         let subjects: Brakes.Subjects = Brakes.Subjects(object: object, progress: setup.progress)
         await workers.run(count: workerCount, object: object) { [self] key in
             if workers.resetDropped() { addAll(feeds) }
-            guard let budget = makeBudget?() else { return await attempt(key, rules, subjects, work) }
-            let outcome = await budget.run { await self.attempt(key, rules, subjects, work) }
+            guard let budget = makeBudget?() else { return await attempt(key, rules, subjects, setup.echoes, work) }
+            let outcome = await budget.run { await self.attempt(key, rules, subjects, setup.echoes, work) }
             guard let limit = budget.exceeded, limit != .cancelled else { return outcome }
             if let object = object(key) { report(limit, about: object) }
             return .requeue(after: Self.overBudgetPause)
@@ -199,7 +210,7 @@ final class ControllerLoop: Sendable {
     }
 
     private func attempt(
-        _ key: ObjectKey, _ rules: Reads.Rules, _ subjects: Brakes.Subjects,
+        _ key: ObjectKey, _ rules: Reads.Rules, _ subjects: Brakes.Subjects, _ echoes: Echoes?,
         _ work: @Sendable (ObjectKey) async throws(APIError) -> Duration?
     ) async -> Workers<ObjectKey>.Outcome {
         let owner: QuotaLines.Owner = QuotaLines.Owner(key: key, workers: workers)
@@ -210,8 +221,10 @@ final class ControllerLoop: Sendable {
         }
         let start: Duration = time.uptime
         let attempt: Attempt = Attempt(key, in: workers, clock: timers.clock, record: record)
+        echoes?.begin(key)
         let result: Result<Duration?, APIError> = await reconcile(key, rules, attempt, work)
         let results: Attempt.Results = attempt.results
+        if let delay = echoes?.end(key, written: results.versions) { workers.add(key, after: delay) }
         if let pause = brakes.end(results, of: key, subjects) { workers.add(key, after: pause) }
         if let shortage = results.shortage {
             quotaLines.refuse(owner, shortage) {

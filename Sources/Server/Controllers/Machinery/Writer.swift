@@ -31,16 +31,12 @@ extension Writer {
     ///
     /// Skips the creations that exceed the ``CreationAllowance`` without an error. Writes nothing once the reconcile has
     /// exceeded its budget.
-    ///
-    /// - Returns: The metadata of the objects that were created or changed.
-    @discardableResult
-    func perform(_ writes: [Write]) async throws(APIError) -> [Message] {
+    func perform(_ writes: [Write]) async throws(APIError) {
         try Budget.require()
         let outcome = await execute(writes, areOrdered: false)
         let unconfirmed: APIError? = try await wait(for: outcome.traces.flatMap(expectations))
         Attempt.current?.note(created: outcome.traces.compactMap(watchedCreation))
         if let failure = outcome.failure ?? unconfirmed { throw failure }
-        return outcome.traces.compactMap(\.stored)
     }
 
     /// Returns when to reconcile again. The loop keeps that time also if a write fails.
@@ -59,13 +55,6 @@ extension Writer {
         case deleted(Message)
         /// The response says that the object is gone. A proxy or a server that is starting says so too.
         case missing(Message, APIError)
-
-        var stored: Message? {
-            switch self {
-            case .created(_, let object), .written(let object): object
-            case .deleted, .missing: nil
-            }
-        }
     }
 
     private struct Outcome: Sendable {
@@ -213,9 +202,8 @@ extension Writer {
             if let patch { try await client.patch(address, patch, Writer.options) } else {
                 try await client.update(object, at: address, Writer.options)
             }
-        if written.objectMeta.resourceVersion != object.objectMeta.resourceVersion {
-            attempt?.note(object, at: address)
-        }
+        let version: String = written.objectMeta.resourceVersion
+        if version != object.objectMeta.resourceVersion { attempt?.note(object, at: address, version: version) }
         return .written(written)
     }
 

@@ -38,7 +38,7 @@ private struct ReplicaLoop<Owner: ReplicaOwner>: Sendable {
         writer = Writer(context)
         pods = ControlledObjects(context.informers)
         pods.objects.addDigest(PodDigest.self)
-        loop.reconciles(pods.owners)
+        loop.reconciles(pods.owners).ignoresOwnUpdates()
     }
 
     func run() async {

@@ -9,7 +9,7 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
     ///
     /// - Parameter allowsMapped: Whether to accept an IPv4-mapped IPv6 address, such as `::ffff:10.1.2.3`.
     public init?(_ text: some StringProtocol, allowsMapped: Bool = false) {
-        guard let bytes = text.contains(":") ? Self.long(String(text)) : Self.short(text) else { return nil }
+        guard let bytes = Self.short(text) ?? (text.contains(":") ? Self.long(String(text)) : nil) else { return nil }
         self.bytes = bytes
         guard allowsMapped || mappedIPv4 == nil else { return nil }
     }
@@ -52,11 +52,21 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     private static func short(_ text: some StringProtocol) -> [UInt8]? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        let bytes = parts.compactMap { part in
-            part.utf8.allSatisfy { 0x30...0x39 ~= $0 } && (part == "0" || part.first != "0") ? UInt8(part) : nil
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(4)
+        var part: Int?
+        for byte in text.utf8 {
+            if byte == UInt8(ascii: "."), let number = part.take(), bytes.count < 3 {
+                bytes.append(UInt8(number))
+                continue
+            }
+            let number: Int = (part ?? 0) * 10 + Int(byte) - 0x30
+            guard 0x30...0x39 ~= byte, part != 0, number <= 255 else { return nil }
+            part = number
         }
-        return parts.count == 4 && bytes.count == 4 ? bytes : nil
+        guard let part, bytes.count == 3 else { return nil }
+        bytes.append(UInt8(part))
+        return bytes
     }
 
     private static func long(_ text: String) -> [UInt8]? {

@@ -127,8 +127,7 @@ struct ObjectCache: Sendable {
 
     /// The digests of the objects with `value`, in no particular order.
     func digests<Digest: ObjectDigest>(_ type: Digest.Type, _ index: ObjectIndex, _ value: String) -> [Digest] {
-        let column = column(type)
-        return slots(index, value).compactMap { column[$0] }
+        column(type).all(in: slots(index, value))
     }
 
     func digest<Digest: ObjectDigest>(_ type: Digest.Type, _ key: ObjectKey) -> Digest? {

@@ -60,4 +60,12 @@ struct Digests<Digest: ObjectDigest>: DigestColumn {
     mutating func remove(_ slot: Int32) { values[Int(slot)] = nil }
 
     subscript(slot: Int32) -> Digest? { values[Int(slot)] }
+
+    /// Copies each digest once, which `compactMap` does not for a type that it does not know.
+    func all(in slots: Set<Int32>) -> [Digest] {
+        var found: [Digest] = []
+        found.reserveCapacity(slots.count)
+        for slot in slots { if let digest = values[Int(slot)] { found.append(digest) } }
+        return found
+    }
 }

@@ -16,11 +16,11 @@ package final class Reads: Sendable {
         let ignored: [MessageType]
         let alike: [(type: MessageType, isAlike: IsAlike)]
         /// Gets the number of objects in the largest read.
-        let wake: @Sendable (ObjectKey, Int) -> Void
+        let wake: @Sendable (ObjectKey, ObjectChange, Int) -> Void
 
         package init(
             own: [MessageType], ignored: [MessageType], alike: [(type: MessageType, isAlike: IsAlike)],
-            wake: @escaping @Sendable (ObjectKey, _ objectCount: Int) -> Void
+            wake: @escaping @Sendable (ObjectKey, ObjectChange, _ objectCount: Int) -> Void
         ) {
             self.own = own
             self.ignored = ignored
@@ -123,7 +123,7 @@ package final class Reads: Sendable {
             let isConcerned: Bool = known ?? reader.rules.isConcerned(by: change)
             if known == nil { verdicts.append((reader.rules, isConcerned)) }
             guard isConcerned, selects.map(change.touches) ?? true else { continue }
-            reader.rules.wake(reader.key, reader.objectCount.load(ordering: .relaxed))
+            reader.rules.wake(reader.key, change, reader.objectCount.load(ordering: .relaxed))
         }
     }
 }
