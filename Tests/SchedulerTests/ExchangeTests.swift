@@ -130,6 +130,43 @@ struct ExchangeTests {
         await task.value
     }
 
+    @Test("loads a new version of the active strategy as the shadow alone, until it is promoted")
+    func newVersionAsShadow() async throws {
+        let directory = try plugins("spread", "bin-packing")
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let api = FakeAPI(time: time)
+        try await createNodes(api)
+        _ = try await api.create(
+            MartletSchedulingV1.SchedulingPolicy { ($0.metadata.name, $0.spec.strategy) = ("default", "bin-packing") })
+        let task = start(api, directory)
+        func status() -> MartletSchedulingV1.SchedulingPolicyStatus? {
+            api.all(MartletSchedulingV1.SchedulingPolicy.self).first?.status
+        }
+        func change(_ spec: String) async throws {
+            _ = try await api.patch(
+                ResourceAddress(MartletSchedulingV1.SchedulingPolicy.messageType, name: "default"),
+                Patch(.merge, json: #"{"spec":\#(spec)}"#), WriteOptions())
+        }
+        try #require(await eventually { status()?.active?.id == "bin-packing" })
+        let old = status()?.active?.sha256
+        let file = URL(fileURLWithPath: "\(directory)/libmartlet-bin-packing.so")
+        try (Data(contentsOf: file) + [0]).write(to: file, options: .atomic)
+        try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: file.path)
+
+        for shadow in ["bin-packing", "spread", ""] {
+            try await change(#"{"shadow":"\#(shadow)"}"#)
+            try #require(await eventually { status()?.shadow?.id ?? "" == shadow })
+            #expect(status()?.active?.sha256 == old)
+        }
+        try await change(#"{"shadow":"bin-packing","promoteAfter":"1s"}"#)
+        try #require(await eventually { status()?.shadow != nil })
+        _ = try await api.create(pod("web"))
+        #expect(await time.advance(until: { status()?.shadow == nil && status()?.active?.sha256 != old }))
+        #expect(status()?.active?.id == "bin-packing")
+        task.cancel()
+        await task.value
+    }
+
     @Test("happens by itself when the shadow has worked long enough, and the policy says so")
     func promotion() async throws {
         let directory = try plugins("spread", "bin-packing")

@@ -85,8 +85,9 @@ final class EngineDriver {
     private let metrics: SchedulerMetrics
     /// The last request of the policy, to avoid loading the same strategies again.
     private var requested: RequestedStrategies?
-    /// Whether the requested strategies are not prepared yet.
-    private var isPreparing = false
+    /// The roles whose requested strategies are not prepared yet.
+    private var awaited: Set<StrategyCalls.Role> = []
+    private var isPreparing: Bool { !awaited.isEmpty }
     /// Whether the strategies of the first policy have been prepared. No pod is placed before.
     private var isPrepared = false
     /// When the requested shadow began to work without a fault, according to the policy's status.
@@ -208,22 +209,35 @@ extension EngineDriver {
         }
         // The first policy after the start is the stored one, not a new choice of a user.
         let isChosenAnew = requested != nil
-        (requested, isPreparing) = (wanted, true)
-        let cluster = isChosenAnew && PluginLoader.needsTrial(wanted.strategy) ? engine.contents : nil
-        return StrategyPreparation.Request(requested: wanted, isChosenAnew: isChosenAnew, cluster: cluster)
+        // The promotion of a new version of the active strategy changes no name.
+        let isPromoted: Bool = promotion != nil && promoteAfter == nil && requested?.shadow == wanted.strategy
+        if wanted.strategy != requested?.strategy || wanted.config != requested?.config || isPromoted {
+            awaited.insert(.active)
+        }
+        if wanted.shadow != requested?.shadow { awaited.insert(.shadow) }
+        requested = wanted
+        let needsTrial: Bool = isChosenAnew && awaited.contains(.active) && PluginLoader.needsTrial(wanted.strategy)
+        return StrategyPreparation.Request(
+            requested: wanted, roles: awaited, isChosenAnew: isChosenAnew, cluster: needsTrial ? engine.contents : nil)
     }
 
     /// Uses strategies from the next decision on.
     private func activate(_ strategies: PreparedStrategies) {
         // The policy may name others by now.
         guard strategies.requested == requested else { return }
-        (isPreparing, isPrepared, lastDifference, refusal, shadowRefusal) = (false, true, nil, nil, nil)
-        switch strategies.strategy {
-        case .success(let strategy): host.activate(strategy)
+        awaited.subtract(strategies.roles)
+        (isPrepared, lastDifference) = (true, nil)
+        switch strategies.results[.active] {
+        case .success(let strategy):
+            refusal = nil
+            host.activate(strategy)
         case .failure(let error): refusal = error
+        case nil: break
         }
+        guard strategies.roles.contains(.shadow) else { return }
+        shadowRefusal = nil
         var shadow: (any PluginStrategy)?
-        switch strategies.shadow {
+        switch strategies.results[.shadow] {
         case .success(let strategy): shadow = strategy
         case .failure(let error): shadowRefusal = error
         case nil: break

@@ -21,9 +21,10 @@ struct RequestedStrategies: Equatable, Sendable {
 /// The strategies of a policy, ready to decide, or why they are not.
 struct PreparedStrategies: Sendable {
     var requested: RequestedStrategies
-    var strategy: Result<any PluginStrategy, PluginRefusal>
-    /// nil if the policy has no shadow.
-    var shadow: Result<any PluginStrategy, PluginRefusal>?
+    /// The other role keeps what it has.
+    var roles: Set<StrategyCalls.Role>
+    /// Has no entry for a shadow that the policy does not name.
+    var results: [StrategyCalls.Role: Result<any PluginStrategy, PluginRefusal>] = [:]
 }
 
 /// Loads, checks and tests strategies on threads of their own, so that decisions go on meanwhile.
@@ -31,6 +32,8 @@ struct StrategyPreparation: Sendable {
     /// The strategies of a policy, to be loaded.
     struct Request: Sendable {
         var requested: RequestedStrategies
+        /// Those whose selection has changed. The file of the other may have been replaced by a version that nobody chose.
+        var roles: Set<StrategyCalls.Role>
         /// Whether a user has chosen the strategies since the start.
         var isChosenAnew: Bool
         /// The cluster on which the strategy is tried; nil if it needs no trial.
@@ -45,10 +48,14 @@ struct StrategyPreparation: Sendable {
 
     func prepare(_ request: Request) async -> PreparedStrategies {
         let requested = request.requested
-        let strategy = await load(requested.strategy, requested.config, .active, request)
-        var shadow: Result<any PluginStrategy, PluginRefusal>?
-        if !requested.shadow.isEmpty { shadow = await load(requested.shadow, nil, .shadow, request) }
-        return PreparedStrategies(requested: requested, strategy: strategy, shadow: shadow)
+        var prepared: PreparedStrategies = PreparedStrategies(requested: requested, roles: request.roles)
+        if request.roles.contains(.active) {
+            prepared.results[.active] = await load(requested.strategy, requested.config, .active, request)
+        }
+        if request.roles.contains(.shadow), !requested.shadow.isEmpty {
+            prepared.results[.shadow] = await load(requested.shadow, nil, .shadow, request)
+        }
+        return prepared
     }
 
     private func load(

@@ -98,6 +98,8 @@ extension PluginHost {
         self.strategy = strategy
         failures = FailureCount()
         failure = nil
+        // The shadow is compared with another strategy now.
+        shadow = shadow.map { Shadow(id: $0.id, faultlessSinceSeconds: $0.faultlessSinceSeconds, sha256: $0.sha256) }
         restart()
     }
 
