@@ -77,8 +77,12 @@ public struct AttachDetachController: Controller {
         }
         // An attachment can outlive its node.
         loop.watches(attachments) { [memory] change in
-            if change.old == nil { memory.forgetOffer(change.key.name) }
-            return Self.attachmentNode.values(change.object).map { ObjectKey(name: $0) }
+            let names: [String] = Self.attachmentNode.values(change.object)
+            if change.old == nil {
+                for name in names { memory.note(name, isSettled: false) }
+                memory.forgetOffer(change.key.name)
+            }
+            return names.map { ObjectKey(name: $0) }
         }
         loop.ignoresUpdates(of: CoreV1.Node.self) { AttachmentState($0) == AttachmentState($1) }
         // The attachments of short Jobs are short-lived.
@@ -92,6 +96,7 @@ public struct AttachDetachController: Controller {
             let node = nodes.view(CoreV1.Node.self, key)
             guard node?.waitsForAttachments ?? true else {
                 unused[key] = [:]
+                memory.note(key.name, isSettled: true)
                 return nil
             }
             var observed = ObservedNodeVolumes(name: key.name, node: node, now: context.time.now)
@@ -106,7 +111,10 @@ public struct AttachDetachController: Controller {
                 guard let name = source.persistentVolumeName else { return nil }
                 return (attachment, volumes.view(CoreV1.PersistentVolume.self, ObjectKey(name: name)))
             }
-            observed.unusedSince = unusedSince(observed)
+            let used: Set<String> = Set(observed.wanted.map { $0.attachmentName(key.name) })
+            memory.note(
+                key.name, isSettled: observed.attachments.allSatisfy { used.contains($0.attachment.metadata.name) })
+            observed.unusedSince = unusedSince(observed, used: used)
             let plan = observed.plan()
             let news = memory.news(plan.warnings, on: key.name)
             try await writer.perform(news.map(Write.announce))
@@ -119,8 +127,7 @@ public struct AttachDetachController: Controller {
         }
     }
 
-    private func unusedSince(_ observed: ObservedNodeVolumes) -> [String: Timestamp] {
-        let used: Set<String> = Set(observed.wanted.map { $0.attachmentName(observed.name) })
+    private func unusedSince(_ observed: ObservedNodeVolumes, used: Set<String>) -> [String: Timestamp] {
         let idle: [MetaV1.ObjectMeta] = observed.attachments.filter { !observed.mayBeUsed($0.attachment, $0.volume) }
             .map(\.attachment.metadata).filter { !used.contains($0.name) && !$0.isBeingDeleted }
         let starts: TimerTable.Starts = unused.keep(idle.map(\.uid), of: ObjectKey(name: observed.name))
@@ -154,26 +161,32 @@ public struct AttachDetachController: Controller {
             }
         }
         for (disk, var use) in wanted.sorted(by: { $0.key < $1.key }) {
-            if !use.volume.isSharedByNodes, !attachments.contains(ObjectKey(name: use.attachmentName(observed.name))) {
+            if !attachments.contains(ObjectKey(name: use.attachmentName(observed.name))) {
                 try await findRivals(of: &use, disk, besides: observed.name)
             }
             observed.wanted.append(use)
         }
     }
 
-    /// Adds the other nodes that a disk is attached to, and their pods that use it.
+    /// Adds the other nodes whose attachment of a disk excludes this use, and their pods that use it.
     private func findRivals(of use: inout ObservedNodeVolumes.Wanted, _ disk: String, besides node: String)
         async throws(APIError)
     {
         // An offer is forgotten when the informer shows its attachment, so it is read first.
         let offered: String? = memory.node(thatWasOffered: disk)
+        let isShared: Bool = use.volume.isSharedByNodes
         let twins: [CoreV1.PersistentVolume] = volumes.views(CoreV1.PersistentVolume.self, Self.volumeDisk, disk)
+            .filter { !isShared || !$0.isSharedByNodes }
         var others: Set<String> = Set(
-            (twins.map(\.metadata.name) + [disk])
+            (twins.map(\.metadata.name) + (isShared ? [] : [disk]))
                 .flatMap { attachments.views(StorageV1.VolumeAttachment.self, Self.attachmentVolume, $0) }
                 .map(\.spec.nodeName))
-        for name in nodes.objects(Self.nodeDisk, disk).map(\.objectMeta.name)
-        where attachments.contains(ObjectKey(name: use.attachmentName(name))) { others.insert(name) }
+        // The volume of an attachment may be gone.
+        let suspects: [String] =
+            isShared ? [] : nodes.objects(Self.nodeDisk, disk).map(\.objectMeta.name) + memory.unsettled
+        for name in suspects where attachments.contains(ObjectKey(name: use.attachmentName(name))) {
+            others.insert(name)
+        }
         if let offered, offered != node, !others.contains(offered), try await exists(use.attachmentName(offered)) {
             others.insert(offered)
         }
@@ -217,11 +230,19 @@ public struct AttachDetachController: Controller {
             /// have been lost.
             var offers: [String: (node: String, attachment: String)] = [:]
             var disksByAttachment: [String: String] = [:]
+            var unsettled: Set<String> = []
             /// By node.
             var warnings: [String: [String: [EventNote]]] = [:]
         }
 
         private let state = Mutex(State())
+
+        /// The nodes that may have an attachment that no pod wants. A node stops listing a disk before it is detached.
+        var unsettled: [String] { state.withLock { Array($0.unsettled) } }
+
+        func note(_ node: String, isSettled: Bool) {
+            state.withLock { if isSettled { $0.unsettled.remove(node) } else { $0.unsettled.insert(node) } }
+        }
 
         func recordOffer(of disk: String, to node: String, as attachment: String) {
             state.withLock { state in

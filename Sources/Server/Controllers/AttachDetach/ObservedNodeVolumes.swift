@@ -15,7 +15,7 @@ struct ObservedNodeVolumes: Sendable {
         var isInline = false
         /// Pods on the node that use it.
         var pods: [CoreV1.ObjectReference] = []
-        /// Other nodes that it is attached to.
+        /// Other nodes whose attachment excludes one to this node.
         var otherNodes: [String] = []
         /// Pods on these nodes that use it.
         var otherPods: [ObjectKey] = []
@@ -75,7 +75,7 @@ struct ObservedNodeVolumes: Sendable {
         plan.decision.writes = deletions.after(status.isEmpty ? [] : [.ordered(status)])
         let existing = Set(attachments.map(\.attachment.metadata.name))
         for use in wanted where node != nil && !existing.contains(use.attachmentName(name)) {
-            if use.otherNodes.isEmpty || use.volume.isSharedByNodes {
+            if use.otherNodes.isEmpty {
                 plan.decision.writes.append(.create(use.attachment(to: name).tree))
             } else {
                 plan.warnings[use.attachmentName(name)] = use.refusal
