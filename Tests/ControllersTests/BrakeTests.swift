@@ -51,6 +51,19 @@ struct CreationBrakeTests {
         for _ in 0..<100 { #expect(round(of: 3, loss: .deleted, after: .seconds(5)) == nil) }
     }
 
+    @Test("stays engaged through a round that only deletes")
+    mutating func deletingRound() {
+        for _ in 0..<22 { _ = round(of: 1, loss: .failed) }
+        let engagedAt = brake.engagedAt
+        #expect(engagedAt != nil)
+        for _ in 0..<5 {
+            let pause = round(of: 0, loss: .failed, after: .seconds(10)) ?? .zero
+            _ = round(of: 0, loss: nil, after: pause)
+            _ = round(of: 1, loss: nil)
+        }
+        #expect(brake.engagedAt == engagedAt)
+    }
+
     @Test("doubles its pause up to ten seconds, and is released by a survivor")
     mutating func loop() {
         for _ in 0..<21 { #expect(round(of: 1, loss: .failed) == nil) }
@@ -58,7 +71,9 @@ struct CreationBrakeTests {
         for _ in 0..<7 { pauses.append(round(of: 1, loss: .failed, after: pauses.last ?? .zero) ?? .zero) }
         #expect(pauses == [0.5, 1, 2, 4, 8, 10, 10].map { .seconds($0) })
         #expect(brake.hold(now: now) == CreationBrake.youth)
-        #expect(round(of: 0, loss: nil, after: CreationBrake.youth) == nil)
+        // An object that the controller has not looked at may be one that it releases.
+        #expect(round(of: 0, loss: nil, after: CreationBrake.youth) != nil)
+        #expect(round(of: 0, loss: nil) == nil)
         #expect(round(of: 1, loss: nil) == nil)
         #expect(round(of: 1, loss: .failed) == .seconds(10))
     }
@@ -80,6 +95,14 @@ struct RepetitionBrakeTests {
     mutating func flapping() {
         let results = (0..<100).map { brake.record(map($0 % 2), at: ResourceAddress(of: map(0)), now: .zero) }
         #expect(!results.contains(true))
+    }
+
+    @Test("ignores the status that an update carries")
+    mutating func changingStatus() {
+        let sets = (0..<30).map { number in
+            AppsV1.ReplicaSet { ($0.metadata.name, $0.spec.replicas, $0.status.replicas) = ("a", 2, number) }.tree
+        }
+        #expect(sets.map { brake.record($0, at: ResourceAddress(of: $0), now: .zero) }.firstIndex(of: true) == 18)
     }
 
     @Test("delays only the update that is repeated, whatever annotations it carries")

@@ -51,12 +51,12 @@ struct SuccessionTests {
 
     @Test("includes the last turn of a zone, whichever node is listed first")
     func zones() throws {
-        func observed(_ timers: TimerTable.Starts) -> ZoneDisruption {
+        func observed(_ timers: TimerTable.Starts, tainted: [String: Duration] = [:]) -> ZoneDisruption {
             var zones = ZoneDisruption(grace: .seconds(50))
             for name in ["lost", "also-lost", "a", "b", "c"] {
                 _ = zones.observe(name, ZoneDisruption.Member(zone: "z", isReady: name.count == 1), now: .seconds(100))
             }
-            zones.resume(timers, now: .seconds(100))
+            zones.resume(timers, tainted: tainted, now: .seconds(100))
             return zones
         }
         var first = observed([:])
@@ -64,5 +64,7 @@ struct SuccessionTests {
         var second = observed(try #require(first.timers(now: .seconds(100))))
         #expect(second.permission(for: "also-lost", needsTaint: true, now: .seconds(105)) == .withheld)
         #expect(second.admit(now: .seconds(110)) == ["also-lost"])
+        var uninformed = observed([:], tainted: ["lost": .seconds(100)])
+        #expect(uninformed.permission(for: "also-lost", needsTaint: true, now: .seconds(105)) == .withheld)
     }
 }

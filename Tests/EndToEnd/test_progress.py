@@ -42,7 +42,7 @@ def test_jobs_behind_a_quota_start_in_order(plane):
         pod, = eventually(lambda: plane.get(f"{space}/pods?fieldSelector=status.phase%3DPending")["items"])
         order.append(pod["metadata"].get("labels", {}).get("job-name"))
         path = f"{space}/pods/{pod['metadata']['name']}/status"
-        ended = {"metadata": {"name": pod["metadata"]["name"]}, "status": {"phase": "Succeeded"}}
+        ended = {"metadata": {**pod["metadata"], "resourceVersion": ""}, "status": {"phase": "Succeeded"}}
         assert request(plane, "PUT", path, {**pod, **ended})[0] == 200
     assert order == [None, *names]
 

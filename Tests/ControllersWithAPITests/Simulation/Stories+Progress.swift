@@ -9,7 +9,7 @@ import Wire
 // MARK: Obstacles that end
 
 extension Story {
-    static let obstacles = [refusedDeletions, outage, fullQuota, failingJob, sharedDisk]
+    static let obstacles = [refusedDeletions, outage, fullQuota, failingJob, ignoredWrites, sharedDisk, mixedDisk]
 
     /// There are more StatefulSets than workers.
     private static let refusedDeletions = Story(
@@ -78,31 +78,84 @@ extension Story {
             Step { try await $0.all(BatchV1.Job.self).first?.status.trueCondition("Failed") != nil },
         ])
 
-    /// Two volumes name one disk, and their pods are on different nodes.
+    /// The writes are accepted and change nothing, so no watch wakes their controllers.
+    private static let ignoredWrites = Story(
+        namespace: "ignored-writes", objects: [workload("Deployment", "replicas: 2")],
+        alters: { object in
+            guard var set = AppsV1.ReplicaSet(object) else { return }
+            set.spec.replicas = 1
+            object = set.tree
+        },
+        steps: [slowed("Deployment"), .endObstacle, hasPods(2)])
+
+    /// A volume for many nodes waits for an exclusive one with the same disk, but not for another of its kind.
+    private static let mixedDisk = Story(
+        namespace: "mixed-disk", objects: mountedDisk("four", as: "alone", on: "n4"),
+        steps: [
+            Step { try await $0.running().count == 1 },
+            mountsForMany(on: "n5"), .pause(seconds: 30), .soon { try await $0.running().count == 1 },
+            Step { try await $0.delete(CoreV1.Pod.self, "alone") },
+            Step { try await $0.running().map(\.metadata.name) == ["many-n5"] }, mountsForMany(on: "n4"),
+            Step { try await $0.running().count == 2 },
+        ])
+
+    private static func mountsForMany(on node: String) -> Step {
+        .act { scene in
+            for text in mountedDisk("four", as: "many-\(node)", on: node, mode: "ReadWriteMany") {
+                try await scene.create(text)
+            }
+        }
+    }
+
+    /// Two volumes name one disk, and their pods are on different nodes. The first volume is gone before its disk is detached.
     private static let sharedDisk = Story(
         namespace: "shared-disk",
         objects: ["n4", "n5"].flatMap { mountedDisk("three", as: "twin-\($0)", on: $0) },
         steps: [
             attachedOnce { try await $0.running().count == 1 }, attachedOnce { $0.stepAge >= .seconds(30) },
-            Step { try await $0.delete(CoreV1.Pod.self, $0.running()[0].metadata.name) },
+            setTwinsFinalizers(#"["example.com/attacher"]"#),
+            .act { scene in
+                let name = try await scene.running()[0].metadata.name
+                _ = try await scene.delete(CoreV1.PersistentVolume.self, name)
+                _ = try await scene.patch(CoreV1.PersistentVolume.self, name, #"{"metadata":{"finalizers":[]}}"#)
+                _ = try await scene.delete(CoreV1.Pod.self, name)
+            },
+            attachedOnce { try await twins($0).first?.metadata.isBeingDeleted == true },
+            attachedOnce { $0.stepAge >= .seconds(30) }, setTwinsFinalizers("[]"),
             attachedOnce { try await $0.running().count == 1 },
         ])
 
+    private static func twins(_ scene: Scene) async throws -> [StorageV1.VolumeAttachment] {
+        try await scene.all(StorageV1.VolumeAttachment.self)
+            .filter { $0.spec.source.persistentVolumeName?.hasPrefix("twin-") == true }
+    }
+
+    private static func setTwinsFinalizers(_ list: String) -> Step {
+        Step { scene in
+            let name = try #require(await twins(scene).first).metadata.name
+            return try await scene.patch(
+                StorageV1.VolumeAttachment.self, name, #"{"metadata":{"finalizers":\#(list)}}"#)
+        }
+    }
+
     private static func attachedOnce(until isDone: @escaping @Sendable (Scene) async throws -> Bool) -> Step {
         Step { scene in
-            let all = try await scene.all(StorageV1.VolumeAttachment.self)
-            #expect(all.count { $0.spec.source.persistentVolumeName?.hasPrefix("twin-") == true } <= 1)
+            let all = try await twins(scene)
+            #expect(all.count <= 1)
             return try await isDone(scene)
         }
     }
 
     /// A volume, its claim and a pod, all with one name.
-    private static func mountedDisk(_ handle: String, as name: String, on node: String) -> [String] {
+    private static func mountedDisk(_ handle: String, as name: String, on node: String, mode: String = "ReadWriteOnce")
+        -> [String]
+    {
         let volume = """
-            spec: {accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}, storageClassName: \(name),
+            spec: {accessModes: [\(mode)], capacity: {storage: 1Gi}, storageClassName: \(name),
                    csi: {driver: driver.example.com, volumeHandle: \(handle)}}
             """
-        let claim = "spec: {volumeName: \(name), storageClassName: \(name), \(claimSpec)}"
+        let claim = "spec: {volumeName: \(name), storageClassName: \(name), \(claimSpec)}".replacing(
+            "ReadWriteOnce", with: mode)
         let volumes = "volumes: [{name: v, persistentVolumeClaim: {claimName: \(name)}}]"
         return [
             object("v1", "PersistentVolume", name, volume), object("v1", "PersistentVolumeClaim", name, claim),

@@ -22,6 +22,8 @@ final class Attempt: Sendable {
         var repeated: Message?
         /// How long a repeated update has to wait.
         var repetitionHold: Duration?
+        /// An object that an accepted write has left as it was. No watch tells when that would be different.
+        var unchanged: Message?
         /// What the first write that a quota has refused needs.
         var shortage: QuotaShortage?
         /// Whether a write has failed for another reason.
@@ -100,6 +102,8 @@ final class Attempt: Sendable {
             results.hasOtherFailure = results.hasOtherFailure || shortage == nil || shortage != results.shortage
         }
     }
+
+    func note(unchanged object: Message) { state.withLock { $0.unchanged = $0.unchanged ?? object } }
 
     func note(awaited: String) { state.withLock { $0.awaited = awaited } }
 }

@@ -235,7 +235,12 @@ final class ControllerLoop: Sendable {
         }
         switch result {
         case .success(let pause):
-            if brakes.slowsPolling(of: key, for: results.awaited, subjects) { return .requeue(after: Retry.pauseMax) }
+            let ignored: String? = results.unchanged.map {
+                "Its update of \($0.type.kind) \(ObjectKey(of: $0)) has no effect: check mutating admission"
+            }
+            let isSlow: Bool = brakes.slowsPolling(of: key, for: results.awaited ?? ignored, subjects)
+            if isSlow, results.awaited != nil { return .requeue(after: Retry.pauseMax) }
+            if ignored != nil { workers.add(key, after: Retry.pauseMax) }
             return (results.hasPostponed ? .zero : pause).map { .requeue(after: $0) } ?? .done
         case .failure(let error):
             logError(error, key)

@@ -204,6 +204,16 @@ extension Writer {
             }
         let version: String = written.objectMeta.resourceVersion
         if version != object.objectMeta.resourceVersion { attempt?.note(object, at: address, version: version) }
+        return trace(of: written, after: object)
+    }
+
+    private func trace(of written: Message, after object: Message) -> Trace {
+        let metadata: MetaV1.ObjectMeta = written.objectMeta
+        // The write that removes an object can return the revision before it.
+        let isRemoved: Bool = metadata.isBeingDeleted && metadata.finalizers.isEmpty
+        if metadata.resourceVersion == object.objectMeta.resourceVersion, !isRemoved {
+            Attempt.current?.note(unchanged: object)
+        }
         return .written(written)
     }
 
@@ -211,7 +221,7 @@ extension Writer {
     private func patch(_ object: Message, subresource: String? = nil, _ patch: Patch) async throws(APIError) -> Trace {
         let address: ResourceAddress = ResourceAddress(of: object, subresource: subresource)
         do throws(APIError) {
-            return .written(try await client.patch(address, patch, Writer.options))
+            return trace(of: try await client.patch(address, patch, Writer.options), after: object)
         } catch {
             if error.isNotFound { return .missing(object, error) }
             throw error

@@ -79,9 +79,18 @@ public final class NodeController: Controller {
             .map { ObjectKey(name: $0) }
     }
 
+    private func resumeZones() {
+        var tainted: [String: Duration] = [:]
+        nodes.forEachObject { object in
+            guard let node = CoreV1.Node(object), ObservedNode.hasEvictionTaint(node) else { return }
+            tainted[node.metadata.name] = clock.time(of: ResourceVersion(node.metadata.resourceVersion))
+        }
+        zones.withLock { [tainted] in $0.resume(zoneTimers[Self.allZones], tainted: tainted, now: clock.now) }
+    }
+
     private func reconcile(_ key: ObjectKey) async throws(APIError) -> Duration? {
         let node = nodes.view(CoreV1.Node.self, key)
-        zones.withLock { $0.resume(zoneTimers[Self.allZones], now: clock.now) }
+        if !zones.withLock({ $0.isResumed }) { resumeZones() }
         for other in observe(key, node) { loop.add(other) }
         guard let node else {
             silences[key] = [:]

@@ -131,7 +131,9 @@ struct ObservedNode: Sendable {
         }
     }
 
-    private var hasEvictionTaint: Bool {
+    private var hasEvictionTaint: Bool { Self.hasEvictionTaint(node) }
+
+    static func hasEvictionTaint(_ node: CoreV1.Node) -> Bool {
         node.spec.taints.contains {
             $0.effect == Effect.noExecute.rawValue && [NodeTaint.notReady, NodeTaint.unreachable].contains($0.key)
         }

@@ -64,7 +64,7 @@ struct ZoneDisruption: Sendable {
     private var admitted: Set<String> = []
     /// No node gets the taint before.
     private var earliest = Duration.zero
-    private var isResumed: Bool = false
+    private(set) var isResumed: Bool = false
 
     init(_ rates: NodeEvictionRates = NodeEvictionRates(), grace: Duration) {
         (self.rates, self.grace) = (rates, grace)
@@ -173,7 +173,7 @@ struct ZoneDisruption: Sendable {
 // MARK: Changes of the leader
 
 extension ZoneDisruption {
-    /// What the next leader must know; nil before ``resume(_:now:)``.
+    /// What the next leader must know; nil before ``resume(_:tainted:now:)``.
     func timers(now: Duration) -> TimerTable.Starts? {
         guard isResumed else { return nil }
         var timers: TimerTable.Starts = [:]
@@ -184,10 +184,17 @@ extension ZoneDisruption {
     }
 
     /// Continues where the last leader has stopped. Call it when all nodes have been observed. Later calls do nothing.
-    mutating func resume(_ timers: @autoclosure () -> TimerTable.Starts, now: Duration) {
+    ///
+    /// - Parameter tainted: The nodes that have the taint, and when they last changed. The last leader may not have
+    ///   stored its last turn.
+    mutating func resume(_ timers: TimerTable.Starts, tainted: [String: Duration] = [:], now: Duration) {
         guard !exchange(&isResumed, with: true) else { return }
-        let timers: TimerTable.Starts = timers()
         for name in zones.keys { zones[name]?.lastTurn = timers["turn \(name)"] }
+        for (node, time) in tainted {
+            guard let zone = members[node]?.zone else { continue }
+            let turn: Duration = max(zones[zone]?.lastTurn ?? time, time)
+            zones[zone]?.lastTurn = turn
+        }
         // The first nodes of a list are no total disruption.
         earliest = timers["total"] != nil && !isTotal ? now + grace : timers["earliest"] ?? .zero
     }

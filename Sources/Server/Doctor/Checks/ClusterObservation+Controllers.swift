@@ -42,8 +42,8 @@ extension ClusterObservation {
         case "failing":
             return Finding(
                 .note, at: member, "\(start), because each attempt fails",
-                remedy: "See the error in the object's events, or in the log.")
-        case "looping": return Finding(.note, at: member, "\(start), because its writes are undone", remedy: events)
+                remedy: "See the error in the log, or in the object's events.")
+        case "looping": return Finding(.note, at: member, "\(start), because its work does not last", remedy: events)
         default: return Finding(.note, at: member, "\(start), because it waits for others", remedy: events)
         }
     }

@@ -51,7 +51,8 @@ final class Brakes: Sendable {
     func restore() -> [ObjectKey] {
         let now: Duration = clock.now
         for (key, starts) in engaged.all {
-            let brake: CreationBrake = CreationBrake(engagedAt: starts["engaged"] ?? now, pausedUntil: now)
+            let brake: CreationBrake = CreationBrake(
+                engagedAt: starts["engaged"] ?? now, pausedUntil: starts["next"] ?? now)
             state.withLock { $0.records[key] = Record(creations: brake, usedAt: now) }
         }
         return Array(engaged.all.keys) + polls.all.keys
@@ -125,7 +126,8 @@ final class Brakes: Sendable {
                 now - $0.value.usedAt < Self.memory || $0.value.creations.engagedAt != nil
             }
         }
-        engaged[key] = record.creations.engagedAt.map { ["engaged": $0] } ?? [:]
+        let brake: CreationBrake = record.creations
+        engaged[key] = brake.engagedAt.map { ["engaged": $0, "next": max(brake.pausedUntil, brake.verdictAt)] } ?? [:]
     }
 
     private func review(
@@ -153,7 +155,7 @@ final class Brakes: Sendable {
 
     private static func text(of loss: CreationBrake.Loss) -> String {
         switch loss {
-        case .deleted: "is deleted at once: check the namespace's events for evictions, and the audit log"
+        case .deleted: "is deleted at once: check the namespace's events for failures and evictions, and the audit log"
         case .failed: "ends at once: check the status of those that have failed"
         case .released: "loses its owner or the selected labels: check mutating admission"
         case .unrecognized: "is stored with another template: check mutating admission"

@@ -26,6 +26,8 @@ struct CreationBrake: Sendable {
         fileprivate var createdBefore: Int = 0
         /// Whether it was created after a loss. One loss, such as `kubectl delete pods --all`, is no loop however large.
         fileprivate var isReplacement: Bool = false
+        /// Whether the controller has seen it in a later round. It may release or delete it then.
+        fileprivate var isSeen: Bool = false
 
         init(type: MessageType, key: ObjectKey, uid: String, owner: String?) {
             self.type = type
@@ -71,8 +73,11 @@ struct CreationBrake: Sendable {
     func hold(now: Duration) -> Duration? {
         guard engagedAt != nil else { return nil }
         if pausedUntil > now { return witnesses.isEmpty ? pausedUntil - now : min(pausedUntil - now, Self.youth) }
-        return isProbing && !witnesses.isEmpty ? Self.youth : nil
+        return isProbing && verdictAt > now ? verdictAt - now : nil
     }
+
+    /// When the newest objects will have lasted long enough.
+    var verdictAt: Duration { witnesses.last.map { $0.createdAt + Self.youth } ?? .zero }
 
     /// Finds out what has become of the witnesses. Returns the loss for which a pause begins.
     ///
@@ -87,7 +92,7 @@ struct CreationBrake: Sendable {
             let isJudged: Bool = !isOld || engagedAt != nil
             if let found = taken.contains(witness.key) ? .unrecognized : isJudged ? loss(witness) : nil {
                 lost.append((witness, found))
-            } else if isOld {
+            } else if isOld, witness.isSeen || engagedAt == nil {
                 release()
                 return nil
             } else {
@@ -110,6 +115,7 @@ struct CreationBrake: Sendable {
 
     /// Records a round of work, with some of the `count` objects that it has created.
     mutating func record(_ created: [Witness], count: Int, hasPostponed: Bool, now: Duration) {
+        for index in witnesses.indices { witnesses[index].isSeen = true }
         for var witness in created {
             witness.isReplacement = hasLost
             witness.weight = (count + created.count - 1) / created.count
@@ -122,7 +128,8 @@ struct CreationBrake: Sendable {
         if witnesses.count > 2 * kept { witnesses.removeSubrange(kept..<witnesses.count - kept) }
         createdCount += count
         isProbing = hasPostponed
-        if engagedAt != nil, count == 0, witnesses.isEmpty, pausedUntil <= now { release() }
+        // A StatefulSet deletes a failed pod in one round, and creates the next one in another.
+        if engagedAt != nil, count == 0, witnesses.isEmpty, pausedUntil + Self.youth <= now { release() }
     }
 
     /// One slow eviction must not start the count again. Until a further object survives, any loss engages the brake.

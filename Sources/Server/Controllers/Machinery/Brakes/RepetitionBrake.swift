@@ -59,12 +59,12 @@ struct RepetitionBrake: Sendable {
         return isRepeated && entry.pause > .zero
     }
 
-    /// Ignores annotations, since an update carries those of others along.
+    /// Ignores annotations and the status, since an update carries along what others have written there.
     private static func isSame(_ a: Message, _ b: Message, at address: ResourceAddress) -> Bool {
         if address.subresource == "status" { return a.hasSame("status", as: b) }
-        var metadata: FieldNumbers = FieldNumbers()
-        if let field = a.type.field("metadata") { metadata.insert(field.number) }
+        var ignored: FieldNumbers = FieldNumbers()
+        for name in ["metadata", "status"] { if let field = a.type.field(name) { ignored.insert(field.number) } }
         return ObjectFields.labels.union(.ownerReferences).isSame(in: a, b)
-            && a.objectMeta.finalizers == b.objectMeta.finalizers && a.equals(b, except: metadata)
+            && a.objectMeta.finalizers == b.objectMeta.finalizers && a.equals(b, except: ignored)
     }
 }
