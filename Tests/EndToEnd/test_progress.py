@@ -68,6 +68,15 @@ def test_a_loop_slows_down_is_reported_and_ends_with_its_cause(plane):
     eventually(lambda: not findings())
 
 
+def test_a_controller_whose_role_allows_no_events_reports_too(plane):
+    space = populated(plane, "held")
+    post(plane, f"{space}/configmaps", {"metadata": {"name": "a", "finalizers": ["example.com/f"]}})
+    assert request(plane, "DELETE", space)[0] == 200
+    events = "/api/v1/namespaces/default/events?fieldSelector=reason%3DNoProgress"
+    event, = eventually(lambda: plane.get(events)["items"], seconds=400)
+    assert event["message"].startswith("The controller slows down on Namespace held, because nothing changes.")
+
+
 @pytest.fixture
 def three(tmp_path):
     members = Members(tmp_path, 3, "--node-monitor-grace-period", "20s", "--node-startup-grace-period", "20s").start()

@@ -33,6 +33,8 @@ public struct ControllerContext: Sendable {
     /// Shared by all controllers.
     public let kinds: ServedKinds
     public let events: EventRecorder
+    /// Writes the events of control loops as the controller manager. The roles of some controllers allow no events.
+    let loopEvents: EventRecorder
     /// Shared by all controllers.
     public let failures: FailureLog
     public let time: any TimeSource

@@ -63,7 +63,7 @@ final class ControllerLoop: Sendable {
         (logger, failures) = (context.logger, context.failures)
         time = context.time
         informers = context.informers
-        events = context.events
+        events = context.loopEvents
         timers = context.timers
         brakes = Brakes(context, queue: queue ?? context.name)
         quotaLines = context.quotaLines

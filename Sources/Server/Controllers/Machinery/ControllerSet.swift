@@ -17,6 +17,7 @@ public final class ControllerSet: Sendable {
     /// The informers of the controllers, which other parts of the process can use too. They are updated while
     /// ``run(_:)`` runs.
     public let informers: InformerSet
+    private let watcher: any APIClient
     private let kinds: ServedKinds
     private let timers: Timers
     private let quotaLines: QuotaLines
@@ -39,7 +40,7 @@ public final class ControllerSet: Sendable {
         self.logger = logger
         failures = FailureLog(time: time)
         self.settings = settings
-        let watcher = clients(ControllerSet.watcher)
+        watcher = clients(ControllerSet.watcher)
         informers = InformerSet(client: watcher, time: time, logger: logger)
         kinds = ServedKinds(client: watcher, time: time, logger: logger)
         timers = Timers(settings.succession, time: time, logger: logger, failures: failures)
@@ -95,8 +96,11 @@ public final class ControllerSet: Sendable {
         let client = clients(type.identity)
         let events = EventRecorder(
             client: client, component: controller, time: time, logger: logger, failures: failures)
+        let loopEvents: EventRecorder = EventRecorder(
+            client: watcher, component: controller, time: time, logger: logger, failures: failures)
         let context = ControllerContext(
             client: client, name: controller, informers: informers.scoped(), kinds: kinds, events: events,
+            loopEvents: loopEvents,
             failures: failures,
             time: time,
             logger: logger, settings: settings, timers: timers, quotaLines: quotaLines)
@@ -104,6 +108,7 @@ public final class ControllerSet: Sendable {
         defer { names.withLock { _ = $0.remove(controller) } }
         await withDiscardingTaskGroup { group in
             group.addTask { await events.run() }
+            group.addTask { await loopEvents.run() }
             await type.init(context).run()
             group.cancelAll()
         }

@@ -41,7 +41,7 @@ final class Brakes: Sendable {
 
     init(_ context: ControllerContext, queue: String) {
         informers = context.informers
-        events = context.events
+        events = context.loopEvents
         clock = context.timers.clock
         engaged = context.timers.table("\(queue).brakes")
         polls = context.timers.table("\(queue).polls")
