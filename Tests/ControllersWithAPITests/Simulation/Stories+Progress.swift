@@ -9,7 +9,9 @@ import Wire
 // MARK: Obstacles that end
 
 extension Story {
-    static let obstacles = [refusedDeletions, outage, fullQuota, failingJob, ignoredWrites, sharedDisk, mixedDisk]
+    static let obstacles = [
+        refusedDeletions, outage, fullQuota, failingJob, ignoredWrites, emptiedSlices, sharedDisk, mixedDisk,
+    ]
 
     /// There are more StatefulSets than workers.
     private static let refusedDeletions = Story(
@@ -87,6 +89,22 @@ extension Story {
             object = set.tree
         },
         steps: [slowed("Deployment"), .endObstacle, hasPods(2)])
+
+    /// This controller is not woken by its own updates.
+    private static let emptiedSlices = Story(
+        namespace: "emptied-slices",
+        objects: [object("v1", "Service", "s", "spec: {selector: {app: w}, ports: [{port: 80}]}")],
+        alters: { object in
+            guard var slice = DiscoveryV1.EndpointSlice(object) else { return }
+            slice.endpoints = []
+            object = slice.tree
+        },
+        steps: [
+            Step { try await !$0.all(DiscoveryV1.EndpointSlice.self).isEmpty },
+            .act { try await $0.create(workload("ReplicaSet", "replicas: 1")) },
+            Step { try await $0.running().count == 1 }, .pause(seconds: 30), .endObstacle,
+            .soon { try await $0.all(DiscoveryV1.EndpointSlice.self).contains { !$0.endpoints.isEmpty } },
+        ])
 
     /// A volume for many nodes waits for an exclusive one with the same disk, but not for another of its kind.
     private static let mixedDisk = Story(

@@ -16,8 +16,8 @@ final class Attempt: Sendable {
         /// Objects that could not be created, because they exist.
         var taken: [ObjectKey] = []
         var hasPostponed: Bool = false
-        /// The resourceVersions of its updates.
-        var versions: [String] = []
+        /// Its updates as they were sent, with the resourceVersions that they have got.
+        var updates: [(sent: Message, version: String)] = []
         /// An object whose update has been repeated too often.
         var repeated: Message?
         /// How long a repeated update has to wait.
@@ -74,7 +74,7 @@ final class Attempt: Sendable {
             var record: Brakes.Record = results.record.take() ?? Brakes.Record()
             if record.repetitions.record(update, at: address, now: clock.now) { results.repeated = update }
             results.record = record
-            results.versions.append(version)
+            results.updates.append((update, version))
         }
     }
 

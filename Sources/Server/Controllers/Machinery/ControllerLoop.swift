@@ -224,7 +224,10 @@ final class ControllerLoop: Sendable {
         echoes?.begin(key)
         let result: Result<Duration?, APIError> = await reconcile(key, rules, attempt, work)
         let results: Attempt.Results = attempt.results
-        if let delay = echoes?.end(key, written: results.versions) { workers.add(key, after: delay) }
+        if let echoes {
+            let unaltered: [String] = results.updates.filter { isStoredAsSent($0.sent) }.map(\.version)
+            if let delay = echoes.end(key, written: unaltered) { workers.add(key, after: delay) }
+        }
         if let pause = brakes.end(results, of: key, subjects) { workers.add(key, after: pause) }
         if let shortage = results.shortage {
             quotaLines.refuse(owner, shortage) {
@@ -247,6 +250,13 @@ final class ControllerLoop: Sendable {
             let waitsInLine: Bool = error.trigger == .quota && results.shortage != nil && !results.hasOtherFailure
             return waitsInLine ? .requeue(after: QuotaLines.waitMax) : .failed
         }
+    }
+
+    /// Admission may have changed an update, which then leaves work.
+    private func isStoredAsSent(_ sent: Message) -> Bool {
+        var metadata: FieldNumbers = FieldNumbers()
+        if let field = sent.type.field("metadata") { metadata.insert(field.number) }
+        return informers.existing(sent.type)?.object(ObjectKey(of: sent))?.equals(sent, except: metadata) ?? false
     }
 
     private func reconcile(

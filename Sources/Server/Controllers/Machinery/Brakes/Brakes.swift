@@ -72,7 +72,7 @@ final class Brakes: Sendable {
     func end(_ results: Attempt.Results, of key: ObjectKey, _ subjects: Subjects) -> Duration? {
         let hasCreated: Bool = results.createdCount > 0 || !results.taken.isEmpty
         let isEngaged: Bool = results.record?.creations.engagedAt != nil
-        guard hasCreated || isEngaged || !results.versions.isEmpty else { return results.repetitionHold }
+        guard hasCreated || isEngaged || !results.updates.isEmpty else { return results.repetitionHold }
         var record: Record = results.record ?? Record()
         let now: Duration = clock.now
         if !isEngaged, now - record.usedAt >= Self.memory { record.creations = CreationBrake() }
