@@ -42,6 +42,7 @@ final class ModelCommand: CommandedCluster {
                 await current.finish()
                 result = current.report
             }
+            current.rebalancer.progress.checkInvariants()
             run = result == nil ? current : nil
             return
         }

@@ -280,7 +280,7 @@ struct RebalancingTests {
         let outcomes = progress.fail(
             move, with: .tooManyRequests("", retryAfterSeconds: 0, causes: [cause]), now: .zero)
         #expect(outcomes.isEmpty && progress.status.evictionsLastHour == 0)
-        #expect(progress.planned == [move])
+        #expect(progress.consolidation.planned == [move])
     }
 
     @Test(
@@ -294,6 +294,6 @@ struct RebalancingTests {
         var progress: RebalanceProgress = begun
         _ = progress.observe([move.uid: state], now: .zero + .seconds(seconds))
         #expect((progress.failures.pause?.reason ?? "") == reason)
-        #expect(progress.freedNodes == 0)
+        #expect(progress.consolidation.freedNodes == 0)
     }
 }

@@ -109,6 +109,7 @@ final class RebalancingWorld {
             var current: Rebalancer<RebalancingWorld>? = rebalancer
             await current?.step()
             rebalancer = current
+            rebalancer?.progress.checkInvariants()
             for command in commands where !hasCrashed { await command.step() }
             if condition(self) { return true }
         }

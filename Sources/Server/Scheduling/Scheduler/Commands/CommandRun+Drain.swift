@@ -4,8 +4,24 @@ import Kubernetes
 import SchedulerEngine
 import Wire
 
-// What a drain does besides its moves. The *rest* are the pods without a target, which are evicted as `kubectl drain`
-// would do it.
+// What a drain does besides its moves. The *rest* are the pods without a target, which are evicted in their turns,
+// and placed by the cluster's scheduler.
+
+/// A workload whose evicted pods may get no replacement.
+struct UnplacedWorkload {
+    /// How long its controller has to create the replacement of an evicted pod.
+    private static let reactionMax: Duration = .seconds(10)
+
+    /// The size of a workload whose controller is not watched.
+    var servingAtFirst: Int
+    var evictedAt: Timestamp?
+
+    /// How many other pods must be ready at an eviction.
+    func readyMin(replicas: Int, needsMajority: Bool, mayGoDown: Bool, now: Timestamp) -> Int {
+        let least: Int = mayGoDown ? 0 : max(1, needsMajority ? min(replicas - 1, replicas / 2 + 1) : 1)
+        return evictedAt.map { now - $0 < Self.reactionMax } == true ? max(least, replicas - 1) : least
+    }
+}
 
 extension CommandRun {
     /// Adds the pods that the plan does not move to the report, and checks the flags that `kubectl drain` asks for.
@@ -26,7 +42,7 @@ extension CommandRun {
     }
 
     /// A workload that could move without downtime never loses its last ready pod. One that lacks a ready pod, perhaps
-    /// because of another drain, loses no further one.
+    /// because of another drain, first gets the time to recover.
     ///
     /// - Parameter evicted: UIDs of the pods that are evicted before it.
     private func entry(for pod: CoreV1.Pod, after evicted: Set<String>) async -> MoveReport.Pod {
@@ -108,45 +124,84 @@ extension CommandRun {
         return true
     }
 
-    /// Like `kubectl drain`, waits for a budget until the timeout.
+    /// Like `kubectl drain`, waits for budgets and webhooks until the timeout.
     mutating func evictRest() async {
+        if now - lastProgressAt > Self.patience { await giveUpTargets() }
         let budget: String = KeptNode.Reason.disruptionBudget.rawValue
         let blocked = rebalancer.progress.drain.kept.filter { $0.reason == budget }
         for pod in report.pods where pod.awaitsWorkload && !pod.hasLeft {
             sayOnce("waiting: pod \(pod.name) moves when \(pod.workload) is fully ready")
         }
-        for (index, pod) in report.pods.enumerated() where pod.way == .eviction && !pod.hasLeft && !pod.isStuck {
-            guard !terminating.contains(pod.uid), skip(of: pod.owner) == nil else { continue }
+        var waiting: Set<String> = []
+        for (index, pod) in report.pods.enumerated() where pod.way == .eviction && isAwaited(pod) {
             if pod.to.isEmpty, !pod.awaitsWorkload {
-                await evict(at: index)
+                await evict(at: index, &waiting)
             } else if let cause = blocked.first(where: { $0.pod == "\(pod.name)" }) {
                 lastProgressAt = now
                 sayOnce("waiting: \(cause.message)")
             }
         }
+        noteAwaitedTurn()
     }
 
-    private mutating func evict(at index: Int) async {
+    private func isAwaited(_ pod: MoveReport.Pod) -> Bool {
+        !pod.hasLeft && !pod.isStuck && !terminating.contains(pod.uid) && skip(of: pod.owner) == nil
+    }
+
+    /// The pods of a workload that does not recover join the rest, since no plan moves them.
+    private mutating func giveUpTargets() async {
+        for (index, pod) in report.pods.enumerated() where pod.way != .stay && pod.awaitsMove && isAwaited(pod) {
+            let isIncomplete: Bool? = await rebalancer.ask { engine, conditions in
+                engine.pod(named: pod.name).map { engine.servesIncompleteWorkload($0, conditions) } ?? false
+            }
+            guard isIncomplete == true else { continue }
+            (report.pods[index].way, report.pods[index].to, report.pods[index].awaitsWorkload) = (.eviction, "", false)
+        }
+    }
+
+    /// - Parameter waiting: The controllers whose other pods need not ask for their turns in this round.
+    private mutating func evict(at index: Int, _ waiting: inout Set<String>) async {
         let pod: MoveReport.Pod = report.pods[index]
-        let isLast: Bool? = await rebalancer.ask { [terminating] engine, _ in
-            engine.pod(named: pod.name).map { engine.isLastServing($0, without: terminating) } ?? false
-        }
-        guard pod.hasDowntime || isLast == false else {
-            report.pods[index].reason = "it has become the last ready pod of its workload"
-            return
-        }
-        do throws(APIError) {
-            try await cluster.evict(PodMove(pod: pod.name, uid: pod.uid, from: pod.from, to: ""), isDryRun: false)
+        var move: PodMove = PodMove(pod: pod.name, uid: pod.uid, from: pod.from, to: "")
+        move.isDrain = true
+        let turn: EvictionTurn? = await turn(of: move, owner: pod.owner)
+        if let owner = pod.owner, turn != nil, !waiting.insert(owner).inserted { return }
+        switch await rebalancer.evict(move, turn) {
+        case .evicted:
             terminating.insert(pod.uid)
+            if let owner = pod.owner, let turn { unplaced[owner]?.evictedAt = turn.now }
             cluster.say("\(pod.name): evicted from \(pod.from)")
-        } catch {
+        case .unknown: report.pods[index].reason = "its eviction has got no response"
+        case .notInTurn(let reason):
+            for other in report.pods.indices
+            where report.pods[other].owner == pod.owner && isAwaited(report.pods[other]) {
+                report.pods[other].reason = reason
+            }
+        case .rejected(let error):
             if error.isNotFound || error.isConflict { return }
             report.pods[index].reason = "it cannot be evicted: \(error.message)"
-            report.pods[index].isStuck = error.isRejection && error.code != 429
-            guard error.code == 429 else { return }
-            lastProgressAt = now
-            sayOnce("waiting: pod \(pod.name) cannot be evicted yet: \(error.message)")
+            report.pods[index].isStuck = error.code != 429
+            // A webhook may allow the eviction of another pod of the workload.
+            if let owner = pod.owner { waiting.remove(owner) }
         }
+    }
+
+    /// Returns nil unless the pod serves for a controller.
+    private mutating func turn(of move: PodMove, owner: String?) async -> EvictionTurn? {
+        guard let owner else { return nil }
+        let facts: (serving: Int, needsMajority: Bool)?? = await rebalancer.ask { engine, _ in
+            let serving: [PodDescription] = engine.servingPods(ofOwner: owner)
+            guard let pod = serving.first(where: { $0.uid == move.uid }), pod.isLongRunning else { return nil }
+            return (serving.count, pod.needsMajority)
+        }
+        guard case let known?? = facts else { return nil }
+        let workload: UnplacedWorkload = unplaced[owner] ?? UnplacedWorkload(servingAtFirst: known.serving)
+        unplaced[owner] = workload
+        let replicas: Int = cluster.owners?[owner]?.replicas ?? workload.servingAtFirst
+        let readyMin: Int = workload.readyMin(
+            replicas: replicas, needsMajority: known.needsMajority,
+            mayGoDown: report.pods.contains { $0.owner == owner && $0.hasDowntime }, now: now)
+        return EvictionTurn(move: move, replicas: replicas, readyMin: readyMin, probation: settings.probation, now: now)
     }
 }
 

@@ -34,6 +34,8 @@ struct CommandRun<Cluster: CommandedCluster> {
     var nextListAt = Timestamp.zero
     /// UIDs of the pods of a drain that have been told to end.
     var terminating: Set<String> = []
+    /// By the UID of their controller: the workloads that have pods without a target.
+    var unplaced: [String: UnplacedWorkload] = [:]
     /// The nodes that the cluster's scheduler should avoid.
     private var avoidedNodes: Set<String> = []
     private var announced: Set<String> = []
@@ -109,7 +111,7 @@ struct CommandRun<Cluster: CommandedCluster> {
     }
 
     private mutating func tryMove(_ move: PodMove) async {
-        do throws(MoveRejection) { _ = try await cluster.dryRun(move) } catch {
+        do throws(MoveRejection) { _ = try await cluster.dryRun(move, rebalancer.progress.terms(of: move)) } catch {
             let owner = await rebalancer.ask { engine, _ in engine.owner(of: move) }
             _ = rebalancer.progress.reject(move, owner: owner ?? nil, error.message, now: now)
         }
@@ -130,7 +132,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         cluster.request.movablePods = Set(report.pods.map(\.uid))
         rebalancer.progress.follow(cluster.request, owners: cluster.owners, now: now)
         let basis = RebalanceProgress.Basis(changes: cluster.changes, limits: rebalancer.progress.limits)
-        rebalancer.progress.adopt(.success(report.plan), basis, began: now, now: now)
+        rebalancer.progress.consolidation.adopt(.success(report.plan), basis, began: now, now: now)
         guard report.pods.contains(where: { $0.way == .eviction }) else { return }
         // The cluster's scheduler places the replacements of evicted pods, and usually prefers empty nodes.
         let nodes: Set<String>? = await rebalancer.ask { engine, conditions in
@@ -157,10 +159,7 @@ struct CommandRun<Cluster: CommandedCluster> {
             }
         }
         if !running.isEmpty { lastProgressAt = now }
-        if let (message, at) = rebalancer.awaitedTurn {
-            lastProgressAt = max(lastProgressAt, at)
-            sayOnce("waiting: \(message)")
-        }
+        noteAwaitedTurn()
         guard now >= nextListAt else { return false }
         let began: Timestamp = now
         defer { nextListAt = now + max(.seconds(1), (now - began) * 4) }
@@ -169,6 +168,12 @@ struct CommandRun<Cluster: CommandedCluster> {
         guard await refresh(), running.isEmpty else { return false }
         if settings.drain != nil { await evictRest() }
         return await hasNothingToWaitFor()
+    }
+
+    mutating func noteAwaitedTurn() {
+        guard let (message, at) = rebalancer.awaitedTurn else { return }
+        lastProgressAt = max(lastProgressAt, at)
+        sayOnce("waiting: \(message)")
     }
 
     private func reasonToStop(isInterrupted: Bool) -> String? {
@@ -246,7 +251,8 @@ struct CommandRun<Cluster: CommandedCluster> {
         guard pod.awaitsMove else { return nil }
         let progress: RebalanceProgress = rebalancer.progress
         if let kept = progress.drain.kept.first(where: { $0.pod == "\(pod.name)" }) { return kept.message }
-        return progress.obstacle?.message ?? progress.plan?.keptNodes.first { $0.name == pod.from }?.message
+        let queue: ConsolidationQueue = progress.consolidation
+        return queue.obstacle?.message ?? queue.plan?.keptNodes.first { $0.name == pod.from }?.message
     }
 
     private func setTaint(_ isTainted: Bool, on node: String) async {
@@ -267,7 +273,7 @@ struct CommandRun<Cluster: CommandedCluster> {
 }
 
 extension MoveReport.Pod {
-    fileprivate var awaitsMove: Bool { way == .surge || !to.isEmpty || awaitsWorkload }
+    var awaitsMove: Bool { way == .surge || !to.isEmpty || awaitsWorkload }
 }
 
 extension SchedulerEngine {

@@ -104,7 +104,7 @@ final class WatchedCluster: CommandedCluster {
             let options = DeleteOptions(uid: move.uid, isDryRun: true)
             try await client.delete(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, options)
         }
-        return PodDescription(try await client.tryReplacement(of: move.pod))
+        return PodDescription(try await client.tryReplacement(for: move))
     }
 
     func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await client.ownerGeneration(of: pod) }

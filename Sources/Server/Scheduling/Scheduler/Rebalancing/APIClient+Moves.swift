@@ -10,6 +10,8 @@ private struct PodOwner {
     var template: CoreV1.PodTemplateSpec?
     var selector: MetaV1.LabelSelector?
     var claimTemplates: Set<String> = []
+    /// Whether the template has changed since the pod was made.
+    var hasOtherTemplate: Bool = false
 }
 
 // The requests of moves, for the scheduler and for commands.
@@ -40,14 +42,20 @@ extension APIClient {
         _ = try await create(eviction.tree, at: address, WriteOptions(isDryRun: isDryRun))
     }
 
-    /// Creates a pod's replacement as a dry run.
-    func tryReplacement(of name: PodName) async throws(APIError) -> CoreV1.Pod {
+    /// Creates a pod's replacement as a dry run. Throws if admission gives it less than the pod has.
+    func tryReplacement(for move: PodMove) async throws(APIError) -> CoreV1.Pod {
+        let name: PodName = move.pod
         let namespace: String = name.namespace
         let old: CoreV1.Pod = try await get(CoreV1.Pod.self, namespace: namespace, name: name.name)
         let owner: PodOwner? = try await owner(of: old)
         let new: CoreV1.Pod = old.replacement(from: owner?.template, claimTemplates: owner?.claimTemplates ?? [])
         let address = ResourceAddress(CoreV1.Pod.messageType, namespace: namespace)
-        return CoreV1.Pod(unchecked: try await create(new.tree, at: address, WriteOptions(isDryRun: true)))
+        let admitted: CoreV1.Pod = CoreV1.Pod(
+            unchecked: try await create(new.tree, at: address, WriteOptions(isDryRun: true)))
+        if owner?.hasOtherTemplate != true, let loss = admitted.loss(since: old, comparesSecurity: move.surges) {
+            throw .failure("its replacement would lack \(loss); check the mutating webhooks and policies")
+        }
+        return admitted
     }
 
     func ownerGeneration(of name: PodName) async throws(APIError) -> Int? {
@@ -57,7 +65,10 @@ extension APIClient {
     /// Selects at least the pods that have the same controller.
     func siblings(of name: PodName) async throws(APIError) -> Selection {
         let pod: CoreV1.Pod = try await get(CoreV1.Pod.self, namespace: name.namespace, name: name.name)
-        let labels: [String: String] = try await owner(of: pod)?.selector?.matchLabels ?? [:]
+        var labels: [String: String] = [:]
+        do throws(APIError) { labels = try await owner(of: pod)?.selector?.matchLabels ?? [:] } catch {
+            guard error.isNotFound else { throw error }
+        }
         return Selection(labels: labels.map { "\($0)=\($1)" }.joined(separator: ","))
     }
 
@@ -75,7 +86,8 @@ extension APIClient {
             let claims = Set(set.spec.volumeClaimTemplates.map(\.metadata.name))
             return PodOwner(
                 generation: set.metadata.generation, template: set.spec.template, selector: set.spec.selector,
-                claimTemplates: claims)
+                claimTemplates: claims,
+                hasOtherTemplate: pod.metadata.label("controller-revision-hash") != set.status.updateRevision)
         case ("v1", "ReplicationController"):
             let set = try await get(CoreV1.ReplicationController.self, namespace: namespace, name: owner.name)
             return PodOwner(generation: set.metadata.generation, template: set.spec.template)

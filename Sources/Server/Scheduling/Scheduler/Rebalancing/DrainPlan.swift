@@ -46,10 +46,16 @@ struct DrainPlan {
         nextAt = now + RebalanceProgress.planInterval
     }
 
-    /// Gives up a move that the cluster no longer allows, until the next plan.
-    mutating func drop(_ move: PodMove) {
-        moves.removeAll { $0.uid == move.uid }
-        basis = nil
+    mutating func note(_ event: MoveEvent, of move: PodMove) {
+        switch event {
+        case .began, .adopted: moves.removeAll { $0.uid == move.uid }
+        case .postponed: moves.insert(move, at: 0)
+        // The other moves do not depend on it.
+        case .leftPlan:
+            moves.removeAll { $0.uid == move.uid }
+            basis = nil
+        case .blocked, .tookEffect, .completed: break
+        }
     }
 }
 

@@ -10,6 +10,7 @@ extension RebalanceProgress {
 
     var status: MartletSchedulingV1.RebalanceStatus {
         var status = MartletSchedulingV1.RebalanceStatus()
+        let plan: ConsolidationQueue.Plan? = consolidation.plan
         let state: (phase: String, message: String) = state
         status.phase = state.phase
         status.message = state.message
@@ -20,15 +21,15 @@ extension RebalanceProgress {
         status.completedMoves = plan?.completedMoves ?? 0
         status.moves =
             running.map(\.message)
-            + planned.prefix(Self.listedMax - min(running.count, Self.listedMax)).map { move in
+            + consolidation.planned.prefix(Self.listedMax - min(running.count, Self.listedMax)).map { move in
                 var message = MartletSchedulingV1.PodMove(move)
                 message.phase = "Planned"
                 return message
             }
         status.evictions = evictions
-        status.freedNodes = freedNodes
-        status.evictionsLastHour = ledger.count
-        status.recentEvictions = ledger.counts
+        status.freedNodes = consolidation.freedNodes
+        status.evictionsLastHour = consolidation.ledger.count
+        status.recentEvictions = consolidation.ledger.counts
         status.skipped = failures.skipped.suffix(Self.listedMax)
         status.risks = Array((plan?.risks ?? []).prefix(Self.listedMax))
         status.keptNodes = Array((drain.kept + (plan?.keptNodes ?? [])).prefix(Self.listedMax))
@@ -39,11 +40,13 @@ extension RebalanceProgress {
 
     private var state: (phase: String, message: String) {
         if let pause = failures.pause { return ("Paused", pause.message) }
-        let drains: Int = running.count(where: \.move.isDrain)
+        let drains: Int = running(in: .drain).count
         if drains > 0 { return ("Moving", "\(drains.counting("move")) from cordoned nodes") }
         if request.mode == .off { return ("Off", drain.kept.first.map { "on \($0.name), \($0.message)" } ?? "") }
-        if let message = hold ?? obstacle?.message, running.isEmpty { return ("Waiting", message) }
-        guard let plan else { return (running.isEmpty ? "Waiting" : "Moving", "a plan is being made") }
+        if let message = hold ?? consolidation.obstacle?.message, running.isEmpty { return ("Waiting", message) }
+        guard let plan = consolidation.plan else {
+            return (running.isEmpty ? "Waiting" : "Moving", "a plan is being made")
+        }
         let isReviewed: Bool = request.reviewedMoves != nil
         if !plan.isEmpty {
             var effect: String = isReviewed ? "of the reviewed plan" : "to make room for pending pods"

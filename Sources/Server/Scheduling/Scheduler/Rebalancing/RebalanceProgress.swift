@@ -4,22 +4,17 @@ import Kubernetes
 import SchedulerEngine
 import Wire
 
-/// The plan that rebalancing follows, its moves in progress, and which to begin. Has no client, task or clock.
+/// The moves in progress, and which to begin. ``MoveTerms`` has all that depends on who moves and why. Has no client, task
+/// or clock.
 struct RebalanceProgress {
     /// Largest number of moves in progress.
     static let runningMax = 8
-    /// Largest number of nodes that are being emptied at a time. A new plan may leave these half empty.
-    static let sourcesMax = 4
     /// Shortest time between two plans for the same request.
     static let planInterval = Duration.seconds(5)
     /// An older plan begins with no further node if the cluster has changed.
     static let planAgeMax = Duration.seconds(60)
-    /// A plan is given up when none of its moves could begin for this long.
-    static let blockedMax = Duration.seconds(10)
     /// How long the pods of a workload stay after a move was rejected.
     static let skipDuration = Duration.seconds(600)
-    /// How long a free node keeps its taint, so that an autoscaler can notice it and add its own.
-    static let handoverDuration = Duration.seconds(30)
     /// For how long after its move a pod that fails pauses rebalancing.
     static let watchDuration = Duration.seconds(600)
     /// For how long after a surge its old pod is assumed to hold quota.
@@ -33,24 +28,6 @@ struct RebalanceProgress {
         var until: Timestamp
         /// Set when it is first seen in good health. A later pod may have the same name.
         var uid: String?
-    }
-
-    /// What is known about the current plan.
-    struct Plan {
-        var madeAt: Timestamp
-        var basis: Basis
-        var nodesInUse = 0
-        var nodesToFree = 0
-        var moves = 0
-        var completedMoves = 0
-        /// Whether a higher hourly limit might free more nodes.
-        var isLimited = false
-        /// Whether none of its moves could run when it was made.
-        var isEmpty: Bool
-        var risks: [MartletSchedulingV1.PlanRisk] = []
-        var nodeLoss: MartletSchedulingV1.LossCheck?
-        var zoneLoss: MartletSchedulingV1.LossCheck?
-        var keptNodes: [MartletSchedulingV1.KeptNode] = []
     }
 
     /// What a plan depends on besides the request.
@@ -70,26 +47,13 @@ struct RebalanceProgress {
     }
 
     private(set) var request = RebalanceRequest(nil)
-    private(set) var plan: Plan?
-    /// The moves of the plan that have not begun.
-    private(set) var planned: [PodMove] = []
     private(set) var running: [RunningMove] = []
-    var drain = DrainPlan()
+    var consolidation: ConsolidationQueue
+    var drain: DrainPlan = DrainPlan()
     private(set) var moved: [MovedPod] = []
     private(set) var failures: MoveFailures
-    private(set) var ledger = EvictionLedger()
     private(set) var evictions = 0
-    private(set) var freedNodes = 0
-    /// Why nothing could begin, and since when.
-    private(set) var obstacle: (message: String, since: Timestamp)?
-    private var nextPlanAt = Timestamp.zero
     private var nextMoveAt = Timestamp.zero
-    /// Nodes from which the plan has begun to move pods.
-    private var begun: Set<String> = []
-    /// Until when free nodes keep their taint.
-    private var handovers: [String: Timestamp] = [:]
-    /// How many moves may run at a time. It is one after a rest or a failure, and each success adds one.
-    private var concurrency = 1
     private var owners: [String: OwnerDescription] = [:]
     /// nil for an invalid one.
     private var windows: [RebalanceWindow?] = []
@@ -103,29 +67,26 @@ struct RebalanceProgress {
     init(_ status: MartletSchedulingV1.SchedulingPolicyStatus? = nil, running: [RunningMove] = []) {
         self.running = running
         failures = MoveFailures(status)
-        ledger = EvictionLedger(status?.rebalance?.recentEvictions ?? [])
+        consolidation = ConsolidationQueue(status?.rebalance)
         evictions = min(max(status?.rebalance?.evictions ?? 0, 0), .max / 2)
-        freedNodes = min(max(status?.rebalance?.freedNodes ?? 0, 0), .max / 2)
     }
 
     /// Takes the current request, controllers and time.
     mutating func follow(_ new: RebalanceRequest, owners: [String: OwnerDescription]?, now: Timestamp) {
         self.owners = owners ?? [:]
-        ledger.advance(to: now)
+        consolidation.advance(to: now, isApplying: new.mode == .apply)
         failures.advance(to: now, generation: new.generation, owners: owners)
-        handovers = handovers.filter { $0.value > now && new.mode == .apply }
-        moved.removeAll { $0.until <= now || new.mode != .apply && new.mover == .policy }
+        moved.removeAll { $0.until <= now || !new.watchesMovedPods }
         lastSurges = lastSurges.filter { now - $0.value < Self.quotaReleaseMax }
         if new != request {
             request = new
             windows = new.windows.map(RebalanceWindow.init)
-            dropPlan()
+            consolidation.restart(now: now)
             drain = DrainPlan()
-            nextPlanAt = now
             nextMoveAt = now
         }
         isWindowOpen = windows.isEmpty || windows.contains { $0?.isOpen(at: now) == true }
-        if hold != nil { dropPlan() }
+        if hold != nil { consolidation.drop() }
     }
 
     /// Whether there may be something to do.
@@ -144,20 +105,24 @@ struct RebalanceProgress {
     /// The nodes that are being emptied, or have just become free.
     var nodesToTaint: Set<String> {
         guard request.mode == .apply, failures.pause == nil else { return [] }
-        let moves: [PodMove] = running.map(\.move) + planned.filter { begun.contains($0.from) }
-        return Set(moves.filter { $0.makesRoomFor == nil && !$0.isDrain }.map(\.from)).union(handovers.keys)
+        return consolidation.sources(running: running(in: .consolidation))
+    }
+
+    func terms(of move: PodMove) -> MoveTerms { MoveTerms(of: move, request, isPaused: failures.pause != nil) }
+
+    func running(in queue: MoveTerms.Queue) -> [PodMove] { running.map(\.move).filter { terms(of: $0).queue == queue } }
+
+    /// Tells the move's queue.
+    mutating func note(_ event: MoveEvent, of move: PodMove, now: Timestamp) {
+        switch terms(of: move).queue {
+        case .consolidation: consolidation.note(event, of: move, now: now)
+        case .drain: drain.note(event, of: move)
+        }
     }
 
     // MARK: Plans
 
-    private var evictionsLeft: Int { max(0, request.evictionsPerHourMax - ledger.count) }
-
-    private mutating func dropPlan() {
-        plan = nil
-        planned = []
-        obstacle = nil
-        concurrency = 1
-    }
+    private var evictionsLeft: Int { max(0, request.evictionsPerHourMax - consolidation.ledger.count) }
 
     var limits: ConsolidationLimits {
         var limits = ConsolidationLimits(evictionsMax: evictionsLeft, evictionsPerNodeMax: request.evictionsPerNodeMax)
@@ -171,21 +136,13 @@ struct RebalanceProgress {
 
     /// Returns what a new plan is to be made with; nil if none is due.
     mutating func duePlan(changes: UInt64, now: Timestamp) -> Basis? {
-        if request.mode == .apply, request.mover == .policy, let plan, now - plan.madeAt > Self.planAgeMax,
-            changes != plan.basis.changes
-        {
-            planned.removeAll { !begun.contains($0.from) }
-        }
+        if request.renewsOldPlans { consolidation.expire(changes: changes, now: now) }
         let basis = Basis(changes: changes, limits: limits)
-        let isWanted: Bool = request.mode == .plan || request.mode == .apply && planned.isEmpty
-        guard isWanted, hold == nil, running.allSatisfy(\.move.isDrain), now >= nextPlanAt else { return nil }
-        // A plan that was given up is made again, although it may be the same.
-        let isCurrent: Bool = basis == plan?.basis && (request.mode == .plan || plan?.isEmpty == true)
-        // Ages and usage change by themselves.
-        return isCurrent && now - (plan?.madeAt ?? now) <= Self.planAgeMax ? nil : basis
+        let mayPlan: Bool = hold == nil && running(in: .consolidation).isEmpty
+        return mayPlan && consolidation.isDue(basis, mode: request.mode, now: now) ? basis : nil
     }
 
-    /// The same for the nodes that are leaving. Selectors, ages and limits do not apply to the policy's drains.
+    /// The same for the nodes that are leaving. Selectors, ages and limits apply only if the request names them.
     mutating func dueDrain(of nodes: Set<String>, changes: UInt64, now: Timestamp) -> Basis? {
         guard request.problem == nil, !nodes.isEmpty else {
             drain = DrainPlan()
@@ -195,44 +152,8 @@ struct RebalanceProgress {
         limits.drainedNodes = nodes
         limits.sparedOwners = failures.skippedOwners
         limits.options.permissions = request.options.permissions
-        let basis = Basis(changes: changes, limits: request.mover == .command ? self.limits : limits)
+        let basis = Basis(changes: changes, limits: request.drainedNodes == nil ? limits : self.limits)
         return drain.isDue(basis, now: now) ? basis : nil
-    }
-
-    /// - Parameter began: When planning began. It takes at most a tenth of the time.
-    mutating func adopt(
-        _ result: Result<MartletSchedulingV1.SchedulingSimulationStatus, APIError>, _ basis: Basis, began: Timestamp,
-        now: Timestamp
-    ) {
-        nextPlanAt = now + max(Self.planInterval, (now - began) * 9)
-        begun = []
-        switch result {
-        case .failure(let error):
-            dropPlan()
-            obstacle = ("no plan can be made: \(error.message)", now)
-        case .success(let status):
-            planned = status.moves.map { PodMove($0) }
-            if planned.isEmpty { concurrency = 1 }
-            obstacle = nil
-            plan = Plan(
-                madeAt: began, basis: basis, nodesInUse: status.summary.before.nodesInUse,
-                nodesToFree: status.freedNodes.count, moves: planned.count,
-                isLimited: basis.limits.evictionsMax < basis.limits.evictionsPerNodeMax
-                    && status.keptNodes.contains { $0.reason == KeptNode.Reason.evictionLimit.rawValue },
-                isEmpty: planned.isEmpty, risks: status.risks, nodeLoss: status.nodeLoss, zoneLoss: status.zoneLoss,
-                keptNodes: status.keptNodes)
-        }
-    }
-
-    mutating func adopt(_ rest: ReviewedMoves, _ basis: Basis, now: Timestamp) {
-        nextPlanAt = now + Self.planInterval
-        begun = []
-        planned = rest.possible
-        if planned.isEmpty { concurrency = 1 }
-        obstacle = planned.isEmpty ? rest.obstacle.map { ($0, now) } : nil
-        plan = Plan(
-            madeAt: now, basis: basis, moves: request.reviewedMoves?.count ?? 0, completedMoves: rest.done,
-            isEmpty: planned.isEmpty)
     }
 }
 
@@ -240,23 +161,19 @@ struct RebalanceProgress {
 
 extension RebalanceProgress {
     func candidates(now: Timestamp) -> MoveCandidates? {
-        let countMax: Int = min(concurrency - running.count { !$0.move.isDrain }, evictionsLeft)
-        guard request.mode == .apply, countMax > 0, !planned.isEmpty, now >= nextMoveAt else { return nil }
-        var sources: Set<String> = []
-        let moves: ArraySlice<PodMove> = planned.prefix { move in
-            sources.insert(move.from)
-            return sources.count <= Self.sourcesMax
-        }
+        let countMax: Int = min(consolidation.concurrency - running(in: .consolidation).count, evictionsLeft)
+        let moves: [PodMove] = consolidation.next
+        guard request.mode == .apply, countMax > 0, !moves.isEmpty, now >= nextMoveAt else { return nil }
         return MoveCandidates(
-            moves: Array(moves), countMax: countMax,
+            moves: moves, countMax: countMax,
             leaving: request.reviewedMoves == nil ? Set(moves.map(\.uid) + running.map(\.move.uid)) : nil,
             skippedOwners: failures.skippedOwners)
     }
 
     /// A cordon is an operator's request, so windows, pauses and the hourly limit do not apply.
     func drainCandidates(now: Timestamp) -> MoveCandidates? {
-        let countMax: Int = Self.runningMax - running.count(where: \.move.isDrain)
-        let moves: [PodMove] = drain.moves.filter(isWanted)
+        let countMax: Int = Self.runningMax - running(in: .drain).count
+        let moves: [PodMove] = drain.moves.filter { terms(of: $0).isWanted }
         guard countMax > 0, !moves.isEmpty, now >= nextMoveAt else { return nil }
         return MoveCandidates(moves: moves, countMax: countMax, skippedOwners: failures.skippedOwners)
     }
@@ -264,26 +181,25 @@ extension RebalanceProgress {
     /// Takes the engine's verdicts on candidates, and returns the possible moves.
     mutating func choose(_ verdicts: MoveCandidates.Verdicts, now: Timestamp) -> [PodMove] {
         var moves: [PodMove] = []
-        var blocker: String?
+        var blocked: (move: PodMove, message: String)?
         for (move, verdict) in verdicts {
             switch verdict {
             case .possible: moves.append(move)
-            case .outdated where move.isDrain: drain.drop(move)
-            case .outdated:
-                planned = []
-                return []
-            case .blocked(let message) where !move.isDrain: blocker = blocker ?? message
-            default: break
+            case .outdated: note(.leftPlan, of: move, now: now)
+            case .blocked(let message): blocked = blocked ?? (move, message)
+            case .workloadBusy, .rejected: break
             }
         }
-        if let blocker, moves.isEmpty, running.allSatisfy(\.move.isDrain) { block(blocker, now: now) }
-        return moves
+        if let blocked, verdicts.allSatisfy({ $0.verdict != .outdated }), moves.isEmpty {
+            block(blocked.move, blocked.message, now: now)
+        }
+        // An outdated move may have taken others with it.
+        return moves.filter { consolidation.planned.contains($0) || drain.moves.contains($0) }
     }
 
-    /// The moves that need a dry run. No pod leaves a node unless all others could.
+    /// The moves that need a dry run. No pod leaves a node that is to be freed unless all others could.
     func movesToTry(before moves: [PodMove]) -> [PodMove] {
-        let sources: Set<String> = Set(moves.filter { !$0.isDrain }.map(\.from)).subtracting(begun)
-        return moves + planned.filter { sources.contains($0.from) && !moves.contains($0) }
+        moves + consolidation.companions(of: moves.filter { terms(of: $0).queue == .consolidation })
     }
 
     /// Takes the results of reservations, and returns the moves that have begun.
@@ -301,11 +217,7 @@ extension RebalanceProgress {
             moves.append(move)
             running.append(RunningMove(move: move, owner: owner, startedAt: now))
             if !surges { evictions += 1 }
-            drain.moves.removeAll { $0.uid == move.uid }
-            if move.isDrain { continue }
-            planned.removeAll { $0.uid == move.uid }
-            begun.insert(move.from)
-            ledger.add(at: now)
+            note(.began, of: move, now: now)
         }
         return (outcomes, moves)
     }
@@ -315,16 +227,19 @@ extension RebalanceProgress {
         running.first { $0.move == move }.flatMap { owners[$0.owner]?.generation }
     }
 
-    /// nil for the policy, which knows all its moves.
+    /// nil if the move needs none.
     func turn(of move: PodMove, now: Timestamp) -> EvictionTurn? {
-        guard request.mover == .command, let owner = running.first(where: { $0.move == move })?.owner,
+        guard terms(of: move).takesTurns, let owner = running.first(where: { $0.move == move })?.owner,
             let replicas = owners[owner]?.replicas
         else { return nil }
-        return EvictionTurn(move: move, replicas: replicas, probation: request.probation, now: now)
+        return EvictionTurn(
+            move: move, replicas: replicas, readyMin: replicas - 1, probation: request.probation, now: now)
     }
 
-    /// Records that the Eviction API has accepted an eviction.
-    mutating func confirmEviction() { obstacle = nil }
+    /// Records that the eviction of a move was sent, and not rejected.
+    mutating func noteEviction(of move: PodMove) {
+        if let index = running.firstIndex(where: { $0.move == move }) { running[index].phase = .evicted }
+    }
 
     /// Lets some time pass before the next moves begin.
     mutating func delay(now: Timestamp) { nextMoveAt = now + .seconds(2) }
@@ -340,16 +255,14 @@ extension RebalanceProgress {
         delay(now: now)
         running.remove(at: index)
         if !move.surges { evictions -= 1 }
-        guard !move.isDrain else { return drain.moves.insert(move, at: 0) }
-        ledger.removeLast()
-        planned.insert(move, at: 0)
-        if running.allSatisfy(\.move.isDrain) { block(message, now: now) }
+        note(.postponed, of: move, now: now)
+        block(move, message, now: now)
     }
 
     /// Records that the Eviction API has rejected an eviction.
     mutating func fail(_ move: PodMove, with error: APIError, now: Timestamp) -> [Outcome] {
         let message = "pod \(move.pod) cannot be evicted: \(error.message)"
-        guard error.isOfDisruptionBudget || error.isNotFound || error.isConflict else {
+        guard terms(of: move).waits(after: error) || error.isNotFound || error.isConflict else {
             return abandon(move, message, now: now)
         }
         postpone(move, because: message, now: now)
@@ -369,18 +282,15 @@ extension RebalanceProgress {
     mutating func reject(
         _ move: PodMove, owner: String?, _ message: String, for duration: Duration = skipDuration, now: Timestamp
     ) -> [Outcome] {
-        if move.isDrain { drain.drop(move) } else { planned = [] }
+        note(.leftPlan, of: move, now: now)
         guard let owner else { return [] }
-        // A command tries again only after a passing change, so that it ends.
-        let isFinal: Bool = request.mover == .command && duration >= Self.skipDuration
-        failures.skip(owner, message, until: now + (isFinal ? .seconds(365 * 24 * 3600) : duration))
+        let isPassing: Bool = duration < Self.skipDuration
+        failures.skip(owner, message, until: now + (isPassing ? duration : terms(of: move).skipDuration))
         return [.failed(move, message)]
     }
 
-    private mutating func block(_ message: String, now: Timestamp) {
-        let since: Timestamp = obstacle?.since ?? now
-        obstacle = (message, since)
-        if now - since >= Self.blockedMax { planned = [] }
+    private mutating func block(_ move: PodMove, _ message: String, now: Timestamp) {
+        if running(in: terms(of: move).queue).isEmpty { note(.blocked(message), of: move, now: now) }
     }
 }
 
@@ -389,12 +299,15 @@ extension RebalanceProgress {
 extension RebalanceProgress {
     /// The reservations that are still needed.
     var reservations: (uids: Set<String>, rooms: Set<PodName>) {
-        let first: [PodMove] = request.mode == .apply ? Array(planned.prefix { $0.makesRoomFor != nil }) : []
+        let first: [PodMove] =
+            request.mode == .apply ? Array(consolidation.planned.prefix { $0.makesRoomFor != nil }) : []
         return (Set(running.map(\.move.uid)), Set((running.map(\.move) + first).compactMap(\.makesRoomFor)))
     }
 
     mutating func note(startFailure: String?, of move: PodMove) {
-        if let index = running.firstIndex(where: { $0.move == move }) { running[index].startFailure = startFailure }
+        if let index = running.firstIndex(where: { $0.move == move }) {
+            running[index].note(startFailure: startFailure)
+        }
     }
 
     /// Ends the moves that began with an eviction, if they are complete or cannot go on.
@@ -417,9 +330,8 @@ extension RebalanceProgress {
         let record: SurgeRecord = surge.record
         guard !running.contains(where: { $0.surge?.record == record }) else { return }
         running.append(
-            RunningMove(
-                move: record.move, owner: record.setUID, startedAt: surge.startedAt, replacement: record.replacement,
-                surge: surge))
+            RunningMove(move: record.move, owner: record.setUID, startedAt: surge.startedAt, phase: .surging(surge)))
+        note(.adopted, of: record.move, now: surge.startedAt)
     }
 
     /// Stores the new state of a surge, or the first one of a move that has begun.
@@ -427,9 +339,8 @@ extension RebalanceProgress {
         let record: SurgeRecord = surge.record
         guard let index = running.firstIndex(where: { $0.move == record.move && $0.surge?.record ?? record == record })
         else { return }
-        if running[index].surge == nil { obstacle = nil }
-        running[index].surge = surge
-        running[index].replacement = record.replacement
+        if running[index].phase == .reserved { note(.tookEffect, of: record.move, now: now) }
+        running[index].phase = .surging(surge)
         lastSurges[record.move.pod.namespace] = now
     }
 
@@ -454,57 +365,44 @@ extension RebalanceProgress {
         }
         guard !outcomes.isEmpty else { return [] }
         moved = []
-        dropPlan()
+        consolidation.drop()
         return outcomes
-    }
-
-    /// Whether a surge should go on. After a failure, the others may have the same cause.
-    func isWanted(_ move: PodMove) -> Bool {
-        if request.mover == .command { return !request.isStopping && failures.pause == nil }
-        if move.isDrain { return request.surgesOnCordon }
-        return request.mode == .apply && failures.pause == nil
-            && request.reviewedMoves?.contains { $0.uid == move.uid } != false
     }
 
     private mutating func end(_ entry: RunningMove, with step: RunningMove.Step, now: Timestamp) -> [Outcome] {
         let move: PodMove = entry.move
+        let terms: MoveTerms = terms(of: move)
         switch step {
         case .complete(let replacement, let node, let isSourceFree):
             let outcome = Outcome.moved(move, replacement: replacement, node: node)
-            if move.isDrain, request.mover == .policy { return [outcome] }
-            guard node == move.to || request.mover == .command else {
+            guard node == move.to || !terms.steersScheduler else {
                 let message = "the replacement of pod \(move.pod) runs on \(node), not on \(move.to)"
                 failures.fail(entry.owner, .wrongNode, message, now: now)
-                dropPlan()
+                consolidation.drop()
                 return [outcome]
             }
-            // The cluster's scheduler has chosen another node, which the rest of the plan does not expect.
-            if node != move.to { planned = [] }
-            let name = PodName(move.pod.namespace, replacement)
-            moved.append(MovedPod(name: name, move: move, owner: entry.owner, until: now + Self.watchDuration))
-            return [outcome] + complete(move, isSourceFree: isSourceFree, now: now)
+            if node != move.to { note(.leftPlan, of: move, now: now) }
+            note(.completed, of: move, now: now)
+            if terms.watchesReplacement {
+                let name = PodName(move.pod.namespace, replacement)
+                moved.append(MovedPod(name: name, move: move, owner: entry.owner, until: now + Self.watchDuration))
+            }
+            guard terms.queue == .consolidation, isSourceFree, move.makesRoomFor == nil,
+                !running.contains(where: { $0.move.from == move.from })
+            else { return [outcome] }
+            consolidation.noteFree(move.from, now: now)
+            return [outcome, .freed(node: move.from)]
         case .giveUp(let message, let duration):
             return reject(move, owner: entry.owner, message, for: duration, now: now)
+        case .fail(_, let message) where move.surges && !terms.pausesAfterFailedSurge:
+            return reject(move, owner: entry.owner, message, now: now)
         case .fail(let cause, let message):
-            // The old pod of a failed surge still runs, and the other pods have to leave in any case.
-            if move.isDrain, move.surges { return reject(move, owner: entry.owner, message, now: now) }
             failures.fail(entry.owner, cause, message, now: now)
-            dropPlan()
+            consolidation.drop()
             return [.failed(move, message)]
         case .forget, .wait:
-            if !move.isDrain { planned = [] }
+            note(.leftPlan, of: move, now: now)
             return []
         }
-    }
-
-    private mutating func complete(_ move: PodMove, isSourceFree: Bool, now: Timestamp) -> [Outcome] {
-        concurrency = min(concurrency + 1, Self.runningMax)
-        if begun.contains(move.from) { plan?.completedMoves += 1 }
-        guard isSourceFree, move.makesRoomFor == nil, !running.contains(where: { $0.move.from == move.from }) else {
-            return []
-        }
-        freedNodes += 1
-        handovers[move.from] = now + Self.handoverDuration
-        return [.freed(node: move.from)]
     }
 }

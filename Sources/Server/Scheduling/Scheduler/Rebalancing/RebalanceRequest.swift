@@ -40,6 +40,10 @@ struct RebalanceRequest: Equatable, Sendable {
     /// Why the spec is invalid, which a CRD cannot always check.
     var problem: String?
 
+    /// A command follows its one plan to the end.
+    var renewsOldPlans: Bool { mode == .apply && mover == .policy }
+    var watchesMovedPods: Bool { mode == .apply || mover == .command }
+
     init(_ policy: MartletSchedulingV1.SchedulingPolicy?) {
         let spec: MartletSchedulingV1.RebalanceSpec? = policy?.spec.rebalance
         mode = spec.flatMap { Mode(rawValue: $0.mode) } ?? .off

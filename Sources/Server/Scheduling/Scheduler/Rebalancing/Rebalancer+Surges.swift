@@ -100,7 +100,7 @@ extension Rebalancer {
         let old: CoreV1.Pod? = try await cluster.client.pod(named: record.move.pod)
         let observation = Surge.Observation(
             old: old, new: new, owner: cluster.owners?[record.setUID], surroundings: surroundings,
-            isWanted: progress.isWanted(record.move), probation: progress.request.probation,
+            isWanted: progress.terms(of: record.move).isWanted, probation: progress.request.probation,
             newUnchangedFor: new.map(cluster.timeUnchanged) ?? .zero)
         switch surge.step(observation, now: now) {
         case .wait: break

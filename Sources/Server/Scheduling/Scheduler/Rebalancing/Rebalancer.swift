@@ -16,8 +16,8 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     var nextSurgeReadAt = Timestamp.zero
     /// Whether an earlier process may have left surges that this one does not follow yet.
     private(set) var needsAdoption = false
-    /// Why a command has last put off an eviction because of another run, and when.
-    private(set) var awaitedTurn: (message: String, at: Timestamp)?
+    /// Why an eviction was last put off for a reason that is expected to end, and when.
+    var awaitedTurn: (message: String, at: Timestamp)?
     /// Whether the engine may have reservations.
     private var hasReservations = false
     /// Whether the last write of the status has failed.
@@ -33,7 +33,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     var interval: Duration? {
         if progress.isActive || hasReservations || !cluster.markedNodes.tainted.isEmpty { return .seconds(1) }
         if isUnpublished || needsAdoption { return .seconds(10) }
-        return progress.ledger.count > 0 || !progress.failures.skipped.isEmpty ? .seconds(60) : nil
+        return progress.consolidation.ledger.count > 0 || !progress.failures.skipped.isEmpty ? .seconds(60) : nil
     }
 
     /// Continues where another process has stopped. Call before the engine's first decision.
@@ -151,12 +151,12 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         let began: Timestamp = now
         if let reviewed = progress.request.reviewedMoves {
             guard let rest = await ask({ ReviewedMoves(reviewed, basis.limits, in: &$0, $1) }) else { return }
-            return progress.adopt(rest, basis, now: now)
+            return progress.consolidation.adopt(rest, of: reviewed.count, basis, now: now)
         }
         do throws(APIError) {
             let status = try await cluster.plan(basis.limits, for: progress.request)
-            progress.adopt(.success(status), basis, began: began, now: now)
-        } catch { progress.adopt(.failure(error), basis, began: began, now: now) }
+            progress.consolidation.adopt(.success(status), basis, began: began, now: now)
+        } catch { progress.consolidation.adopt(.failure(error), basis, began: began, now: now) }
     }
 
     private mutating func drain() async {
@@ -197,7 +197,9 @@ struct Rebalancer<Cluster: RebalancedCluster> {
     private mutating func dryRun(_ moves: [PodMove]) async -> [String: PodDescription]? {
         var replacements: [String: PodDescription] = [:]
         for move in moves {
-            do throws(MoveRejection) { replacements[move.uid] = try await cluster.dryRun(move) } catch {
+            do throws(MoveRejection) {
+                replacements[move.uid] = try await cluster.dryRun(move, progress.terms(of: move))
+            } catch {
                 if move.surges, progress.awaitsQuota(move, after: error.cause, now: now) {
                     progress.delay(now: now)
                     continue
@@ -221,7 +223,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
             if try await cluster.publish(progress.report, onlyIf: progress.request) {
                 while !undone.isEmpty, cluster.request == progress.request {
                     let move: PodMove = undone.removeFirst()
-                    if move.surges { await openSurge(move) } else { await evict(move) }
+                    if move.surges { await openSurge(move) } else { await beginEviction(move) }
                 }
             }
         } catch { obstacle = "the status cannot be written: \(error.message)" }
@@ -237,36 +239,17 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         } catch { return "the workload of pod \(move.pod) cannot be read: \(error.message)" }
     }
 
-    private mutating func evict(_ move: PodMove) async {
+    private mutating func beginEviction(_ move: PodMove) async {
         if let change = await ownerChange(of: move) {
             return progress.postpone(move, because: change, now: now)
         }
-        let turn: EvictionTurn? = progress.turn(of: move, now: now)
-        do throws(APIError) {
-            if let obstacle = try await turn?.take(with: cluster.client) {
-                let message: String = "pod \(move.pod) stays while \(obstacle)"
-                awaitedTurn = (message, now)
-                return progress.postpone(move, because: message, now: now)
-            }
-        } catch {
-            return progress.postpone(
-                move, because: "the workload of pod \(move.pod) cannot be read: \(error.message)", now: now)
-        }
-        do throws(APIError) {
-            try await cluster.evict(move, isDryRun: false)
-            progress.confirmEviction()
-        } catch {
-            guard error.isRejection else {
-                return cluster.warn("it is not known whether pod \(move.pod) was evicted: \(error.message)")
-            }
-            report(progress.fail(move, with: error, now: now))
-            await release(turn)
-        }
-    }
-
-    private func release(_ turn: EvictionTurn?) async {
-        do throws(APIError) { try await turn?.release(with: cluster.client) } catch {
-            cluster.warn("a pod that stays has kept its mark: \(error.message)")
+        switch await evict(move, progress.turn(of: move, now: now)) {
+        case .evicted:
+            progress.noteEviction(of: move)
+            progress.note(.tookEffect, of: move, now: now)
+        case .unknown: progress.noteEviction(of: move)
+        case .notInTurn(let reason): progress.postpone(move, because: "pod \(move.pod) stays while \(reason)", now: now)
+        case .rejected(let error): report(progress.fail(move, with: error, now: now))
         }
     }
 }
@@ -280,16 +263,16 @@ struct MoveRejection: Error {
 extension RebalancedCluster {
     /// Tries the creation of the replacement and the eviction. Returns the replacement as admission has changed it; nil
     /// if only the eviction can make room for it in a quota.
-    func dryRun(_ move: PodMove) async throws(MoveRejection) -> PodDescription? {
+    func dryRun(_ move: PodMove, _ terms: MoveTerms) async throws(MoveRejection) -> PodDescription? {
         var replacement: PodDescription?
         do throws(APIError) { replacement = try await tryReplacement(for: move) } catch {
-            guard error.isOfQuota, move.isDrain, !move.surges else {
+            guard error.isOfQuota, terms.queue == .drain, !move.surges else {
                 throw MoveRejection(cause: error, message: "pod \(move.pod) cannot be replaced: \(error.message)")
             }
         }
         do throws(APIError) { try await evict(move, isDryRun: true) } catch {
-            // A budget counts when it is the pod's turn.
-            guard error.isOfDisruptionBudget else {
+            // That counts when it is the pod's turn.
+            guard terms.waits(after: error) else {
                 throw MoveRejection(cause: error, message: "pod \(move.pod) cannot be evicted: \(error.message)")
             }
         }

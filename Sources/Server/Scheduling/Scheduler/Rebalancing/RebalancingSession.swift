@@ -47,7 +47,8 @@ struct RebalancingSession: RebalancedCluster, Sendable {
             let progress: RebalanceProgress = rebalancer.progress
             link.reportChanges(!progress.running.isEmpty)
             metrics.setProgress(
-                moves: progress.planned.count + progress.running.count, isPaused: progress.failures.pause != nil)
+                moves: progress.consolidation.planned.count + progress.running.count,
+                isPaused: progress.failures.pause != nil)
             // A cluster that never rebalances does not pay for these watches.
             if watching == nil, progress.isActive { watching = Task { await watchOwners() } }
             timer?.cancel()

@@ -31,16 +31,36 @@ struct RunningMove: Equatable, Sendable {
         }
     }
 
+    enum Phase: Equatable, Sendable {
+        /// No request has been sent. No move stays in this phase between two steps.
+        case reserved
+        case evicted
+        /// The replacement of the evicted pod has a node. The failure says why the kubelet cannot start it.
+        case starting(replacement: String, failure: String?)
+        /// The replacement has been requested, and the old pod leaves after it.
+        case surging(Surge)
+    }
+
     var move: PodMove
     /// UID of the pod's controller.
     var owner: String
     var startedAt: Timestamp
+    var phase: Phase = .reserved
+
+    var surge: Surge? { if case .surging(let surge) = phase { surge } else { nil } }
+
     /// Its name, once it has a node.
-    var replacement: String?
-    /// Why the kubelet cannot start the replacement of an evicted pod.
-    var startFailure: String?
-    /// Set once the replacement of a surge has been requested.
-    var surge: Surge?
+    var replacement: String? {
+        switch phase {
+        case .reserved, .evicted: nil
+        case .starting(let name, _): name
+        case .surging(let surge): surge.record.replacement
+        }
+    }
+
+    mutating func note(startFailure: String?) {
+        if case .starting(let name, _) = phase { phase = .starting(replacement: name, failure: startFailure) }
+    }
 
     /// For a move that begins with the eviction.
     mutating func step(_ state: MoveState, _ owner: OwnerDescription?, probation: Duration, now: Timestamp) -> Step {
@@ -50,8 +70,8 @@ struct RunningMove: Equatable, Sendable {
         case .requested where now - startedAt > Self.responseDurationMax:
             return .giveUp("pod \(move.pod) could not be evicted", RebalanceProgress.skipDuration)
         case .starting(let name):
-            replacement = name
-            if let startFailure { return .cannotStart(move, startFailure) }
+            if case .starting(_, let failure?) = phase { return .cannotStart(move, failure) }
+            phase = .starting(replacement: name, failure: nil)
         case .restarted: return .restarted(move)
         case .abandoned:
             return .giveUp("the move of pod \(move.pod) ended without a replacement", RebalanceProgress.skipDuration)
@@ -72,7 +92,7 @@ extension RunningMove {
         else { return nil }
         self.init(
             move: PodMove(message), owner: message.controllerUID, startedAt: min(startedAt, now),
-            replacement: message.replacement.isEmpty ? nil : message.replacement)
+            phase: message.replacement.isEmpty ? .evicted : .starting(replacement: message.replacement, failure: nil))
     }
 
     var message: MartletSchedulingV1.PodMove {

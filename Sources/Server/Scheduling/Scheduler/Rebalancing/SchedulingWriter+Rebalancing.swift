@@ -7,7 +7,7 @@ import Wire
 extension SchedulingWriter {
     /// Creates a pod's replacement as a dry run.
     func tryReplacement(for move: PodMove) async throws(APIError) -> CoreV1.Pod {
-        do { return try await client.tryReplacement(of: move.pod) } catch {
+        do { return try await client.tryReplacement(for: move) } catch {
             // Quotas and Pod Security respond with 403 too.
             let pods = ResourceAddress(CoreV1.Pod.messageType, namespace: move.pod.namespace)
             guard error.code == 403, try await !client.isAllowed("create", pods) else { throw error }

@@ -152,6 +152,11 @@ struct Surge: Equatable, Sendable {
             let message = "the replacement of pod \(move.pod) has ended on \(move.to): \(new.status.reason)"
             return .giveUp(message, RebalanceProgress.skipDuration)
         }
+        // Admission may have changed since the dry run.
+        if handedOverAt == nil, let old = seen.old, let loss = new.loss(since: old, comparesSecurity: true) {
+            return .giveUp(
+                "pod \(move.pod) stays, because its replacement lacks \(loss)", RebalanceProgress.skipDuration)
+        }
         if new.hasRestarted { return .restarted(move) }
         if now - startedAt >= RunningMove.responseDurationMax, let reason = new.startFailure {
             return .cannotStart(move, reason)

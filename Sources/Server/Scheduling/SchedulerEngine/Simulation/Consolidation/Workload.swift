@@ -66,3 +66,8 @@ final class Workload {
         return byPod
     }
 }
+
+extension PodDescription {
+    /// Whether its controller's pods are assumed to have a quorum.
+    public var needsMajority: Bool { Workload.hasQuorum(count: 0, ownerKinds: [mobility.ownerKind], needed: 0) }
+}
