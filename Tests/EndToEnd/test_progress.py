@@ -87,7 +87,7 @@ def three(tmp_path):
 def test_elections_restart_no_timer(three):
     plane = three.planes[0]
     pods = populated(plane, "timers") + "/pods"
-    now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
+    now = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
     post(plane, "/api/v1/nodes", {
         "metadata": {"name": "lost"}, "spec": {"taints": [{"key": "closed", "effect": "NoExecute"}]},
         "status": {"conditions": [{"type": "Ready", "status": "True", "lastHeartbeatTime": now}]}})
@@ -102,4 +102,5 @@ def test_elections_restart_no_timer(three):
 
     eventually(has_expired)
     assert time.monotonic() - began >= 20
-    eventually(lambda: has_expired() and plane.get("/api/v1/nodes/lost")["status"]["conditions"][0]["status"] == "Unknown")
+    node = "/api/v1/nodes/lost"
+    eventually(lambda: has_expired() and plane.get(node)["status"]["conditions"][0]["status"] == "Unknown")
