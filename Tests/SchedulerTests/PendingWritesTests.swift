@@ -42,7 +42,7 @@ struct PendingWritesTests {
         var pending = PendingWrites<PodReport>(concurrencyMax: 1)
         pending.add(report("a", "full"))
         var now = Duration.zero
-        for pause in [2, 3, 5, 9, 17, 33, 61, 61] {
+        for pause in [2, 3, 5, 9, 11, 11] {
             #expect(begun(&pending) == ["a full"])
             pending.end(name("a"), succeeded: false, now: now)
             pending.advance(to: now)
