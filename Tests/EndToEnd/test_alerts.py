@@ -64,6 +64,10 @@ def test_a_server_has_each_metric_and_label_that_alerts_and_doctor_read(tmp_path
     served["martlet_network_overlap_info"] = {"kind", "cidr", "network"}
     served["martlet_stale_node_setting_info"] = {"configmap", "field", "value", "expected"}
     served["martlet_encryption_key_objects"] = {"key", "resource", "state"}  # Only with encryption at rest.
+    # test_progress.py has a server with these, which need controllers.
+    served["martlet_controller_stalled_objects"] = {"cause", "name"}
+    served["martlet_controller_stalled_seconds"] = {"cause", "name", "object"}
+    served["workqueue_longest_running_processor_seconds"] = {"name"}
     for alert, rule in RULES.items():
         names = set(re.findall(r"\b(up|[a-z]+_\w+)\b(?!\()", rule["expr"])) - {"group_left"}
         assert names, alert

@@ -63,6 +63,10 @@ def test_a_loop_slows_down_is_reported_and_ends_with_its_cause(plane):
         return [one for one in report["findings"] if one["check"] == "controllers" and "loop/web" in one["message"]]
 
     assert eventually(findings, seconds=400)[0]["status"] == "note"
+    metrics = plane.curl("/metrics")[1]
+    assert 'martlet_controller_stalled_objects{cause="looping",name="replicaset-controller"} 1' in metrics
+    assert 'stalled_seconds{cause="looping",name="replicaset-controller",object="loop/web"}' in metrics
+    assert 'workqueue_longest_running_processor_seconds{name="replicaset-controller"}' in metrics
     eventually(lambda: request(plane, "PUT", "/api/v1/nodes/closed",
                                {**plane.get("/api/v1/nodes/closed"), "spec": {}})[0] == 200)
     eventually(lambda: not findings())
