@@ -5,12 +5,12 @@ import StrategyHost
 //
 //     node NAME [opted-out], budget NAMESPACE/NAME [needs=2 always-allow]
 //     pod NAMESPACE/NAME [ready kind=StatefulSet daemon static local-data opted-out runs-once long-running expendable]
-//         [empty-dir=NAME one-node=CLAIM protected-until=1100]
+//         [empty-dir=NAME one-node=CLAIM protected-until=1100 replaces=UID]
 //     consolidate all [evictions=3 per-node=2 spared=UID price=NODE:2]: prints a plan, and changes nothing
 //         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied survive]
 //         [drain=NODE selects=UID:HOST]
 //         [surge=UID unsettled=UID template=UID:CPU uses=NAMESPACE/NAME:CPU risks obstacles losses]
-//     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME]
+//     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME surge=UID]
 //     resume NAMESPACE/NAME from=NODE to=NODE owner=UID [replacement=NAME]
 //     release all, moves all, nominations
 
@@ -19,6 +19,7 @@ extension Script {
         let words = Words(line)
         var conditions = MoveConditions(options: PlanOptions(), owners: [:], nowSeconds: 0)
         conditions.options.permissions = [.singleReplicas]
+        for uid in words.list("surge") { conditions.owners[uid] = OwnerDescription(replicas: 1, canSurge: true) }
         switch line[0] {
         case "consolidate": try consolidate(words)
         case "reserve":

@@ -286,6 +286,7 @@ struct Words {
                 }), volumes: podVolumes())
         pod.group = all("group").last
         pod.mobility = try mobility()
+        pod.replaces = all("replaces").last
         pod.alwaysRestarts = says("long-running")
         pod.deviceClaims = podDeviceClaims()
         pod.containerDevices = ContainerDeviceRequests([

@@ -223,6 +223,7 @@ extension SchedulerEngine {
         joinGroup(entry, now: now)
         if pod.nodeName == nil { nominate(entry, to: pod.nominatedNode) }
         attach(entry, now: now)
+        if pod.replaces != nil { adoptSurgedReplacements(now: now) }
     }
 
     mutating func update(_ entry: PodEntry, to pod: PodDescription, now: Duration) {

@@ -31,6 +31,13 @@ extension SchedulerEngine {
         return states
     }
 
+    /// Call when an extra pod arrives. Beside its placeholder, it would take the room of another move.
+    mutating func adoptSurgedReplacements(now: Duration) {
+        for place in reservations.places.values where place.move.surges && place.replacement == nil {
+            adoptReplacement(for: place, now: now)
+        }
+    }
+
     /// Finds a replacement that this engine has not placed: it names its node, or another scheduler has bound it.
     private mutating func adoptReplacement(for place: Reservations.Place, now: Duration) {
         guard place.move.surges || activePod(of: place.move) == nil else { return }
