@@ -322,6 +322,7 @@ targets += group(
                 APIClient APIErrors ByteText Caching CEL Crashes Encodings KubeClient Kubernetes Logging Monitoring PKI
                 Posix SchedulerEngine StrategyHost Threads Timeouts Transport Wire
                 """),
+        module("Moves", uses: "APIClient APIErrors ByteText Kubernetes Logging Posix Scheduler SchedulerEngine Wire"),
     ])
 
 // MARK: Controllers, simulated nodes and the whole control plane
@@ -347,9 +348,9 @@ targets += group(
             uses: """
                 API APIClient APIErrors Audit AuditBackends Authentication Authorization AuthorizationWebhooks Backups
                 BuildInfo BuiltInObjects ByteText CEL Controllers Crashes Encodings Etcd EtcdStorage Forwarding
-                HTTPAdapter InProcess Joining KeyManagement KubeClient Kubernetes Logging Monitoring OpenIDConnect Peers
-                PKI Posix Registry Scheduler SimulatedNodes Store StoreCore StrategyHost Timeouts Transport Validation
-                Webhooks Wire
+                HTTPAdapter InProcess Joining KeyManagement KubeClient Kubernetes Logging Monitoring Moves OpenIDConnect
+                Peers PKI Posix Registry Scheduler SimulatedNodes Store StoreCore StrategyHost Timeouts Transport
+                Validation Webhooks Wire
                 """, onCallersExecutor),
     ])
 
@@ -401,7 +402,7 @@ targets += directory(
             API APIClient APIErrors ArgumentParser Audit AuditBackends Authentication Authorization
             AuthorizationWebhooks Backups BuildInfo ByteText CNotices Console Controllers ControlPlane
             CStrategyTemplates Discovery Doctor Encodings Etcd Forwarding Joining KubeClient Kubernetes Logging
-            Manifests Monitoring NodesProgram OfflineValidation OpenIDConnect PKI Posix Registry Scheduler
+            Manifests Monitoring Moves NodesProgram OfflineValidation OpenIDConnect PKI Posix Registry Scheduler
             SchedulerEngine SimulatedNodes Store StoreCore StrategyHost Transport Validation Webhooks Wire
             WireProgram
             """, onCallersExecutor, linker: standalone))
@@ -555,6 +556,12 @@ targets += group(
             "SchedulerPlugin",
             uses: "CaseFiles CSchedulerABI PKI SchedulerEngine SchedulerScript SeededRandomness StrategyHost",
             data: ["Cases"]),
+        tests(
+            "Moves",
+            uses: """
+                APIClient APIErrors Controllers Kubernetes Moves Scheduler SchedulerEngine SeededRandomness StrategyHost
+                Wire
+                """),
         tests(
             "Scheduler",
             uses: """

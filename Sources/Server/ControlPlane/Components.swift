@@ -7,6 +7,7 @@ import Crashes
 import InProcess
 import Kubernetes
 import Logging
+import Moves
 import PKI
 import Posix
 import Registry
@@ -143,7 +144,7 @@ struct Components: Sendable {
             client: clients(.component("kube-scheduler")), time: time, configuration: settings.scheduler,
             placesGroups: settings.placesGangs, pluginDirectory: settings.pluginDirectory, worker: .martlet(),
             crashes: crashGuard, members: { [members] in members.libraries() }, revisionAge: { clock.age(of: $0) },
-            logger: Logger(label: "scheduler"), metrics: measurements.scheduler)
+            companion: policyRebalancing, logger: Logger(label: "scheduler"), metrics: measurements.scheduler)
     }
 }
 

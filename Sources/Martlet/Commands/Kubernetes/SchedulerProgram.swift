@@ -2,6 +2,7 @@ import ArgumentParser
 import ByteText
 import ControlPlane
 import Logging
+import Moves
 import Posix
 import Scheduler
 import StrategyHost
@@ -43,7 +44,7 @@ struct SchedulerProgram: AsyncParsableCommand {
             try await component.run(metrics: { metrics.families }) { crashes in
                 await Scheduler(
                     client: component.client, time: component.time, configuration: configuration, placesGroups: false,
-                    pluginDirectory: plugins, worker: .martlet(), crashes: crashes,
+                    pluginDirectory: plugins, worker: .martlet(), crashes: crashes, companion: policyRebalancing,
                     logger: Logger(label: "scheduler"), metrics: metrics
                 ).run()
             }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ByteText
 import Kubernetes
+import Moves
 import Scheduler
 import Wire
 
@@ -62,6 +63,7 @@ struct DrainCommand: AsyncParsableCommand {
         options.podSelector = try PlanFlags.selector(podSelector, flag: "--pod-selector")
         var settings: MoveSettings = try flags.settings()
         settings.drain = drain
+        settings.planner.ignoresBudgets = disableEviction
         settings.plan.options = options
         return settings
     }

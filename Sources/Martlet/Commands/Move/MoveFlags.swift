@@ -6,6 +6,7 @@ import ControlPlane
 import Glibc
 import KubeClient
 import Kubernetes
+import Moves
 import Posix
 import Scheduler
 import SchedulerEngine

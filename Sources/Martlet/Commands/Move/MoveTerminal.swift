@@ -1,6 +1,6 @@
 import Glibc
+import Moves
 import Posix
-import Scheduler
 import Synchronization
 
 /// Shows a command's plan and progress, and takes the user's confirmation and interruption.

@@ -1,6 +1,6 @@
 import ControlPlane
 import Kubernetes
-import Scheduler
+import Moves
 import SchedulerEngine
 import Wire
 

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Moves
 import Posix
 import Scheduler
 import StrategyHost
@@ -38,11 +39,12 @@ struct RebalanceCommand: AsyncParsableCommand {
     func run() async throws {
         var settings: MoveSettings = try flags.settings()
         settings.plan = try plan.spec(survivingByDefault: true)
-        settings.strategy = strategy
-        settings.config = config.map { Array($0.utf8) }
-        settings.pricing = try prices.pricing()
-        settings.schedulerNames = Set(schedulerName)
-        settings.pluginDirectory = pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
+        settings.planner.strategy = strategy
+        settings.planner.config = config.map { Array($0.utf8) }
+        settings.planner.pricing = try prices.pricing()
+        settings.planner.schedulerNames = Set(schedulerName)
+        settings.planner.pluginDirectory =
+            pluginDir ?? PluginLoader.installedDirectory(ofProgramIn: Files.programDirectory)
         try await flags.run(settings, listsAll: moves)
     }
 }

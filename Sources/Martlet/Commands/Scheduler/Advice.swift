@@ -1,5 +1,6 @@
 import ControlPlane
 import Kubernetes
+import Moves
 import Scheduler
 import SchedulerEngine
 import Wire

@@ -98,7 +98,7 @@ extension PodDescription {
                 disks: volumes.compactMap { InlineDisk($0.volumeSource) }))
         images = traits.images
         alwaysRestarts = isReplica || ["Always", ""].contains(spec.restartPolicy) && owner?.kind != "Job"
-        replaces = meta.annotation(SurgeRecord.replacesAnnotation)
+        replaces = meta.annotation(MoveAnnotation.replaces)
         group = spec.schedulingGroup?.podGroupName
         deviceClaims = PodDeviceClaims(pod)
         containerDevices = traits.containerDevices

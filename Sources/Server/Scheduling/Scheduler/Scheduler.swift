@@ -19,6 +19,7 @@ public final class Scheduler: Sendable {
     private let plugins: PluginLoader
     private let members: MemberLibraries.Lister?
     private let revisionAge: RevisionAge
+    private let companion: SchedulerCompanion?
     private let crashes: CrashGuard?
     private let logger: Logger
     private let metrics: SchedulerMetrics
@@ -31,11 +32,12 @@ public final class Scheduler: Sendable {
     ///   - crashes: Blocks strategies that were in use at unclean exits.
     ///   - members: For the policy's status; nil outside of a control plane.
     ///   - revisionAge: Lets probations continue that have begun under another leader.
+    ///   - companion: Moves pods as the policy asks.
     package init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration = SchedulerConfiguration(),
         placesGroups: Bool = false, pluginDirectory: String, worker: WorkerProgram? = nil, crashes: CrashGuard? = nil,
-        members: MemberLibraries.Lister? = nil, revisionAge: @escaping RevisionAge = { _ in .zero }, logger: Logger,
-        metrics: SchedulerMetrics = SchedulerMetrics()
+        members: MemberLibraries.Lister? = nil, revisionAge: @escaping RevisionAge = { _ in .zero },
+        companion: SchedulerCompanion? = nil, logger: Logger, metrics: SchedulerMetrics = SchedulerMetrics()
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
         (self.configuration, self.placesGroups) = (configuration, placesGroups)
@@ -47,6 +49,7 @@ public final class Scheduler: Sendable {
         self.crashes = crashes
         self.members = members
         self.revisionAge = revisionAge
+        self.companion = companion
         plugins = .martlet(directory: pluginDirectory, worker: worker)
         HostServices.shared.setLog { level, line, strategy in
             logger.log(level: level.logLevel, "\(line)", metadata: ["strategy": "\(strategy)"])
@@ -59,7 +62,8 @@ public final class Scheduler: Sendable {
         repeat {
             let session = SchedulingSession(
                 client: client, time: time, configuration: configuration, placesGroups: placesGroups, plugins: plugins,
-                crashes: crashes, hung: hung, members: members, revisionAge: revisionAge, logger: logger,
+                crashes: crashes, hung: hung, members: members, revisionAge: revisionAge, companion: companion,
+                logger: logger,
                 metrics: metrics)
             hung = await session.run()
         } while hung != nil && !Task.isCancelled

@@ -26,7 +26,8 @@ final class SchedulingSession: Sendable {
     private let logger: Logger
     private let metrics: SchedulerMetrics
     private let rebalancing = EngineLink()
-    private let rebalancer: RebalancingSession
+    private let link: SchedulerLink
+    private let companion: SchedulerCompanion?
     /// Results of the session's own tasks, at most one for each.
     private let completions = Mutex<[Completion]>([])
 
@@ -34,7 +35,8 @@ final class SchedulingSession: Sendable {
     init(
         client: any APIClient, time: any TimeSource, configuration: SchedulerConfiguration, placesGroups: Bool = false,
         plugins: PluginLoader, crashes: CrashGuard?, hung: EngineDriver.HungStrategy?,
-        members: MemberLibraries.Lister?, revisionAge: @escaping RevisionAge, logger: Logger, metrics: SchedulerMetrics
+        members: MemberLibraries.Lister?, revisionAge: @escaping RevisionAge, companion: SchedulerCompanion?,
+        logger: Logger, metrics: SchedulerMetrics
     ) {
         (self.client, self.time, self.logger, self.metrics) = (client, time, logger, metrics)
         let profiles = configuration.profiles
@@ -48,8 +50,9 @@ final class SchedulingSession: Sendable {
             extenders: Extenders(configuration.rules.extenders, client: client, time: time, logger: logger),
             time: time, logger: logger)
         preparation = StrategyPreparation(plugins: plugins, crashes: crashes, time: time, hung: hung)
-        rebalancer = RebalancingSession(
-            link: rebalancing, strategies: SimulatedStrategies(plugins: plugins, time: time),
+        self.companion = companion
+        link = SchedulerLink(
+            engine: rebalancing, strategies: SimulatedStrategies(plugins: plugins, time: time),
             rules: configuration.rules, writer: writer, metrics: metrics.rebalancing, revisionAge: revisionAge)
         let calls = StrategyCalls()
         self.calls = calls
@@ -79,7 +82,7 @@ final class SchedulingSession: Sendable {
             group.addTask { [writer] in await writer.events.run() }
             group.addTask { [writer] in await writer.extenders.run() }
             rebalancing.connect(notify)
-            if followsPolicy { group.addTask { [rebalancer] in await rebalancer.run() } }
+            if followsPolicy, let companion { group.addTask { [link] in await companion(link) } }
             defer { group.cancelAll() }
             var progress = SchedulingProgress(profiles: profiles)
             for await _ in notifications {

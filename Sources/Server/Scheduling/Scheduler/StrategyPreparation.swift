@@ -5,7 +5,7 @@ import StrategyHost
 import Wire
 
 /// The strategies in a policy's spec.
-struct RequestedStrategies: Equatable, Sendable {
+package struct RequestedStrategies: Equatable, Sendable {
     var strategy: String
     var config: [UInt8]?
     var shadow: String

@@ -138,10 +138,17 @@ final class AdvisorEngine {
 
 extension RequestedStrategies {
     /// The strategy that decides according to the policy's status.
-    init(inUseBy policy: MartletSchedulingV1.SchedulingPolicy?) {
+    package init(inUseBy policy: MartletSchedulingV1.SchedulingPolicy?) {
         self.init(policy)
         guard let active = policy?.status.active?.id, active != strategy else { return }
         strategy = active
         config = nil
+    }
+
+    /// Whether the strategy that the policy names is the one that decides.
+    package static func isNamedOneActive(in policy: MartletSchedulingV1.SchedulingPolicy?) -> Bool {
+        let named: String = Self(policy).strategy
+        let active: String = Self(inUseBy: policy).strategy
+        return active == named || named == PolicyStatus.defaultStrategy && active == PluginHost.builtInID
     }
 }

@@ -6,7 +6,7 @@ import Wire
 extension PlanOptions {
     /// - Parameter path: The field that errors name.
     /// - Throws: 422 for an invalid option.
-    init(_ spec: MartletSchedulingV1.PlanOptions?, at path: String = "options") throws(APIError) {
+    package init(_ spec: MartletSchedulingV1.PlanOptions?, at path: String = "options") throws(APIError) {
         self.init()
         guard let spec else { return }
         if let problem = spec.problems.first {

@@ -44,7 +44,7 @@ extension MartletSchedulingV1.SimulatedPlacement {
 }
 
 extension MartletSchedulingV1.PodMove {
-    init(_ move: PodMove) {
+    package init(_ move: PodMove) {
         self.init()
         namespace = move.pod.namespace
         name = move.pod.name
@@ -58,7 +58,7 @@ extension MartletSchedulingV1.PodMove {
 }
 
 extension PodMove {
-    init(_ move: MartletSchedulingV1.PodMove) {
+    package init(_ move: MartletSchedulingV1.PodMove) {
         let waiting: [String] = move.makesRoomFor.split(separator: "/", maxSplits: 1).map(String.init)
         self.init(
             pod: PodName(move.namespace, move.name), uid: move.uid, from: move.from, to: move.to,

@@ -1,0 +1,306 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// A cluster that a command rebalances or drains.
+protocol CommandedCluster: AnyObject, RebalancedCluster {
+    var request: RebalanceRequest { get set }
+
+    /// Tells the user what is happening.
+    func say(_ line: String)
+}
+
+/// One run of `martlet drain` or `martlet rebalance`: ``prepare()``, ``start()``, ``step(isInterrupted:)`` until it
+/// returns true, and ``finish()``. A ``Rebalancer`` makes the moves.
+///
+/// The run may end at any point: it stores nothing but the records of surges, cordons and taints.
+struct CommandRun<Cluster: CommandedCluster> {
+    /// How long it waits if no pod moves, and no budget is the reason.
+    static var patience: Duration { .seconds(30) }
+    /// After this time without progress, it says what it is waiting for.
+    private static var silenceMax: Duration { .seconds(5) }
+    /// How long it waits for a move of the policy.
+    private static var foreignMoveMax: Duration { .seconds(900) }
+    /// How long it tries to undo its moves.
+    private static var stopMax: Duration { .seconds(60) }
+
+    let cluster: Cluster
+    let settings: MoveSettings
+    var rebalancer: Rebalancer<Cluster>
+    var report = MoveReport()
+    var lastProgressAt = Timestamp.zero
+    var nextListAt = Timestamp.zero
+    /// UIDs of the pods of a drain that have been told to end.
+    var terminating: Set<String> = []
+    /// By the UID of their controller: the workloads that have pods without a target.
+    var unplaced: [String: UnplacedWorkload] = [:]
+    /// The nodes that the cluster's scheduler should avoid.
+    private var avoidedNodes: Set<String> = []
+    private var announced: Set<String> = []
+    private var startedAt = Timestamp.zero
+    private var stoppedAt: Timestamp?
+
+    /// - Throws: 422 for an invalid option.
+    init(_ cluster: Cluster, _ settings: MoveSettings) throws(APIError) {
+        self.cluster = cluster
+        self.settings = settings
+        rebalancer = Rebalancer(cluster)
+        cluster.request = try Self.request(for: settings)
+    }
+
+    var now: Timestamp { cluster.now }
+
+    private static func request(for settings: MoveSettings) throws(APIError) -> RebalanceRequest {
+        var request = RebalanceRequest(nil)
+        request.mover = .command
+        request.awaitsStrategy = false
+        request.probation = settings.probation
+        request.evictionsPerHourMax = settings.plan.maxEvictions ?? .max
+        request.options = try PlanOptions(settings.plan.options)
+        guard let drain = settings.drain else {
+            request.mode = .apply
+            return request
+        }
+        request.surgesOnCordon = true
+        request.drainedNodes = Set(drain.nodes)
+        request.options.isExplicitDrain = true
+        request.options.permissions = [.criticalPods, .emptyDir, .singleReplicas]
+        return request
+    }
+
+    /// Returns a rebalancer that only ends the moves that other runs have abandoned.
+    static func recovery(of cluster: Cluster, _ settings: MoveSettings) async -> Rebalancer<Cluster> {
+        var request = RebalanceRequest(nil)
+        request.mover = .command
+        request.probation = settings.probation
+        // The other run has checked that the pods may move.
+        request.options.isExplicitDrain = true
+        request.options.permissions = Set(PlanOptions.Permission.allCases)
+        cluster.request = request
+        var rebalancer = Rebalancer(cluster)
+        await rebalancer.resume()
+        return rebalancer
+    }
+
+    // MARK: The plan
+
+    /// Makes the plan, without the moves whose dry runs fail. Changes nothing.
+    mutating func prepare() async throws(APIError) {
+        rebalancer.progress.follow(cluster.request, owners: cluster.owners, now: now)
+        var tried: Set<String> = []
+        var spared: Int?
+        while spared != rebalancer.progress.failures.skipped.count {
+            spared = rebalancer.progress.failures.skipped.count
+            report.plan = try await cluster.plan(rebalancer.progress.limits, for: cluster.request)
+            for message in report.plan.moves where tried.insert(message.uid).inserted {
+                await tryMove(settings.drain == nil ? PodMove(message) : PodMove(draining: message))
+            }
+        }
+        let moves: [PodMove] = report.plan.moves.map { PodMove($0) }
+        report.pods =
+            await rebalancer.ask { engine, conditions in moves.map { engine.entry(for: $0, conditions) } } ?? []
+        for (index, node) in report.plan.keptNodes.enumerated()
+        where node.reason == KeptNode.Reason.recentFailure.rawValue {
+            let parts: [String] = node.pod.split(separator: "/").map(String.init)
+            let owner = await rebalancer.ask { engine, _ in engine.pod(named: PodName(parts[0], parts[1]))?.owner }
+            report.plan.keptNodes[index].message = skip(of: owner ?? nil)?.message ?? node.message
+        }
+        if let drain = settings.drain { try await addRest(of: drain) }
+    }
+
+    private mutating func tryMove(_ move: PodMove) async {
+        do throws(MoveRejection) { _ = try await cluster.dryRun(move, rebalancer.progress.terms(of: move)) } catch {
+            let owner = await rebalancer.ask { engine, _ in engine.owner(of: move) }
+            _ = rebalancer.progress.reject(move, owner: owner ?? nil, error.message, now: now)
+        }
+    }
+
+    func skip(of owner: String?) -> MartletSchedulingV1.SkippedWorkload? {
+        rebalancer.progress.failures.skipped.first { $0.controllerUID == owner }
+    }
+
+    // MARK: Its execution
+
+    /// Limits the run to what the plan has shown, and marks the nodes.
+    mutating func start() async throws(APIError) {
+        startedAt = now
+        lastProgressAt = now
+        cluster.request.evictablePods = Set(report.pods.filter { $0.way == .eviction }.map(\.uid))
+        if let drain = settings.drain { return try await cordon(drain.nodes) }
+        cluster.request.movablePods = Set(report.pods.map(\.uid))
+        rebalancer.progress.follow(cluster.request, owners: cluster.owners, now: now)
+        let basis = RebalanceProgress.Basis(changes: cluster.changes, limits: rebalancer.progress.limits)
+        rebalancer.progress.consolidation.adopt(.success(report.plan), basis, began: now, now: now)
+        guard report.pods.contains(where: { $0.way == .eviction }) else { return }
+        // The cluster's scheduler places the replacements of evicted pods, and usually prefers empty nodes.
+        let nodes: Set<String>? = await rebalancer.ask { engine, conditions in
+            Set(engine.contents.nodes.filter { conditions.options.nodes.accepts($0.labels) }.map(\.name))
+        }
+        avoidedNodes = (nodes ?? []).subtracting(report.plan.keptNodes.map(\.name))
+        for node in avoidedNodes.sorted() { await setTaint(true, on: node) }
+    }
+
+    /// Returns whether the run is over.
+    mutating func step(isInterrupted: Bool) async -> Bool {
+        if stoppedAt == nil, let reason = reasonToStop(isInterrupted: isInterrupted) { stop(because: reason) }
+        await rebalancer.step()
+        let running: [RunningMove] = rebalancer.progress.running
+        if let stoppedAt { return !running.contains(where: \.move.surges) || now - stoppedAt > Self.stopMax }
+        guard rebalancer.progress.failures.pause == nil else { return false }
+        for move in running.map(\.move) {
+            let action: String = move.surges ? "starting a replacement on \(move.to)" : "evicted from \(move.from)"
+            sayOnce("\(move.pod): \(action)")
+        }
+        for entry in running {
+            if let obstacle = entry.surge?.obstacle {
+                sayOnce("waiting: pod \(entry.move.pod) stays while \(obstacle)")
+            }
+        }
+        if !running.isEmpty { lastProgressAt = now }
+        noteAwaitedTurn()
+        guard now >= nextListAt else { return false }
+        let began: Timestamp = now
+        defer { nextListAt = now + max(.seconds(1), (now - began) * 4) }
+        // Another run may have removed them when it ended.
+        for node in avoidedNodes.subtracting(cluster.markedNodes.taintedByCommand) { await setTaint(true, on: node) }
+        guard await refresh(), running.isEmpty else { return false }
+        if settings.drain != nil { await evictRest() }
+        return await hasNothingToWaitFor()
+    }
+
+    mutating func noteAwaitedTurn() {
+        guard let (message, at) = rebalancer.awaitedTurn else { return }
+        lastProgressAt = max(lastProgressAt, at)
+        sayOnce("waiting: \(message)")
+    }
+
+    private func reasonToStop(isInterrupted: Bool) -> String? {
+        if isInterrupted { return "the command was interrupted" }
+        if let timeout = settings.timeout, now - startedAt > timeout { return "--timeout has passed" }
+        return rebalancer.progress.failures.pause == nil ? nil : rebalancer.progress.failures.lastFailure
+    }
+
+    private mutating func stop(because reason: String) {
+        explainRemainingPods()
+        report.failure = reason
+        stoppedAt = now
+        cluster.request.isStopping = true
+        cluster.request.mode = .off
+        cluster.request.surgesOnCordon = false
+        cluster.say("Stopping, because \(reason).")
+    }
+
+    /// Notes which pods have left. Returns false if that is not known.
+    private mutating func refresh() async -> Bool {
+        let before: Int = report.pods.count(where: \.hasLeft)
+        defer { if report.pods.count(where: \.hasLeft) > before { lastProgressAt = now } }
+        if let drain = settings.drain { return await refresh(drain) }
+        let left: [Bool]? = await rebalancer.ask { [pods = report.pods] engine, _ in
+            pods.map { pod in engine.pod(named: pod.name).map { $0.uid != pod.uid || $0.isTerminating } ?? true }
+        }
+        for (index, hasLeft) in (left ?? []).enumerated() { report.pods[index].hasLeft = hasLeft }
+        return left != nil
+    }
+
+    private mutating func hasNothingToWaitFor() async -> Bool {
+        let awaited: [MoveReport.Pod] = report.pods.filter { pod in
+            let isSkipped: Bool = skip(of: pod.owner)?.until.map { $0 - now > Self.patience } ?? false
+            return !pod.hasLeft && (terminating.contains(pod.uid) || !pod.isStuck && !isSkipped)
+        }
+        if awaited.isEmpty { return true }
+        for pod in awaited where now - lastProgressAt > Self.silenceMax && !pod.awaitsWorkload {
+            if let reason = reasonToStay(of: pod) { sayOnce("waiting: pod \(pod.name) has not left: \(reason)") }
+        }
+        if awaited.contains(where: { terminating.contains($0.uid) }) { return false }
+        let isMovedByOthers: Bool? = await rebalancer.ask { engine, conditions in
+            awaited.contains { entry in
+                guard let pod = engine.pod(named: entry.name) else { return false }
+                return engine.hasOpenSurge(pod, pod.owner.flatMap { conditions.owners[$0] })
+            }
+        }
+        guard isMovedByOthers == true else { return now - lastProgressAt > Self.patience }
+        // The other run may have been killed.
+        _ = await rebalancer.adoptSurges()
+        return now - lastProgressAt > Self.foreignMoveMax
+    }
+
+    /// Removes the taints of all runs, and completes the report.
+    mutating func finish() async {
+        for node in avoidedNodes.union(cluster.markedNodes.taintedByCommand).sorted() {
+            await setTaint(false, on: node)
+        }
+        _ = await refresh()
+        if stoppedAt == nil { explainRemainingPods() }
+    }
+
+    private mutating func explainRemainingPods() {
+        for (index, pod) in report.pods.enumerated() where !pod.hasLeft {
+            if let reason = reasonToStay(of: pod) {
+                report.pods[index].reason = reason
+            } else if pod.awaitsMove {
+                report.pods[index].reason = "the run has ended before its move"
+            }
+        }
+    }
+
+    private func reasonToStay(of pod: MoveReport.Pod) -> String? {
+        if terminating.contains(pod.uid) { return "it is still terminating" }
+        if let message = skip(of: pod.owner)?.message { return message }
+        guard pod.awaitsMove else { return nil }
+        let progress: RebalanceProgress = rebalancer.progress
+        if let kept = progress.drain.kept.first(where: { $0.pod == "\(pod.name)" }) { return kept.message }
+        let queue: ConsolidationQueue = progress.consolidation
+        return queue.obstacle?.message ?? queue.plan?.keptNodes.first { $0.name == pod.from }?.message
+    }
+
+    private func setTaint(_ isTainted: Bool, on node: String) async {
+        // The kubelet may update the node at the same time.
+        for attemptsLeft in (0..<3).reversed() {
+            do throws(APIError) { return try await cluster.setTaint(isTainted, on: node) } catch {
+                if error.isNotFound { return }
+                if attemptsLeft == 0 {
+                    cluster.warn("the taint of node \(node) could not be changed: \(error.message)")
+                }
+            }
+        }
+    }
+
+    mutating func sayOnce(_ line: String) {
+        if announced.insert(line).inserted { cluster.say(line) }
+    }
+}
+
+extension MoveReport.Pod {
+    var awaitsMove: Bool { way == .surge || !to.isEmpty || awaitsWorkload }
+}
+
+extension SchedulerEngine {
+    fileprivate func entry(for move: PodMove, _ conditions: MoveConditions) -> MoveReport.Pod {
+        let pod: PodDescription? = self.pod(named: move.pod)
+        var entry = MoveReport.Pod(
+            name: move.pod, from: move.from, to: move.to, way: move.surges ? .surge : .eviction,
+            workload: pod?.workloadTitle ?? "", uid: move.uid, owner: pod?.owner)
+        guard !move.surges, let pod else { return entry }
+        entry.reason = surgeObstacle(to: pod, conditions) ?? ""
+        entry.hasDowntime = isLastServing(pod, without: [])
+        return entry
+    }
+
+    /// Whether a long-running pod is ready, while its controller lacks other ready pods.
+    func servesIncompleteWorkload(_ pod: PodDescription, _ conditions: MoveConditions) -> Bool {
+        guard pod.isLongRunning, let uid = pod.owner, let owner = conditions.owners[uid] else { return false }
+        let serving: [PodDescription] = servingPods(ofOwner: uid)
+        return serving.count < owner.replicas && serving.contains { $0.uid == pod.uid }
+    }
+
+    /// Whether a long-running pod is the only ready one of its controller.
+    ///
+    /// - Parameter gone: UIDs of pods that do not count.
+    func isLastServing(_ pod: PodDescription, without gone: Set<String>) -> Bool {
+        guard pod.isLongRunning, let owner = pod.owner else { return false }
+        return Set(servingPods(ofOwner: owner).map(\.uid)).subtracting(gone) == [pod.uid]
+    }
+}

@@ -1,0 +1,85 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// Any Kubernetes cluster, as a command sees it.
+final class WatchedCluster: CommandedCluster {
+    let client: any APIClient
+    var request = RebalanceRequest(nil)
+
+    private let mirror: ClusterMirror
+    private let settings: MoveSettings
+    private let console: any MoveConsole
+    private let time: any TimeSource
+
+    /// - Parameter mirror: Has listed all objects.
+    init(
+        _ client: any APIClient, mirror: ClusterMirror, _ settings: MoveSettings, console: any MoveConsole,
+        time: any TimeSource
+    ) {
+        self.client = client
+        self.mirror = mirror
+        self.settings = settings
+        self.console = console
+        self.time = time
+    }
+
+    var now: Timestamp { time.now }
+    var uptime: Duration { time.uptime }
+    var policy: MartletSchedulingV1.SchedulingPolicy? { nil }
+    var owners: [String: OwnerDescription]? { mirror.owners }
+    var changes: UInt64 { mirror.changes }
+    var markedNodes: MarkedNodes { mirror.markedNodes }
+
+    func ask<Answer: Sendable>(_ body: @escaping @Sendable (inout SchedulerEngine) -> Answer) -> Answer? {
+        mirror.ask(body)
+    }
+
+    func plan(
+        _ limits: ConsolidationLimits, for request: RebalanceRequest
+    ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus { try await mirror.plan(limits) }
+
+    func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription {
+        if move.surges {
+            // Both the end of a surge and its undoing delete a pod.
+            let options = DeleteOptions(uid: move.uid, isDryRun: true)
+            try await client.delete(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, options)
+        }
+        return mirror.describe(try await client.tryReplacement(for: move))
+    }
+
+    func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await client.ownerGeneration(of: pod) }
+
+    func evict(_ move: PodMove, isDryRun: Bool) async throws(APIError) {
+        let grace: Int? = settings.drain?.gracePeriodSeconds
+        guard settings.drain?.disablesEviction == true else {
+            return try await client.evict(move, gracePeriodSeconds: grace, isDryRun: isDryRun)
+        }
+        let options = DeleteOptions(uid: move.uid, gracePeriodSeconds: grace, isDryRun: isDryRun)
+        try await client.delete(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, options)
+    }
+
+    func setTaint(_ isTainted: Bool, on node: String) async throws(APIError) {
+        try await client.set(MarkedNodes.commandTaint, isTainted, on: node)
+    }
+
+    /// A command has no status: its moves take effect at once.
+    func publish(_ report: RebalanceReport, onlyIf request: RebalanceRequest?) -> Bool { true }
+
+    func report(_ outcome: RebalanceProgress.Outcome) {
+        switch outcome {
+        case .moved(let move, let replacement, let node): say("\(move.pod): replaced by \(replacement) on \(node)")
+        case .failed(_, let message): say(message)
+        case .freed(let node): if settings.drain == nil { say("node \(node): free") }
+        // The plan has shown these pods, and the result will.
+        case .stays: break
+        }
+    }
+
+    func warn(_ message: String) { console.say("warning: \(message)") }
+
+    func say(_ line: String) { console.say(line) }
+}

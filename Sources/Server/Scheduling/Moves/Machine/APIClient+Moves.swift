@@ -1,0 +1,129 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// The controller of a pod.
+private struct PodOwner {
+    var generation: Int
+    var template: CoreV1.PodTemplateSpec?
+    var selector: MetaV1.LabelSelector?
+    var claimTemplates: Set<String> = []
+    /// Whether the template has changed since the pod was made.
+    var hasOtherTemplate: Bool = false
+}
+
+// The requests of moves, for the scheduler and for commands.
+extension APIClient {
+    /// Returns nil if there is no such pod.
+    func pod(named name: PodName) async throws(APIError) -> CoreV1.Pod? {
+        do { return try await get(CoreV1.Pod.self, namespace: name.namespace, name: name.name) } catch {
+            if error.isNotFound { return nil }
+            throw error
+        }
+    }
+
+    /// Evicts the pod of a move, if its disruption budget allows it.
+    ///
+    /// - Parameter gracePeriodSeconds: nil for the pod's own.
+    func evict(_ move: PodMove, gracePeriodSeconds: Int? = nil, isDryRun: Bool) async throws(APIError) {
+        let eviction = PolicyV1.Eviction {
+            $0.metadata.name = move.pod.name
+            $0.metadata.namespace = move.pod.namespace
+            $0.deleteOptions = MetaV1.DeleteOptions {
+                $0.preconditions = MetaV1.Preconditions { $0.uid = move.uid }
+                $0.gracePeriodSeconds = gracePeriodSeconds
+                $0.dryRun = isDryRun ? ["All"] : []
+            }
+        }
+        let address = ResourceAddress(
+            CoreV1.Pod.messageType, namespace: move.pod.namespace, name: move.pod.name, subresource: "eviction")
+        _ = try await create(eviction.tree, at: address, WriteOptions(isDryRun: isDryRun))
+    }
+
+    /// Creates a pod's replacement as a dry run. Throws if admission gives it less than the pod has.
+    func tryReplacement(for move: PodMove) async throws(APIError) -> CoreV1.Pod {
+        let name: PodName = move.pod
+        let namespace: String = name.namespace
+        let old: CoreV1.Pod = try await get(CoreV1.Pod.self, namespace: namespace, name: name.name)
+        let owner: PodOwner? = try await owner(of: old)
+        let new: CoreV1.Pod = old.replacement(from: owner?.template, claimTemplates: owner?.claimTemplates ?? [])
+        let address = ResourceAddress(CoreV1.Pod.messageType, namespace: namespace)
+        let admitted: CoreV1.Pod = CoreV1.Pod(
+            unchecked: try await create(new.tree, at: address, WriteOptions(isDryRun: true)))
+        if owner?.hasOtherTemplate != true, let loss = admitted.loss(since: old, comparesSecurity: move.surges) {
+            throw .failure("its replacement would lack \(loss); check the mutating webhooks and policies")
+        }
+        return admitted
+    }
+
+    func ownerGeneration(of name: PodName) async throws(APIError) -> Int? {
+        try await owner(of: get(CoreV1.Pod.self, namespace: name.namespace, name: name.name))?.generation
+    }
+
+    /// Selects at least the pods that have the same controller.
+    func siblings(of name: PodName) async throws(APIError) -> Selection {
+        let pod: CoreV1.Pod = try await get(CoreV1.Pod.self, namespace: name.namespace, name: name.name)
+        var labels: [String: String] = [:]
+        do throws(APIError) { labels = try await owner(of: pod)?.selector?.matchLabels ?? [:] } catch {
+            guard error.isNotFound else { throw error }
+        }
+        return Selection(labels: labels.map { "\($0)=\($1)" }.joined(separator: ","))
+    }
+
+    /// Returns nil for Jobs and custom controllers.
+    private func owner(of pod: CoreV1.Pod) async throws(APIError) -> PodOwner? {
+        guard let owner = pod.controller else { return nil }
+        let namespace: String = pod.metadata.namespace
+        switch (owner.apiVersion, owner.kind) {
+        case ("apps/v1", "ReplicaSet"):
+            let set = try await get(AppsV1.ReplicaSet.self, namespace: namespace, name: owner.name)
+            return PodOwner(
+                generation: set.metadata.generation, template: set.spec.template, selector: set.spec.selector)
+        case ("apps/v1", "StatefulSet"):
+            let set = try await get(AppsV1.StatefulSet.self, namespace: namespace, name: owner.name)
+            let claims = Set(set.spec.volumeClaimTemplates.map(\.metadata.name))
+            return PodOwner(
+                generation: set.metadata.generation, template: set.spec.template, selector: set.spec.selector,
+                claimTemplates: claims,
+                hasOtherTemplate: pod.metadata.label("controller-revision-hash") != set.status.updateRevision)
+        case ("v1", "ReplicationController"):
+            let set = try await get(CoreV1.ReplicationController.self, namespace: namespace, name: owner.name)
+            return PodOwner(generation: set.metadata.generation, template: set.spec.template)
+        default: return nil
+        }
+    }
+
+    func isAllowed(_ verb: String, _ address: ResourceAddress) async throws(APIError) -> Bool {
+        var review = AuthorizationV1.SelfSubjectAccessReview()
+        review.spec.resourceAttributes = AuthorizationV1.ResourceAttributes {
+            $0.verb = verb
+            $0.namespace = address.namespace ?? ""
+            $0.group = address.type.group
+            $0.resource = address.resource.name
+            $0.subresource = address.subresource ?? ""
+        }
+        return try await create(review).status.allowed
+    }
+
+    /// Adds or removes the taint of a node that is being emptied.
+    ///
+    /// - Throws: 409 if the node changes meanwhile.
+    func set(_ taint: Taint, _ isTainted: Bool, on name: String) async throws(APIError) {
+        let node: CoreV1.Node = try await get(CoreV1.Node.self, name: name)
+        var taints: [CoreV1.Taint] = node.spec.taints.filter { $0.key != taint.key }
+        guard isTainted == (taints.count == node.spec.taints.count) else { return }
+        if isTainted {
+            taints.append(
+                CoreV1.Taint {
+                    $0.key = taint.key
+                    $0.effect = taint.effect.rawValue
+                })
+        }
+        let list = String(decoding: Value.list(taints.map { .message($0.tree) }).json, as: UTF8.self)
+        let json = #"{"metadata":{"resourceVersion":"\#(node.metadata.resourceVersion)"},"spec":{"taints":\#(list)}}"#
+        _ = try await patch(CoreV1.Node.self, name: name, Patch(.merge, json: json))
+    }
+}

@@ -1,0 +1,108 @@
+import APIClient
+import APIErrors
+import ByteText
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// Keeps a command from evicting a pod while another run, or an earlier one, has taken a pod of the same workload.
+///
+/// A run marks its pod, and then reads the workload's other pods from the API server. So of two runs that begin at the
+/// same time, at least one sees the other's mark.
+struct EvictionTurn {
+    private static let annotation: String = "scheduling.martlet.dev/evicting"
+    /// For how long a mark counts. A killed run leaves its mark behind.
+    private static let markSeconds: Int64 = 30
+
+    /// How long a new pod is waited for: to get a node, and to become ready there.
+    private static let placementMax: Duration = .seconds(30)
+    private static let startMax: Duration = .seconds(600)
+
+    struct Obstacle: Equatable {
+        var message: String
+        /// Whether it ends by itself within a limited time.
+        var isPassing: Bool = true
+    }
+
+    let move: PodMove
+    let replicas: Int
+    /// How many other pods of the workload must be ready.
+    let readyMin: Int
+    let probation: Duration
+    let now: Timestamp
+
+    private var isNeeded: Bool { replicas > 1 || readyMin > 0 }
+
+    /// Returns why the pod has to wait. Otherwise, the pod may be left with a mark.
+    func take(with client: any APIClient) async throws(APIError) -> Obstacle? {
+        guard isNeeded else { return nil }
+        let selection: Selection = try await client.siblings(of: move.pod)
+        let namespace: String = move.pod.namespace
+        if let obstacle = obstacle(among: try await client.list(CoreV1.Pod.self, namespace: namespace, selection)) {
+            return obstacle
+        }
+        try await mark("\"\(now.seconds)\"", with: client)
+        let obstacle: Obstacle? = obstacle(
+            among: try await client.list(CoreV1.Pod.self, namespace: namespace, selection))
+        if obstacle != nil { try await release(with: client) }
+        return obstacle
+    }
+
+    /// Removes the mark from a pod that stays.
+    func release(with client: any APIClient) async throws(APIError) {
+        if isNeeded { try await mark("null", with: client) }
+    }
+
+    private func mark(_ json: String, with client: any APIClient) async throws(APIError) {
+        let patch = Patch(.merge, json: #"{"metadata":{"annotations":{"\#(Self.annotation)":\#(json)}}}"#)
+        do throws(APIError) {
+            _ = try await client.patch(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, patch)
+        } catch {
+            // A policy that forbids annotations must not prevent a drain. The second read still detects most races.
+            guard error.isRejection, error.code != 429 else { throw error }
+        }
+    }
+
+    func obstacle(among pods: [CoreV1.Pod]) -> Obstacle? {
+        guard let pod = pods.first(where: { $0.metadata.uid == move.uid }), let owner = pod.controller?.uid,
+            pod.readyCondition != nil
+        else { return nil }
+        let siblings: [CoreV1.Pod] = pods.filter { $0.controller?.uid ?? "" == owner && $0.metadata.uid != move.uid }
+        let others: [CoreV1.Pod] = siblings.filter { !$0.isTerminating && $0.readyCondition != nil }
+        if others.count + 1 < replicas, siblings.contains(where: isInTransition) {
+            return Obstacle(message: "its workload is not fully ready")
+        }
+        guard others.count >= readyMin else {
+            let message: String =
+                "its workload has \(others.count.counting("other ready pod")), and needs \(readyMin) to avoid downtime"
+            return Obstacle(message: message, isPassing: false)
+        }
+        if let other = others.first(where: isMarked) {
+            return Obstacle(message: "another run is evicting \(other.metadata.name)")
+        }
+        return others.first { isOnProbation($0, beside: pod) }
+            .map { Obstacle(message: "\($0.metadata.name) is in its probation") }
+    }
+
+    /// Whether a pod is about to end or to become ready.
+    private func isInTransition(_ pod: CoreV1.Pod) -> Bool {
+        if let due = pod.metadata.deletionTimestamp { return now - due < Self.placementMax }
+        guard pod.readyCondition == nil, !pod.hasEnded, !pod.hasRestarted, pod.startFailure == nil else { return false }
+        let limit: Duration = pod.spec.nodeName.isEmpty ? Self.placementMax : Self.startMax
+        return now - (pod.metadata.creationTimestamp ?? .zero) < limit
+    }
+
+    private func isMarked(_ pod: CoreV1.Pod) -> Bool {
+        let range: ClosedRange<Int64> = (now.seconds - Self.markSeconds)...(now.seconds + Self.markSeconds)
+        return pod.metadata.annotation(Self.annotation).flatMap { Int64($0) }.map(range.contains) ?? false
+    }
+
+    /// Any newer pod may be a replacement. A node whose clock is far ahead does not hold the run up.
+    private func isOnProbation(_ other: CoreV1.Pod, beside pod: CoreV1.Pod) -> Bool {
+        guard let readyAt = other.readyCondition?.lastTransitionTime,
+            other.metadata.creationTimestamp ?? .zero > pod.metadata.creationTimestamp ?? .zero
+        else { return false }
+        return probation > .zero && now - readyAt < probation && readyAt.seconds < now.seconds + Self.markSeconds
+    }
+}

@@ -1,0 +1,56 @@
+import Kubernetes
+import SchedulerEngine
+import Wire
+
+extension CoreV1.Pod {
+    private static let startFailures: Set<String> = [
+        "ErrImagePull", "ImagePullBackOff", "ErrImageNeverPull", "InvalidImageName", "CreateContainerConfigError",
+        "CreateContainerError", "RunContainerError", "CrashLoopBackOff",
+    ]
+
+    var hasEnded: Bool { ["Succeeded", "Failed"].contains(status.phase) }
+
+    var isTerminating: Bool { metadata.deletionTimestamp != nil }
+
+    var controller: MetaV1.OwnerReference? { metadata.ownerReferences.first { $0.controller == true } }
+
+    var name: PodName { PodName(metadata.namespace, metadata.name) }
+
+    /// Why the kubelet cannot start one of its containers.
+    var startFailure: String? {
+        (status.initContainerStatuses + status.containerStatuses).compactMap { $0.state.waiting?.reason }
+            .first(where: Self.startFailures.contains)
+    }
+
+    /// Returns the pod that its controller would create in its place, under another name.
+    ///
+    /// - Parameters:
+    ///   - template: nil to copy the pod, for a controller whose template is not known.
+    ///   - claimTemplates: The names of a StatefulSet's volume claim templates.
+    func replacement(from template: CoreV1.PodTemplateSpec?, claimTemplates: Set<String> = []) -> CoreV1.Pod {
+        var pod = CoreV1.Pod()
+        pod.metadata.namespace = metadata.namespace
+        pod.metadata.generateName = metadata.generateName.isEmpty ? metadata.name : metadata.generateName
+        pod.metadata.labels = metadata.labels.merging(template?.metadata.labels ?? [:]) { $1 }
+        pod.metadata.annotations = (template?.metadata ?? metadata).annotations
+        pod.metadata.ownerReferences = metadata.ownerReferences.map { reference in
+            // Blocking the deletion needs a permission on the owner.
+            var owner: MetaV1.OwnerReference = reference
+            owner.blockOwnerDeletion = nil
+            return owner
+        }
+        guard let template else {
+            pod.spec = spec
+            pod.spec.nodeName = ""
+            pod.spec.ephemeralContainers = []
+            pod.spec.priority = nil
+            pod.spec.overhead = [:]
+            return pod
+        }
+        pod.spec = template.spec
+        pod.spec.volumes =
+            spec.volumes.filter { claimTemplates.contains($0.name) }
+            + template.spec.volumes.filter { !claimTemplates.contains($0.name) }
+        return pod
+    }
+}

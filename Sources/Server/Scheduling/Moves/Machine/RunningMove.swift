@@ -1,0 +1,112 @@
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+/// A move whose place is reserved, and its time limits.
+struct RunningMove: Equatable, Sendable {
+    /// Time that an evicted pod has to end, in addition to the time that its workload allows a new pod to start.
+    static let terminationMax = Duration.seconds(120)
+    /// Time within which the effect of a request must show up.
+    static let responseDurationMax = Duration.seconds(30)
+
+    enum Step: Equatable {
+        case wait
+        case complete(replacement: String, node: String, isSourceFree: Bool)
+        /// The move ends, and its workload is skipped for this long.
+        case giveUp(String, Duration)
+        case fail(MoveFailures.Cause, String)
+        /// The move ends without consequences.
+        case forget
+
+        static func restarted(_ move: PodMove) -> Step {
+            .fail(.notAvailable, "the replacement of pod \(move.pod) has restarted")
+        }
+
+        static func cannotStart(_ move: PodMove, _ reason: String) -> Step {
+            .fail(.notAvailable, "the replacement of pod \(move.pod) cannot start: \(reason)")
+        }
+
+        static func late(_ move: PodMove, after limit: Duration) -> Step {
+            .fail(.notAvailable, "pod \(move.pod) has no ready replacement after \(limit.components.seconds) seconds")
+        }
+    }
+
+    enum Phase: Equatable, Sendable {
+        /// No request has been sent. No move stays in this phase between two steps.
+        case reserved
+        case evicted
+        /// The replacement of the evicted pod has a node. The failure says why the kubelet cannot start it.
+        case starting(replacement: String, failure: String?)
+        /// The replacement has been requested, and the old pod leaves after it.
+        case surging(Surge)
+    }
+
+    var move: PodMove
+    /// UID of the pod's controller.
+    var owner: String
+    var startedAt: Timestamp
+    var phase: Phase = .reserved
+
+    var surge: Surge? { if case .surging(let surge) = phase { surge } else { nil } }
+
+    /// Its name, once it has a node.
+    var replacement: String? {
+        switch phase {
+        case .reserved, .evicted: nil
+        case .starting(let name, _): name
+        case .surging(let surge): surge.record.replacement
+        }
+    }
+
+    mutating func note(startFailure: String?) {
+        if case .starting(let name, _) = phase { phase = .starting(replacement: name, failure: startFailure) }
+    }
+
+    /// For a move that begins with the eviction.
+    mutating func step(_ state: MoveState, _ owner: OwnerDescription?, probation: Duration, now: Timestamp) -> Step {
+        switch state {
+        case .complete(let replacement, let node, let isSourceFree):
+            return .complete(replacement: replacement, node: node, isSourceFree: isSourceFree)
+        case .requested where now - startedAt > Self.responseDurationMax:
+            return .giveUp("pod \(move.pod) could not be evicted", RebalanceProgress.skipDuration)
+        case .starting(let name):
+            if case .starting(_, let failure?) = phase { return .cannotStart(move, failure) }
+            phase = .starting(replacement: name, failure: nil)
+        case .restarted: return .restarted(move)
+        case .abandoned:
+            return .giveUp("the move of pod \(move.pod) ended without a replacement", RebalanceProgress.skipDuration)
+        case .requested, .awaitsReplacement: break
+        }
+        let workload: OwnerDescription = owner ?? OwnerDescription(replicas: 1)
+        let limit: Duration = Self.terminationMax + .seconds(workload.startSecondsMax)
+        let isOverdue: Bool = now - startedAt > limit + max(probation, .seconds(workload.minReadySeconds))
+        return isOverdue ? .late(move, after: limit) : .wait
+    }
+}
+
+extension RunningMove {
+    /// Returns nil for a move that has not begun, and for a surge, whose state is on its pods.
+    init?(_ message: MartletSchedulingV1.PodMove, now: Timestamp) {
+        guard let startedAt = message.startTime, !message.controllerUID.isEmpty,
+            ![Surge.startingPhase, Surge.retiringPhase].contains(message.phase)
+        else { return nil }
+        self.init(
+            move: PodMove(message), owner: message.controllerUID, startedAt: min(startedAt, now),
+            phase: message.replacement.isEmpty ? .evicted : .starting(replacement: message.replacement, failure: nil))
+    }
+
+    var message: MartletSchedulingV1.PodMove {
+        var message = MartletSchedulingV1.PodMove(move)
+        if move.surges {
+            // Given the controller, the ReplicaSet controller of an older member would add a pod of its own.
+            message.phase = surge?.handedOverAt == nil ? Surge.startingPhase : Surge.retiringPhase
+        } else {
+            message.phase = replacement == nil ? EvictionFirst.phase : "Starting"
+            message.controllerUID = owner
+        }
+        message.startTime = startedAt.wholeSeconds
+        message.replacement = replacement ?? ""
+        return message
+    }
+}

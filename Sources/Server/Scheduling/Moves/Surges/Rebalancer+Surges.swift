@@ -1,0 +1,170 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+// Executes what ``Surge`` decides. Every write names the version of the pod that the decision saw, so several processes
+// may follow the same surge.
+
+extension Rebalancer {
+    /// Takes over the surges that an earlier process has left open. Returns false if they cannot be listed.
+    mutating func adoptSurges() async -> Bool {
+        let pods: [CoreV1.Pod]
+        do throws(APIError) {
+            pods = try await cluster.client.list(CoreV1.Pod.self, progress.request.mover.selection)
+        } catch {
+            cluster.warn("the open moves could not be listed: \(error.message)")
+            return false
+        }
+        for var record in pods.compactMap(SurgeRecord.init(on:)) {
+            record.move.isDrain = record.mover == .policy && cluster.markedNodes.leaving.contains(record.move.from)
+            progress.adopt(Surge(record, startedAt: now))
+        }
+        return true
+    }
+
+    /// Whether a command still has to wait before it plans. A drain can work beside an active run, but a rebalancing
+    /// needs a cluster without extra pods.
+    func awaitsMoves(before settings: MoveSettings) -> Bool {
+        needsAdoption
+            || progress.running.contains { settings.drain == nil || $0.surge?.lease.isInUseByOther(now: now) != true }
+    }
+
+    /// Creates the replacement of a move that has just been reserved.
+    mutating func openSurge(_ move: PodMove) async {
+        guard let uid = progress.running.first(where: { $0.move == move })?.owner,
+            let (name, pods) = await ask({ engine, conditions in
+                (engine.pod(named: move.pod)?.mobility.ownerName ?? "", engine.podUIDs(ofOwner: uid, conditions))
+            })
+        else { return progress.postpone(move, because: "the scheduler is stopping", now: now) }
+        let record = SurgeRecord(
+            move: move, replacement: SurgeRecord.replacementName(inSet: name, podUIDs: pods), setName: name,
+            setUID: uid,
+            mover: progress.request.mover)
+        let changed = "the workload of pod \(move.pod) has changed"
+        var surge = Surge(record, startedAt: now)
+        do throws(APIError) {
+            guard !name.isEmpty else { return progress.postpone(move, because: changed, now: now) }
+            let set = try await cluster.client.get(AppsV1.ReplicaSet.self, namespace: move.pod.namespace, name: name)
+            guard set.metadata.uid == uid, set.metadata.generation == progress.ownerGeneration(of: move) else {
+                return progress.postpone(move, because: changed, now: now)
+            }
+            _ = try await cluster.client.create(record.newPod(of: set, lease: surge.lease.renewal(now: now)))
+        } catch {
+            let message = "pod \(move.pod) cannot be replaced: \(error.message)"
+            if error.isAlreadyExists || error.code == 429 || progress.awaitsQuota(move, after: error, now: now) {
+                return progress.postpone(move, because: message, now: now)
+            }
+            if error.isRejection { return report(progress.abandon(move, message, now: now)) }
+            cluster.warn("it is not known whether pod \(move.pod) has a replacement: \(error.message)")
+            surge.isCreated = false
+        }
+        progress.update(surge, now: now)
+    }
+
+    /// Reads the pods of each surge once a second, and when the engine has seen a change.
+    mutating func advanceSurges() async {
+        let records: [SurgeRecord] = progress.running.compactMap(\.surge?.record)
+        guard !records.isEmpty,
+            let found = await ask({ engine, conditions in
+                records.map {
+                    engine.surroundings(of: $0.move, owner: $0.setUID, replacement: $0.replacement, conditions)
+                }
+            })
+        else { return }
+        guard found != lastSurroundings || now >= nextSurgeReadAt else { return }
+        lastSurroundings = found
+        nextSurgeReadAt = now + .seconds(1)
+        for (record, surroundings) in zip(records, found) {
+            guard var surge = progress.running.first(where: { $0.surge?.record == record })?.surge else { continue }
+            var end: RunningMove.Step?
+            do throws(APIError) { end = try await advance(&surge, surroundings) } catch {
+                // A pod has changed since it was read, so the next step decides again.
+                if !error.isConflict, !error.isNotFound {
+                    cluster.warn("the move of pod \(record.move.pod) is delayed: \(error.message)")
+                }
+            }
+            progress.update(surge, now: now)
+            if let end { report(progress.end(surge, with: end, now: now)) }
+        }
+    }
+
+    /// Returns the result if the surge is over.
+    private func advance(
+        _ surge: inout Surge, _ surroundings: SurgeSurroundings
+    ) async throws(APIError) -> RunningMove.Step? {
+        let record: SurgeRecord = surge.record
+        // In this order, a handover is never seen without the mark that came before it.
+        let new: CoreV1.Pod? = try await cluster.client.pod(named: record.replacementName)
+        let old: CoreV1.Pod? = try await cluster.client.pod(named: record.move.pod)
+        let observation = Surge.Observation(
+            old: old, new: new, owner: cluster.owners?[record.setUID], surroundings: surroundings,
+            isWanted: progress.terms(of: record.move).isWanted, probation: progress.request.probation,
+            newUnchangedFor: new.map(cluster.timeUnchanged) ?? .zero)
+        switch surge.step(observation, now: now) {
+        case .wait: break
+        case .end(let step): return step
+        case .retire(let old, let new): try await retire(old, for: new, &surge)
+        case .handOver(let old, let new):
+            do throws(APIError) { try await handOver(new, marking: old, record) } catch {
+                // Without the permission, the replacement would be an extra pod forever.
+                guard error.code == 403 else { throw error }
+                try await delete(new)
+            }
+        case .renew(let new): try await renew(new, &surge)
+        case .delete(let pod): try await delete(pod)
+        case .unmark(let pod): try await patch(pod, SurgeRecord.unmarking(pod))
+        }
+        return nil
+    }
+
+    private func renew(_ new: CoreV1.Pod, _ surge: inout Surge) async throws(APIError) {
+        do throws(APIError) {
+            try await patch(new, surge.record.renewal(of: new, lease: surge.lease.renewal(now: now)))
+        } catch {
+            guard error.isRejection, ![404, 409, 429].contains(error.code) else { throw error }
+            let reason: String = "its replacement cannot be changed: \(error.message)"
+            surge.ending = .giveUp(
+                "pod \(surge.record.move.pod) stays, because \(reason)", RebalanceProgress.skipDuration)
+        }
+    }
+
+    /// The ReplicaSet deletes the old pod, so a dry run of its eviction asks budgets and webhooks.
+    private func retire(_ old: CoreV1.Pod, for new: CoreV1.Pod, _ surge: inout Surge) async throws(APIError) {
+        var refused: String = "it cannot be evicted"
+        do throws(APIError) {
+            try await cluster.evict(surge.record.move, isDryRun: true)
+            surge.obstacle = nil
+            refused = "it or its replacement cannot be changed"
+            try await handOver(new, marking: old, surge.record)
+        } catch {
+            if error.isConflict || error.isNotFound { return }
+            let reason = "\(refused): \(error.message)"
+            surge.obstacle = reason
+            guard error.isRejection else { throw error }
+            if error.code != 429 {
+                surge.ending = .giveUp("pod \(old.name) stays, because \(reason)", RebalanceProgress.skipDuration)
+            }
+        }
+    }
+
+    private func handOver(_ new: CoreV1.Pod, marking old: CoreV1.Pod?, _ record: SurgeRecord) async throws(APIError) {
+        if let old, !record.isRecorded(on: old) { try await patch(old, record.marking(old)) }
+        do throws(APIError) { try await patch(new, record.handover(of: new, blocksOwnerDeletion: true)) } catch {
+            guard error.code == 403 else { throw error }
+            try await patch(new, record.handover(of: new, blocksOwnerDeletion: false))
+        }
+    }
+
+    private func patch(_ pod: CoreV1.Pod, _ patch: Patch) async throws(APIError) {
+        _ = try await cluster.client.patch(ResourceAddress(of: pod.tree), patch, WriteOptions())
+    }
+
+    private func delete(_ pod: CoreV1.Pod) async throws(APIError) {
+        let options = DeleteOptions(
+            uid: pod.metadata.uid, resourceVersion: ResourceVersion(pod.metadata.resourceVersion))
+        _ = try await cluster.client.delete(ResourceAddress(of: pod.tree), options)
+    }
+}

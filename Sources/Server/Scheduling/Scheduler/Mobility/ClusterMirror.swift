@@ -1,0 +1,121 @@
+import APIClient
+import APIErrors
+import Kubernetes
+import Logging
+import SchedulerEngine
+import StrategyHost
+import Wire
+
+/// An engine that follows the objects of any Kubernetes cluster, and places no pods. Only one task uses it.
+package final class ClusterMirror {
+    package struct Settings: Sendable {
+        package var strategy: String = PluginHost.builtInID
+        package var config: [UInt8]?
+        package var pricing: NodePricing = NodePricing()
+        /// Further schedulers whose pods may move.
+        package var schedulerNames: Set<String> = []
+        package var pluginDirectory: String = ""
+        package var ignoresBudgets: Bool = false
+
+        package init() {}
+    }
+
+    /// The usage of pods is read again after this time.
+    private static let usageAgeMax: Duration = .seconds(60)
+
+    /// What must be listed and watched. Without access to devices, the pods that claim them stay.
+    package static var requiredKinds: [MessageType] {
+        let optional: [MessageType] = DeviceFeeds.kinds + [MartletSchedulingV1.SchedulingPolicy.messageType]
+        return ClusterFeeds.kinds.filter { !optional.contains($0) }
+    }
+
+    private let client: any APIClient
+    private let feeds: ClusterFeeds = ClusterFeeds(strategy: PluginHost.builtInID, owners: OwnerFeeds())
+    private let settings: Settings
+    private let time: any TimeSource
+    private let advisor: AdvisorEngine
+    private let strategies: SimulatedStrategies
+    private var marks: MarkedNodes = MarkedNodes()
+    private var updates: UInt64 = 0
+    private var usage: (readAt: Duration, pods: [PodName: ResourceAmounts], failure: String?)?
+
+    package init(_ client: any APIClient, _ settings: Settings, time: any TimeSource) {
+        self.client = client
+        self.settings = settings
+        self.time = time
+        let plugins = PluginLoader.martlet(directory: settings.pluginDirectory)
+        advisor = AdvisorEngine(time: time, plugins: plugins, calls: StrategyCalls(), mayLoad: false)
+        strategies = SimulatedStrategies(plugins: plugins, time: time)
+    }
+
+    /// Watches until the returned task is cancelled.
+    package func watch() -> Task<Void, Never> {
+        Task { [feeds, client, time] in
+            var logger = Logger(label: "watch")
+            logger.logLevel = .warning
+            await feeds.run(client, time, logger) {}
+        }
+    }
+
+    /// Whether all objects have been listed.
+    package var isComplete: Bool { feeds.isComplete }
+
+    private func catchUp() {
+        advisor.apply(from: feeds) { input in
+            if settings.ignoresBudgets { input.budgets = [] }
+            for (index, update) in input.pods.enumerated() {
+                guard var pod = update.description, settings.schedulerNames.contains(pod.schedulerName) else {
+                    continue
+                }
+                pod.schedulerName = SchedulerProfile.defaultName
+                input.pods[index] = PodUpdates.Update(name: update.name, description: pod)
+            }
+            for node in input.nodes { marks.update(node.name, node.description) }
+            if !input.pods.isEmpty || !input.nodes.isEmpty || !input.budgets.isEmpty { updates += 1 }
+        }
+    }
+
+    package var owners: [String: OwnerDescription]? { feeds.owners?.descriptions }
+
+    package var changes: UInt64 {
+        catchUp()
+        return updates + (feeds.owners?.changes ?? 0)
+    }
+
+    package var markedNodes: MarkedNodes {
+        catchUp()
+        return marks
+    }
+
+    package func ask<Answer>(_ body: (inout SchedulerEngine) -> Answer) -> Answer {
+        catchUp()
+        return body(&advisor.engine)
+    }
+
+    package func plan(
+        _ limits: ConsolidationLimits
+    ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
+        catchUp()
+        var snapshot: ClusterSnapshot = advisor.snapshot
+        snapshot.removeOwnTaints()
+        snapshot.pricing = settings.pricing
+        snapshot.contents.nowSeconds = time.now.seconds
+        // The first plan of a drain is made before the cordon.
+        for (index, node) in snapshot.contents.nodes.enumerated() where limits.drainedNodes.contains(node.name) {
+            snapshot.contents.nodes[index].isUnschedulable = true
+        }
+        if let usage, time.uptime - usage.readAt < Self.usageAgeMax {
+            snapshot.contents.usage = usage.pods
+            snapshot.usageFailure = usage.failure
+        } else {
+            await snapshot.readUsage(from: client, now: time.now)
+            usage = (time.uptime, snapshot.contents.usage, snapshot.usageFailure)
+        }
+        var simulation = SimulationRequest(limits)
+        simulation.strategy = settings.strategy
+        simulation.config = settings.config
+        return try snapshot.simulate(simulation, with: try strategies.host(for: simulation, snapshot, StrategyCalls()))
+    }
+
+    package func describe(_ pod: CoreV1.Pod) -> PodDescription { PodDescription(pod) }
+}

@@ -1,0 +1,17 @@
+import Kubernetes
+import Wire
+
+extension CoreV1.Pod {
+    /// nil if it is not ready.
+    package var readyCondition: CoreV1.PodCondition? {
+        status.conditions.first { $0.type == "Ready" && $0.status == "True" }
+    }
+
+    package var hasRestarted: Bool { status.containerStatuses.contains { $0.restartCount > 0 } }
+}
+
+/// The annotations of moves that the engine needs to know.
+package enum MoveAnnotation {
+    /// Stays on the replacement of a surge, and has the UID of the old pod.
+    package static let replaces: String = "scheduling.martlet.dev/replaces"
+}
