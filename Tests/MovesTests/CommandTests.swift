@@ -9,22 +9,21 @@ import Wire
 
 @Suite("martlet drain and martlet rebalance")
 struct CommandTests {
-    /// Runs until the commands have ended and nothing of them is left. No workload may lack a pod meanwhile.
-    private func finish(_ world: RebalancingWorld, _ note: String = "", at location: SourceLocation = #_sourceLocation)
-        async throws
-    {
-        try await world.run(seconds: 300) {
-            !$0.isFullyAvailable || $0.commands.allSatisfy { $0.result != nil } && $0.isClean
-        }
-        #expect(world.isFullyAvailable && world.violations == [], "\(note)", sourceLocation: location)
-        #expect(world.isClean && world.commands.allSatisfy { $0.result != nil }, "\(note)", sourceLocation: location)
+    enum Use: CaseIterable {
+        case rebalance
+        case drain
+        case drainWithoutNodeNames
+
+        var nodes: [String] { self == .rebalance ? [] : ["n0"] }
     }
 
-    @Test("end the moves of a run that was killed before or after any write", arguments: [["n0"], []], [false, true])
-    func killed(nodes: [String], rollsOut: Bool) async throws {
+    @Test("end the moves of a run that was killed before or after any write", arguments: Use.allCases, [false, true])
+    func killed(use: Use, rollsOut: Bool) async throws {
+        let nodes = use.nodes
         for seed in 1...max(1, RebalancingTests.seeds / 4) {
             for point in Seeds.points(from: 1) {
                 let world = try await RebalancingWorld.even(seed: 100 * seed + UInt64(point), nodes: 2, workloads: 4)
+                world.forbidsNodeNames = use == .drainWithoutNodeNames
                 world.crashPoint = point
                 world.startCommand(draining: nodes)
                 try await world.run(seconds: 300) {
@@ -45,26 +44,29 @@ struct CommandTests {
                 let next: ModelCommand = world.startCommand(draining: nodes)
                 let note = "seed \(seed), point \(point)"
                 try await finish(world, note)
-                #expect(next.hasSucceeded && world.nodesInUse == 1, "\(note)")
+                #expect(next.hasSucceeded && world.nodesInUse == 1, "\(note): \(next.output)")
             }
         }
     }
 
-    @Test("leave nothing behind when they are interrupted in any second", arguments: [["n0"], []])
-    func interrupted(nodes: [String]) async throws {
+    @Test("leave nothing behind when they are interrupted in any second", arguments: Use.allCases)
+    func interrupted(use: Use) async throws {
         for seconds in Seeds.points(from: 1) {
             let world = try await RebalancingWorld.even(seed: UInt64(seconds), nodes: 2, workloads: 4)
-            let command: ModelCommand = world.startCommand(draining: nodes)
+            world.forbidsNodeNames = use == .drainWithoutNodeNames
+            let command: ModelCommand = world.startCommand(draining: use.nodes)
             if try await world.run(seconds: seconds, until: { _ in command.result != nil }) { break }
             command.isInterrupted = true
             try await finish(world, "after \(seconds) s")
-            #expect(command.result?.failure == "the command was interrupted")
+            #expect(command.hasSucceeded || command.result?.failure == "the command was interrupted")
         }
     }
 
-    @Test("do not collide if two run at once", arguments: [["n0"], []], [0, 2, 4])
-    func twoRuns(nodes: [String], seconds: Int) async throws {
+    @Test("do not collide if two run at once", arguments: Use.allCases, [0, 2, 4])
+    func twoRuns(use: Use, seconds: Int) async throws {
+        let nodes = use.nodes
         let world = try await RebalancingWorld.even(nodes: 3, workloads: 6)
+        world.forbidsNodeNames = use == .drainWithoutNodeNames
         world.startCommand(draining: nodes)
         try await world.run(seconds: seconds)
         world.startCommand(draining: nodes)
@@ -144,78 +146,12 @@ struct CommandTests {
         #expect(second.hasSucceeded && world.nodesInUse == 1)
     }
 
-    @Test("evict pods that fit nowhere one at a time, down to the last one")
-    func withoutRoom() async throws {
-        let world = try await RebalancingWorld.even(nodes: 1, workloads: 1, replicas: 4)
-        let command: ModelCommand = world.startCommand(draining: ["n0"])
-        var times: [Timestamp] = []
-        try await world.run(seconds: 300) {
-            while times.count < $0.evictions { times.append($0.now) }
-            return command.result != nil
-        }
-        #expect(times.count == 3 && zip(times, times.dropFirst()).allSatisfy { $1 - $0 >= .seconds(10) })
-        #expect(command.result?.pods.count { !$0.hasLeft } == 1)
-    }
-
-    @Test(
-        "keep the majority of a quorum, unless the plan has listed its downtime",
-        arguments: [(1, 1), (2, 1), (3, 2), (4, 3), (5, 3)])
-    func quorum(replicas: Int, readyMin: Int) {
-        let workload = UnplacedWorkload(servingAtFirst: replicas)
-        #expect(workload.readyMin(replicas: replicas, needsMajority: true, mayGoDown: false, now: .zero) == readyMin)
-        #expect(workload.readyMin(replicas: replicas, needsMajority: true, mayGoDown: true, now: .zero) == 0)
-    }
-
-    @Test("drain a workload that stays incomplete")
-    func incomplete() async throws {
-        let world = try await RebalancingWorld.even(nodes: 3, workloads: 1, replicas: 6)
-        let workload: ModelWorkload = world.workloads[0]
-        workload.hasFailingImage = true
-        workload.changeSpec { $0.replicas = 7 }
-        try await world.run(seconds: 5)
-        let command: ModelCommand = world.startCommand(draining: ["n1"])
-        try await world.run(seconds: 300) { _ in command.result != nil }
-        #expect(command.hasSucceeded && workload.availablePods(now: world.now).count == 4)
-    }
-
-    @Test("keep a pod whose replacement is created without its sidecar")
-    func lostSidecar() async throws {
-        let world = try await RebalancingWorld.even(nodes: 2, workloads: 1)
-        let old: CoreV1.Pod = world.workloads[0].pods[0]
-        world.workloads[0].change(pod: old.metadata.name) {
-            $0.spec.containers.append(CoreV1.Container { $0.name = "proxy" })
-        }
-        let command: ModelCommand = world.startCommand(draining: [old.spec.nodeName])
-        try await finish(world)
-        #expect(command.result?.pods.map { $0.reason.hasSuffix("lacks the container proxy") } == [true])
-        #expect(world.workloads[0].pods.map(\.metadata.uid) == [old.metadata.uid])
-    }
-
-    @Test("wait for a webhook that answers 429", arguments: [false, true])
-    func busyWebhook(surges: Bool) async throws {
-        let world = try await RebalancingWorld.even(nodes: 2, workloads: 1, replicas: 2, surges: surges)
-        world.denied = ["w0"]
-        let command: ModelCommand = world.startCommand(draining: ["n0"])
-        try await world.run(seconds: 90)
-        #expect(command.result == nil && world.removals == 0)
-        world.denied = []
-        try await world.run(seconds: 60) { _ in command.result != nil }
-        #expect(command.hasSucceeded && world.violations == [])
-    }
-
-    @Test("keep a single replica whose replacement restarts, has no room or may not be evicted, and say why")
-    func stays() async throws {
-        for reason in ["has restarted", "fits on no other node", "cannot be evicted", "exceeded quota"] {
-            let world = try await RebalancingWorld.even(nodes: reason.hasPrefix("fits") ? 1 : 2, workloads: 1)
-            let workload: ModelWorkload = world.workloads[0]
-            if reason == "has restarted" { workload.crashDelay = .seconds(1) }
-            workload.hasFullQuota = reason == "exceeded quota"
-            if reason == "cannot be evicted" { world.denied = [workload.name] }
-            let command: ModelCommand = world.startCommand(draining: [workload.pods[0].spec.nodeName])
-            try await finish(world, reason)
-            let staying = command.result?.pods.filter { !$0.hasLeft }.map(\.reason) ?? []
-            #expect(staying.count == 1 && staying[0].contains(reason), "\(reason): \(staying)")
-        }
+    @Test("overlap the moves of unrelated workloads")
+    func overlap() async throws {
+        let world = try await RebalancingWorld.even(nodes: 40, workloads: 80)
+        let command = world.startCommand(probation: 30)
+        try await world.run(seconds: 250) { _ in command.result != nil }
+        #expect(command.hasSucceeded && world.removals > 60 && world.violations == [])
     }
 
     @Test("restore the deletion cost of a pod that stays", arguments: [nil, "7"] as [String?])

@@ -48,9 +48,11 @@ final class ModelAPI: APIClient, @unchecked Sendable {
 
     func create(_ object: Message, at address: ResourceAddress, _ options: WriteOptions) throws(APIError) -> Message {
         let pod = CoreV1.Pod(unchecked: object)
-        let workload: ModelWorkload = try workload(of: pod.metadata.name)
+        let workload: ModelWorkload = try workload(of: pod.metadata.generateName)
+        if workload.hasFullQuota { throw RebalancingWorld.quotaError }
+        if world.forbidsNodeNames, !pod.spec.nodeName.isEmpty { throw .badRequest("nodeName is forbidden") }
+        if options.isDryRun { return workload.admitted(pod, isDryRun: true).tree }
         try world.write { () throws(APIError) in
-            if workload.hasFullQuota { throw RebalancingWorld.quotaError }
             guard !workload.pods.contains(where: { $0.metadata.name == pod.metadata.name }) else {
                 throw APIError(code: 409, reason: .alreadyExists, message: "the pod exists")
             }
@@ -61,6 +63,7 @@ final class ModelAPI: APIClient, @unchecked Sendable {
 
     /// The only patch of a node is a cordon.
     func patch(_ address: ResourceAddress, _ patch: Patch, _ options: WriteOptions) throws(APIError) -> Message {
+        if options.isDryRun { return CoreV1.Pod().tree }
         guard address.type === CoreV1.Pod.messageType else {
             try world.write { world.change(node: address.name ?? "") { $0.isUnschedulable = true } }
             return CoreV1.Node().tree
@@ -80,6 +83,7 @@ final class ModelAPI: APIClient, @unchecked Sendable {
     }
 
     func delete(_ address: ResourceAddress, _ options: DeleteOptions) throws(APIError) -> Message {
+        if options.isDryRun { return CoreV1.Pod().tree }
         try world.write { () throws(APIError) in
             let old: CoreV1.Pod = try pod(at: address)
             guard options.resourceVersion?.text == old.metadata.resourceVersion else { throw Self.conflict }

@@ -11,6 +11,8 @@ import Wire
 final class ModelCommand: CommandedCluster {
     var request = RebalanceRequest(nil)
     var isInterrupted = false
+    private(set) var output: [String] = []
+    private(set) var plan: MoveReport?
     /// Set when it has ended.
     private(set) var result: MoveReport?
 
@@ -56,6 +58,7 @@ final class ModelCommand: CommandedCluster {
         do throws(APIError) {
             var new = try CommandRun(self, settings)
             try await new.prepare()
+            plan = new.report
             try await new.start()
             run = new
         } catch {
@@ -78,6 +81,7 @@ final class ModelCommand: CommandedCluster {
             let present = Set(world.pods.values.map(\.name))
             for name in seenPods.subtracting(present) { engine.remove(pod: name) }
             seenPods = present
+            for (name, selector) in world.services { engine.update(service: name, selector: selector) }
             for node in world.nodes { engine.upsert(node) }
             for pod in world.pods.values.sorted(by: { $0.uid < $1.uid }) { engine.upsert(pod, now: uptime) }
         }
@@ -88,7 +92,7 @@ final class ModelCommand: CommandedCluster {
         _ limits: ConsolidationLimits, for request: RebalanceRequest
     ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus { try world.plan(limits, for: request) }
 
-    func tryReplacement(for move: PodMove) throws(APIError) -> PodDescription { try world.tryReplacement(for: move) }
+    func describe(_ pod: CoreV1.Pod) -> PodDescription { PodDescription(pod) }
     func ownerGeneration(of pod: PodName) -> Int? { world.ownerGeneration(of: pod) }
     func evict(_ move: PodMove, isDryRun: Bool) throws(APIError) { try world.evict(move, isDryRun: isDryRun) }
 
@@ -97,7 +101,7 @@ final class ModelCommand: CommandedCluster {
     }
 
     func publish(_ report: RebalanceReport, onlyIf request: RebalanceRequest?) -> Bool { true }
-    func report(_ outcome: RebalanceProgress.Outcome) {}
-    func warn(_ message: String) {}
-    func say(_ line: String) {}
+    func report(_ outcome: RebalanceProgress.Outcome) { say("\(outcome)") }
+    func warn(_ message: String) { say(message) }
+    func say(_ line: String) { output.append("\(world.second): \(line)") }
 }

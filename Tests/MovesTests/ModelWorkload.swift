@@ -24,6 +24,9 @@ final class ModelWorkload {
     private(set) var crashDelays: [String: Duration] = [:]
     var hasFullQuota = false { didSet { isDirty = true } }
     var hasFailingImage = false
+    /// Whether admission adds a sidecar to new pods.
+    var injectsSidecar = false
+    var injectsInDryRuns = false
     /// A pod whose eviction the controller sees late, as it was before.
     private var stale: (pod: CoreV1.Pod, until: Timestamp)?
     private var evictions: Set<String> = []
@@ -44,7 +47,7 @@ final class ModelWorkload {
               strategy: {rollingUpdate: {maxSurge: \(allowsSurge ? 1 : 0), maxUnavailable: \(allowsSurge ? 0 : 1)}}
               selector: {matchLabels: {app: \(name)}}
               template:
-                metadata: {labels: {app: \(name)}}
+                metadata: {labels: {app: \(name), tier: all}}
                 spec: {containers: [{name: main, image: main, resources: {requests: {cpu: "\(cpu)", memory: 1Mi}}}]}
             """
         deployment = AppsV1.Deployment(unchecked: try ObjectCodec.decode(Array(text.utf8), .yaml, default: nil).object)
@@ -138,8 +141,16 @@ final class ModelWorkload {
         }
     }
 
-    func add(_ new: CoreV1.Pod, _ now: Timestamp) {
+    func admitted(_ new: CoreV1.Pod, isDryRun: Bool = false) -> CoreV1.Pod {
         var pod: CoreV1.Pod = new
+        if injectsSidecar || isDryRun && injectsInDryRuns {
+            pod.spec.containers.append(CoreV1.Container { $0.name = "proxy" })
+        }
+        return pod
+    }
+
+    func add(_ new: CoreV1.Pod, _ now: Timestamp) {
+        var pod: CoreV1.Pod = admitted(new)
         podsEver += 1
         pod.metadata.uid = "\(name)-\(podsEver)"
         if pod.metadata.name.isEmpty { pod.metadata.name = pod.metadata.uid }

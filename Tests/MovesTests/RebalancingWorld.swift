@@ -25,6 +25,10 @@ final class RebalancingWorld {
     var hasSlowControllers = false
     /// Workloads whose evictions a webhook denies.
     var denied: Set<String> = []
+    /// Whether a policy rejects pods that name their nodes.
+    var forbidsNodeNames = false
+    /// Only commands know them.
+    var services: [PodName: Labels] = [:]
 
     private(set) var evictions = 0
     private(set) var denials = 0
@@ -151,6 +155,14 @@ final class RebalancingWorld {
         changes += 1
     }
 
+    /// As an autoscaler does.
+    func addNode(_ name: String) {
+        nodes.append(
+            NodeDescription(
+                name: name, labels: [NodeDescription.hostnameLabel: name], allocatable: nodes[0].allocatable))
+        change(node: name) { _ in }
+    }
+
     func set(_ taint: Taint, _ isSet: Bool, on name: String) {
         change(node: name) { $0.taints = $0.taints.filter { $0 != taint } + (isSet ? [taint] : []) }
     }
@@ -262,7 +274,12 @@ final class RebalancingWorld {
         while true {
             switch engine.next(now: uptime) {
             case .idle: return deliverPods()
-            case .reject, .group: break
+            case .group: break
+            case .reject(let rejection):
+                workload(of: rejection.pod).change(pod: rejection.pod.name) {
+                    $0.status.conditions.set(
+                        "PodScheduled", "False", reason: "Unschedulable", rejection.message, now: now)
+                }
             case .bind(let placement):
                 workload(of: placement.pod).change(pod: placement.pod.name) { $0.spec.nodeName = placement.node }
             }
@@ -293,17 +310,13 @@ extension RebalancingWorld: RebalancedCluster {
     ) throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus {
         var snapshot = ClusterSnapshot(contents: engine.contents, volumes: VolumeBindings(), strategy: request.strategy)
         snapshot.contents.owners = owners ?? [:]
+        snapshot.contents.services = services
         snapshot.removeOwnTaints()
         let host = PluginHost(calls: StrategyCalls(), clock: { .zero }, wallSeconds: { 0 })
         return try snapshot.simulate(SimulationRequest(limits), with: host)
     }
 
-    func tryReplacement(for move: PodMove) throws(APIError) -> PodDescription {
-        let workload: ModelWorkload = workload(of: move.pod)
-        guard let pod = workload.pods.first(where: { $0.metadata.uid == move.uid }) else { throw .unknownPath }
-        if workload.hasFullQuota { throw Self.quotaError }
-        return PodDescription(pod.replacement(from: workload.deployment.spec.template))
-    }
+    func describe(_ pod: CoreV1.Pod) -> PodDescription { PodDescription(pod) }
 
     func ownerGeneration(of pod: PodName) -> Int? {
         workload(of: pod).sets.first { $0.metadata.uid == pods[pod.name]?.owner }?.metadata.generation

@@ -8,7 +8,7 @@ import StrategyHost
 //         [empty-dir=NAME one-node=CLAIM protected-until=1100 replaces=UID]
 //     consolidate all [evictions=3 per-node=2 spared=UID price=NODE:2]: prints a plan, and changes nothing
 //         [allow=Jobs nodes=SELECTOR namespaces=SELECTOR pods=SELECTOR min-age=60 headroom=10 remedied survive]
-//         [drain=NODE selects=UID:HOST]
+//         [drain=NODE selects=UID:HOST template-label=UID:KEY:VALUE template-volume=UID:NAME]
 //         [surge=UID unsettled=UID template=UID:CPU uses=NAMESPACE/NAME:CPU risks obstacles losses]
 //     reserve NAMESPACE/NAME from=NODE to=NODE [for=NAMESPACE/NAME with=NAMESPACE/NAME surge=UID]
 //     resume NAMESPACE/NAME from=NODE to=NODE owner=UID [replacement=NAME]
@@ -89,6 +89,12 @@ extension Script {
         for parts in words.all("selects").map({ $0.split(separator: ":").map(String.init) }) {
             contents.owners[parts[0], default: OwnerDescription(replicas: 1)].templateDemand =
                 NodeDemand(nodeSelector: [NodeDescription.hostnameLabel: parts[1]])
+        }
+        for parts in words.all("template-label").map({ $0.split(separator: ":").map(String.init) }) {
+            contents.owners[parts[0], default: OwnerDescription(replicas: 1)].templateLabels = [parts[1]: parts[2]]
+        }
+        for parts in words.all("template-volume").map({ $0.split(separator: ":").map(String.init) }) {
+            contents.owners[parts[0], default: OwnerDescription(replicas: 1)].templateVolumes = [parts[1]]
         }
         for (name, amounts) in try words.cores("uses") { contents.usage[podName(name)] = amounts }
         return contents

@@ -328,10 +328,3 @@ extension Announcement {
         EventNote(.warning, about: regarding, failure.reason, failure.text + error.message)
     }
 }
-
-extension APIError {
-    /// Whether a write failed because the namespace is being deleted. The objects in it will be deleted too.
-    var isNamespaceTerminating: Bool {
-        details?.causes.contains { $0.reason == "NamespaceTerminating" } ?? false
-    }
-}

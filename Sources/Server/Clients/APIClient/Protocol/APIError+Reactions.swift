@@ -6,6 +6,10 @@ extension APIError {
     /// Whether another client changed the object in between, or a precondition failed.
     public var isConflict: Bool { reason == .conflict && trigger != .webhook }
     public var isAlreadyExists: Bool { reason == .alreadyExists && trigger != .webhook }
+    /// Whether a write failed because the namespace is being deleted. The objects in it will be deleted too.
+    public var isNamespaceTerminating: Bool {
+        details?.causes.contains { $0.reason == "NamespaceTerminating" } ?? false
+    }
     /// Whether the requested revision was compacted, so that the client must list again.
     public var isExpired: Bool { code == 410 }
 

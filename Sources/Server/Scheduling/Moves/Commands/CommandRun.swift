@@ -35,8 +35,6 @@ struct CommandRun<Cluster: CommandedCluster> {
     var nextListAt = Timestamp.zero
     /// UIDs of the pods of a drain that have been told to end.
     var terminating: Set<String> = []
-    /// By the UID of their controller: the workloads that have pods without a target.
-    var unplaced: [String: UnplacedWorkload] = [:]
     /// The nodes that the cluster's scheduler should avoid.
     private var avoidedNodes: Set<String> = []
     private var announced: Set<String> = []
@@ -67,6 +65,7 @@ struct CommandRun<Cluster: CommandedCluster> {
         request.surgesOnCordon = true
         request.drainedNodes = Set(drain.nodes)
         request.options.isExplicitDrain = true
+        request.options.acceptedOutages = nil
         request.options.permissions = [.criticalPods, .emptyDir, .singleReplicas]
         return request
     }
@@ -85,51 +84,19 @@ struct CommandRun<Cluster: CommandedCluster> {
         return rebalancer
     }
 
-    // MARK: The plan
-
-    /// Makes the plan, without the moves whose dry runs fail. Changes nothing.
-    mutating func prepare() async throws(APIError) {
-        rebalancer.progress.follow(cluster.request, owners: cluster.owners, now: now)
-        var tried: Set<String> = []
-        var spared: Int?
-        while spared != rebalancer.progress.failures.skipped.count {
-            spared = rebalancer.progress.failures.skipped.count
-            report.plan = try await cluster.plan(rebalancer.progress.limits, for: cluster.request)
-            for message in report.plan.moves where tried.insert(message.uid).inserted {
-                await tryMove(settings.drain == nil ? PodMove(message) : PodMove(draining: message))
-            }
-        }
-        let moves: [PodMove] = report.plan.moves.map { PodMove($0) }
-        report.pods =
-            await rebalancer.ask { engine, conditions in moves.map { engine.entry(for: $0, conditions) } } ?? []
-        for (index, node) in report.plan.keptNodes.enumerated()
-        where node.reason == KeptNode.Reason.recentFailure.rawValue {
-            let parts: [String] = node.pod.split(separator: "/").map(String.init)
-            let owner = await rebalancer.ask { engine, _ in engine.pod(named: PodName(parts[0], parts[1]))?.owner }
-            report.plan.keptNodes[index].message = skip(of: owner ?? nil)?.message ?? node.message
-        }
-        if let drain = settings.drain { try await addRest(of: drain) }
-    }
-
-    private mutating func tryMove(_ move: PodMove) async {
-        do throws(MoveRejection) { _ = try await cluster.dryRun(move, rebalancer.progress.terms(of: move)) } catch {
-            let owner = await rebalancer.ask { engine, _ in engine.owner(of: move) }
-            _ = rebalancer.progress.reject(move, owner: owner ?? nil, error.message, now: now)
-        }
-    }
-
     func skip(of owner: String?) -> MartletSchedulingV1.SkippedWorkload? {
         rebalancer.progress.failures.skipped.first { $0.controllerUID == owner }
     }
-
-    // MARK: Its execution
 
     /// Limits the run to what the plan has shown, and marks the nodes.
     mutating func start() async throws(APIError) {
         startedAt = now
         lastProgressAt = now
         cluster.request.evictablePods = Set(report.pods.filter { $0.way == .eviction }.map(\.uid))
-        if let drain = settings.drain { return try await cordon(drain.nodes) }
+        if let drain = settings.drain {
+            cluster.request.options.acceptedOutages = Set(report.downtime)
+            return try await cordon(drain.nodes, isDryRun: false)
+        }
         cluster.request.movablePods = Set(report.pods.map(\.uid))
         rebalancer.progress.follow(cluster.request, owners: cluster.owners, now: now)
         let basis = RebalanceProgress.Basis(changes: cluster.changes, limits: rebalancer.progress.limits)
@@ -150,14 +117,12 @@ struct CommandRun<Cluster: CommandedCluster> {
         let running: [RunningMove] = rebalancer.progress.running
         if let stoppedAt { return !running.contains(where: \.move.surges) || now - stoppedAt > Self.stopMax }
         guard rebalancer.progress.failures.pause == nil else { return false }
-        for move in running.map(\.move) {
-            let action: String = move.surges ? "starting a replacement on \(move.to)" : "evicted from \(move.from)"
-            sayOnce("\(move.pod): \(action)")
-        }
         for entry in running {
-            if let obstacle = entry.surge?.obstacle {
-                sayOnce("waiting: pod \(entry.move.pod) stays while \(obstacle)")
-            }
+            let move: PodMove = entry.move
+            let start: String =
+                move.hasTarget ? "starting a replacement on \(move.to)" : "its ReplicaSet starts a replacement"
+            sayOnce("\(move.pod): \(move.surges ? start : "evicted from \(move.from)")")
+            if let obstacle = entry.obstacle { sayOnce("waiting: pod \(move.pod) stays while \(obstacle)") }
         }
         if !running.isEmpty { lastProgressAt = now }
         noteAwaitedTurn()
@@ -167,11 +132,11 @@ struct CommandRun<Cluster: CommandedCluster> {
         // Another run may have removed them when it ended.
         for node in avoidedNodes.subtracting(cluster.markedNodes.taintedByCommand) { await setTaint(true, on: node) }
         guard await refresh(), running.isEmpty else { return false }
-        if settings.drain != nil { await evictRest() }
+        if now - lastProgressAt > Self.patience { giveUpTargets() }
         return await hasNothingToWaitFor()
     }
 
-    mutating func noteAwaitedTurn() {
+    private mutating func noteAwaitedTurn() {
         guard let (message, at) = rebalancer.awaitedTurn else { return }
         lastProgressAt = max(lastProgressAt, at)
         sayOnce("waiting: \(message)")
@@ -206,12 +171,9 @@ struct CommandRun<Cluster: CommandedCluster> {
     }
 
     private mutating func hasNothingToWaitFor() async -> Bool {
-        let awaited: [MoveReport.Pod] = report.pods.filter { pod in
-            let isSkipped: Bool = skip(of: pod.owner)?.until.map { $0 - now > Self.patience } ?? false
-            return !pod.hasLeft && (terminating.contains(pod.uid) || !pod.isStuck && !isSkipped)
-        }
+        let awaited: [MoveReport.Pod] = report.pods.filter(isAwaited)
         if awaited.isEmpty { return true }
-        for pod in awaited where now - lastProgressAt > Self.silenceMax && !pod.awaitsWorkload {
+        for pod in awaited where now - lastProgressAt > Self.silenceMax {
             if let reason = reasonToStay(of: pod) { sayOnce("waiting: pod \(pod.name) has not left: \(reason)") }
         }
         if awaited.contains(where: { terminating.contains($0.uid) }) { return false }
@@ -227,6 +189,14 @@ struct CommandRun<Cluster: CommandedCluster> {
         return now - lastProgressAt > Self.foreignMoveMax
     }
 
+    private func isAwaited(_ pod: MoveReport.Pod) -> Bool {
+        guard !pod.hasLeft, !terminating.contains(pod.uid) else { return !pod.hasLeft }
+        let unplaced: UnplacedPods = rebalancer.progress.unplaced
+        guard pod.isConfirmed, unplaced.refusals[pod.uid] == nil else { return false }
+        if pod.way == .stay, unplaced.delays[pod.uid]?.isLasting == true { return false }
+        return skip(of: pod.owner)?.until.map { $0 - now <= Self.patience } ?? true
+    }
+
     /// Removes the taints of all runs, and completes the report.
     mutating func finish() async {
         for node in avoidedNodes.union(cluster.markedNodes.taintedByCommand).sorted() {
@@ -234,13 +204,15 @@ struct CommandRun<Cluster: CommandedCluster> {
         }
         _ = await refresh()
         if stoppedAt == nil { explainRemainingPods() }
+        // Only the replacements of evicted pods were awaited, which `kubectl drain` never does.
+        if settings.drain != nil, report.pods.allSatisfy(\.hasLeft) { report.failure = nil }
     }
 
     private mutating func explainRemainingPods() {
         for (index, pod) in report.pods.enumerated() where !pod.hasLeft {
             if let reason = reasonToStay(of: pod) {
                 report.pods[index].reason = reason
-            } else if pod.awaitsMove {
+            } else if pod.way != .stay {
                 report.pods[index].reason = "the run has ended before its move"
             }
         }
@@ -248,10 +220,13 @@ struct CommandRun<Cluster: CommandedCluster> {
 
     private func reasonToStay(of pod: MoveReport.Pod) -> String? {
         if terminating.contains(pod.uid) { return "it is still terminating" }
-        if let message = skip(of: pod.owner)?.message { return message }
-        guard pod.awaitsMove else { return nil }
         let progress: RebalanceProgress = rebalancer.progress
-        if let kept = progress.drain.kept.first(where: { $0.pod == "\(pod.name)" }) { return kept.message }
+        if let obstacle = progress.running.first(where: { $0.move.uid == pod.uid })?.obstacle {
+            return pod.way == .surge && pod.to.isEmpty && !pod.reason.isEmpty ? "\(obstacle) (\(pod.reason))" : obstacle
+        }
+        if let message = progress.unplaced.delays[pod.uid]?.message ?? skip(of: pod.owner)?.message { return message }
+        guard pod.way != .stay else { return nil }
+        if let message = progress.drain.cause(of: pod.name)?.explanation { return message }
         let queue: ConsolidationQueue = progress.consolidation
         return queue.obstacle?.message ?? queue.plan?.keptNodes.first { $0.name == pod.from }?.message
     }
@@ -270,37 +245,5 @@ struct CommandRun<Cluster: CommandedCluster> {
 
     mutating func sayOnce(_ line: String) {
         if announced.insert(line).inserted { cluster.say(line) }
-    }
-}
-
-extension MoveReport.Pod {
-    var awaitsMove: Bool { way == .surge || !to.isEmpty || awaitsWorkload }
-}
-
-extension SchedulerEngine {
-    fileprivate func entry(for move: PodMove, _ conditions: MoveConditions) -> MoveReport.Pod {
-        let pod: PodDescription? = self.pod(named: move.pod)
-        var entry = MoveReport.Pod(
-            name: move.pod, from: move.from, to: move.to, way: move.surges ? .surge : .eviction,
-            workload: pod?.workloadTitle ?? "", uid: move.uid, owner: pod?.owner)
-        guard !move.surges, let pod else { return entry }
-        entry.reason = surgeObstacle(to: pod, conditions) ?? ""
-        entry.hasDowntime = isLastServing(pod, without: [])
-        return entry
-    }
-
-    /// Whether a long-running pod is ready, while its controller lacks other ready pods.
-    func servesIncompleteWorkload(_ pod: PodDescription, _ conditions: MoveConditions) -> Bool {
-        guard pod.isLongRunning, let uid = pod.owner, let owner = conditions.owners[uid] else { return false }
-        let serving: [PodDescription] = servingPods(ofOwner: uid)
-        return serving.count < owner.replicas && serving.contains { $0.uid == pod.uid }
-    }
-
-    /// Whether a long-running pod is the only ready one of its controller.
-    ///
-    /// - Parameter gone: UIDs of pods that do not count.
-    func isLastServing(_ pod: PodDescription, without gone: Set<String>) -> Bool {
-        guard pod.isLongRunning, let owner = pod.owner else { return false }
-        return Set(servingPods(ofOwner: owner).map(\.uid)).subtracting(gone) == [pod.uid]
     }
 }

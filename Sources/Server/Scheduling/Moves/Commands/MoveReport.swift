@@ -21,16 +21,14 @@ package struct MoveReport: Sendable {
         package var workload: String
         /// Why it does not surge. In a result: why it is still there.
         package var reason = ""
-        /// Whether its workload has no ready pod after its eviction.
-        package var hasDowntime = false
+        /// What has no ready pod for a while when it has left: its workload, Services and budgets.
+        package var outages: [String] = []
         package var hasLeft = false
         var uid: String
         /// UID of its controller.
         var owner: String?
-        /// Whether there is no point in waiting for it to leave.
-        var isStuck = false
-        /// Whether only the plan may move it, once its workload is fully ready.
-        var awaitsWorkload = false
+        /// Whether the user has seen it in the plan, and has given the flags that it needs.
+        var isConfirmed = true
     }
 
     package var pods: [Pod] = []
@@ -40,6 +38,6 @@ package struct MoveReport: Sendable {
     /// Why the command has ended early.
     package var failure: String?
 
-    /// The workloads that are down for a while.
-    package var downtime: [String] { Set(pods.filter(\.hasDowntime).map(\.workload)).sorted() }
+    /// The workloads, Services and budgets that have no ready pod for a while.
+    package var downtime: [String] { Set(pods.flatMap(\.outages)).sorted() }
 }

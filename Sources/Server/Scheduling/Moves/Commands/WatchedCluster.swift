@@ -42,14 +42,7 @@ final class WatchedCluster: CommandedCluster {
         _ limits: ConsolidationLimits, for request: RebalanceRequest
     ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus { try await mirror.plan(limits) }
 
-    func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription {
-        if move.surges {
-            // Both the end of a surge and its undoing delete a pod.
-            let options = DeleteOptions(uid: move.uid, isDryRun: true)
-            try await client.delete(CoreV1.Pod.self, namespace: move.pod.namespace, name: move.pod.name, options)
-        }
-        return mirror.describe(try await client.tryReplacement(for: move))
-    }
+    func describe(_ pod: CoreV1.Pod) -> PodDescription { mirror.describe(pod) }
 
     func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await client.ownerGeneration(of: pod) }
 
@@ -72,6 +65,7 @@ final class WatchedCluster: CommandedCluster {
     func report(_ outcome: RebalanceProgress.Outcome) {
         switch outcome {
         case .moved(let move, let replacement, let node): say("\(move.pod): replaced by \(replacement) on \(node)")
+        case .evicted(let move): say("\(move.pod): evicted from \(move.from)")
         case .failed(_, let message): say(message)
         case .freed(let node): if settings.drain == nil { say("node \(node): free") }
         // The plan has shown these pods, and the result will.

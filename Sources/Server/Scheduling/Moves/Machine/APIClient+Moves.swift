@@ -1,5 +1,6 @@
 import APIClient
 import APIErrors
+import ByteText
 import Kubernetes
 import Scheduler
 import SchedulerEngine
@@ -43,20 +44,32 @@ extension APIClient {
         _ = try await create(eviction.tree, at: address, WriteOptions(isDryRun: isDryRun))
     }
 
-    /// Creates a pod's replacement as a dry run. Throws if admission gives it less than the pod has.
-    func tryReplacement(for move: PodMove) async throws(APIError) -> CoreV1.Pod {
-        let name: PodName = move.pod
-        let namespace: String = name.namespace
-        let old: CoreV1.Pod = try await get(CoreV1.Pod.self, namespace: namespace, name: name.name)
+    /// The pod that the controller would create in place of this one.
+    ///
+    /// - Returns: Also whether both have the same template, so that any difference comes from admission.
+    func replacement(for old: CoreV1.Pod) async throws(APIError) -> (pod: CoreV1.Pod, isComparable: Bool) {
         let owner: PodOwner? = try await owner(of: old)
-        let new: CoreV1.Pod = old.replacement(from: owner?.template, claimTemplates: owner?.claimTemplates ?? [])
-        let address = ResourceAddress(CoreV1.Pod.messageType, namespace: namespace)
-        let admitted: CoreV1.Pod = CoreV1.Pod(
-            unchecked: try await create(new.tree, at: address, WriteOptions(isDryRun: true)))
-        if owner?.hasOtherTemplate != true, let loss = admitted.loss(since: old, comparesSecurity: move.surges) {
-            throw .failure("its replacement would lack \(loss); check the mutating webhooks and policies")
-        }
-        return admitted
+        return (
+            old.replacement(from: owner?.template, claimTemplates: owner?.claimTemplates ?? []),
+            owner?.hasOtherTemplate != true
+        )
+    }
+
+    /// Returns nil unless the pod belongs to a Deployment's ReplicaSet.
+    func replicaSet(of pod: CoreV1.Pod) async throws(APIError) -> AppsV1.ReplicaSet? {
+        guard let owner = pod.controller, owner.kind == "ReplicaSet" else { return nil }
+        let set = try await get(AppsV1.ReplicaSet.self, namespace: pod.metadata.namespace, name: owner.name)
+        return set.metadata.uid == owner.uid && set.deploymentReference != nil ? set : nil
+    }
+
+    func pods(of set: AppsV1.ReplicaSet) async throws(APIError) -> [CoreV1.Pod] {
+        try await list(CoreV1.Pod.self, namespace: set.metadata.namespace, Self.selection(set.spec.selector))
+            .filter { $0.controller?.uid == set.metadata.uid }
+    }
+
+    /// Selects at least the pods that the selector does.
+    private static func selection(_ selector: MetaV1.LabelSelector?) -> Selection {
+        Selection(labels: (selector?.matchLabels ?? [:]).map { "\($0)=\($1)" }.joined(separator: ","))
     }
 
     func ownerGeneration(of name: PodName) async throws(APIError) -> Int? {
@@ -66,11 +79,10 @@ extension APIClient {
     /// Selects at least the pods that have the same controller.
     func siblings(of name: PodName) async throws(APIError) -> Selection {
         let pod: CoreV1.Pod = try await get(CoreV1.Pod.self, namespace: name.namespace, name: name.name)
-        var labels: [String: String] = [:]
-        do throws(APIError) { labels = try await owner(of: pod)?.selector?.matchLabels ?? [:] } catch {
+        do throws(APIError) { return Self.selection(try await owner(of: pod)?.selector) } catch {
             guard error.isNotFound else { throw error }
+            return Self.selection(nil)
         }
-        return Selection(labels: labels.map { "\($0)=\($1)" }.joined(separator: ","))
     }
 
     /// Returns nil for Jobs and custom controllers.

@@ -8,8 +8,6 @@ import Wire
 struct ConsolidationQueue {
     typealias Basis = RebalanceProgress.Basis
 
-    /// Largest number of nodes that are being emptied at a time. A new plan may leave these half empty.
-    private static let sourcesMax: Int = 4
     /// A plan is given up when none of its moves could begin for this long.
     private static let blockedMax: Duration = .seconds(10)
     /// How long a free node keeps its taint, so that an autoscaler can notice it and add its own.
@@ -125,13 +123,14 @@ struct ConsolidationQueue {
 
     // MARK: Moves
 
-    /// The moves from the first nodes of the plan.
+    /// The moves from the first nodes of the plan. A new plan may leave those half empty, so there are only few.
     var next: [PodMove] {
+        let sourcesMax: Int = max(4, concurrency / 2)
         var sources: Set<String> = []
         return Array(
             planned.prefix { move in
                 sources.insert(move.from)
-                return sources.count <= Self.sourcesMax
+                return sources.count <= sourcesMax
             })
     }
 

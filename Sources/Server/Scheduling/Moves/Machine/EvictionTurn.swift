@@ -17,7 +17,7 @@ struct EvictionTurn {
 
     /// How long a new pod is waited for: to get a node, and to become ready there.
     private static let placementMax: Duration = .seconds(30)
-    private static let startMax: Duration = .seconds(600)
+    static let startMax: Duration = .seconds(600)
 
     struct Obstacle: Equatable {
         var message: String

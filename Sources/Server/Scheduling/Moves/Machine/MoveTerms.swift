@@ -1,3 +1,4 @@
+import APIClient
 import APIErrors
 import ByteText
 import SchedulerEngine
@@ -21,8 +22,10 @@ struct MoveTerms: Equatable, Sendable {
     var watchesReplacement: Bool = true
     /// Otherwise, only the workload is skipped: its old pod still runs, and the other pods have to leave in any case.
     var pausesAfterFailedSurge: Bool = true
-    /// Whether any 429 means "later", as for `kubectl drain`. Otherwise, only that of a disruption budget does.
+    /// Whether any 429 and a terminating namespace mean "later", as for `kubectl drain`. Otherwise, only that of a disruption budget does.
     var waitsForWebhooks: Bool = false
+    /// Whether a pod has to leave, so that a ``Setback`` leads to the next way, and pauses nothing.
+    var triesOtherWays: Bool = false
     /// How long a workload is skipped after a rejection. A command never tries again, so that it ends.
     var skipDuration: Duration = RebalanceProgress.skipDuration
 
@@ -40,13 +43,31 @@ struct MoveTerms: Equatable, Sendable {
             isWanted = !request.isStopping && !isPaused
             takesTurns = true
             waitsForWebhooks = queue == .drain
+            triesOtherWays = queue == .drain
+            watchesReplacement = queue == .consolidation
             skipDuration = .seconds(365 * 24 * 3600)
         }
         pausesAfterFailedSurge = queue == .consolidation
     }
 
     /// Whether an eviction that has got this response is repeated later.
-    func waits(after error: APIError) -> Bool { error.isOfDisruptionBudget || waitsForWebhooks && error.code == 429 }
+    func waits(after error: APIError) -> Bool {
+        error.isOfDisruptionBudget || waitsForWebhooks && (error.code == 429 || error.isNamespaceTerminating)
+    }
+}
+
+/// What a move that is given up says about further moves of its workload.
+enum Setback: Equatable, Sendable {
+    /// It may work after this time.
+    case passing(Duration)
+    /// Another way to move the pod may work.
+    case ofWay
+    /// New pods get no node, or do not start, however they are made.
+    case ofReplacements
+    /// The pod may not be evicted.
+    case ofPod
+    /// A replacement would be worse than the pod.
+    case ofAdmission
 }
 
 /// What has happened to a move, for its queue.
@@ -59,7 +80,7 @@ enum MoveEvent {
     /// Its first request was accepted.
     case tookEffect
     /// It is taken back without an effect, and is tried again later.
-    case postponed
+    case postponed(String)
     /// The plan did not expect what has become of it.
     case leftPlan
     case completed

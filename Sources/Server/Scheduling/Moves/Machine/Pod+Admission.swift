@@ -7,8 +7,19 @@ import Wire
 extension CoreV1.Pod {
     private static let lossesShownMax: Int = 4
 
+    struct Loss {
+        var text: String
+        /// Whether it has only settings of security contexts, which often depend on who creates a pod.
+        var isOnlyOfSecurity: Bool
+    }
+
     /// Says what `old` has, and this pod from the same template has not; nil if there is nothing.
-    ///
+    func loss(since old: CoreV1.Pod) -> Loss? {
+        loss(since: old, comparesSecurity: true).map {
+            Loss(text: $0, isOnlyOfSecurity: loss(since: old, comparesSecurity: false) == nil)
+        }
+    }
+
     /// - Parameter comparesSecurity: False if the pod that will really replace `old` has another creator than this one.
     func loss(since old: CoreV1.Pod, comparesSecurity: Bool) -> String? {
         let containers: [CoreV1.Container] = spec.initContainers + spec.containers

@@ -9,7 +9,7 @@ import Wire
 /// or clock.
 struct RebalanceProgress {
     /// Largest number of moves in progress.
-    static let runningMax = 8
+    static let runningMax = 64
     /// Shortest time between two plans for the same request.
     static let planInterval = Duration.seconds(5)
     /// An older plan begins with no further node if the cluster has changed.
@@ -41,6 +41,8 @@ struct RebalanceProgress {
     /// What is reported in events and metrics.
     enum Outcome: Equatable {
         case moved(PodMove, replacement: String, node: String)
+        /// The end of a move that has neither a target nor a surge.
+        case evicted(PodMove)
         case failed(PodMove, String)
         case freed(node: String)
         /// A pod on a cordoned node cannot be moved.
@@ -51,6 +53,7 @@ struct RebalanceProgress {
     private(set) var running: [RunningMove] = []
     var consolidation: ConsolidationQueue
     var drain: DrainPlan = DrainPlan()
+    var unplaced: UnplacedPods = UnplacedPods()
     private(set) var moved: [MovedPod] = []
     private(set) var failures: MoveFailures
     private(set) var evictions = 0
@@ -117,7 +120,9 @@ struct RebalanceProgress {
     mutating func note(_ event: MoveEvent, of move: PodMove, now: Timestamp) {
         switch terms(of: move).queue {
         case .consolidation: consolidation.note(event, of: move, now: now)
-        case .drain: drain.note(event, of: move)
+        case .drain:
+            drain.note(event, of: move)
+            unplaced.note(event, of: move, now: now)
         }
     }
 
@@ -127,7 +132,7 @@ struct RebalanceProgress {
 
     var limits: ConsolidationLimits {
         var limits = ConsolidationLimits(evictionsMax: evictionsLeft, evictionsPerNodeMax: request.evictionsPerNodeMax)
-        limits.sparedOwners = failures.skippedOwners
+        limits.sparedOwners = failures.skippedOwners.union(unplaced.ownersWithoutTargets)
         limits.movablePods = request.movablePods
         limits.evictablePods = request.evictablePods
         limits.drainedNodes = request.drainedNodes ?? []
@@ -174,9 +179,23 @@ extension RebalanceProgress {
     /// A cordon is an operator's request, so windows, pauses and the hourly limit do not apply.
     func drainCandidates(now: Timestamp) -> MoveCandidates? {
         let countMax: Int = Self.runningMax - running(in: .drain).count
-        let moves: [PodMove] = drain.moves.filter { terms(of: $0).isWanted }
+        let moves: [PodMove] = unplaced.ordered(drain.moves).filter {
+            terms(of: $0).isWanted && unplaced.refusals[$0.uid] == nil
+        }
         guard countMax > 0, !moves.isEmpty, now >= nextMoveAt else { return nil }
-        return MoveCandidates(moves: moves, countMax: countMax, skippedOwners: failures.skippedOwners)
+        return MoveCandidates(moves: moves, countMax: countMax, skippedOwners: limits.sparedOwners)
+    }
+
+    /// The pods of a drain that neither move nor have a target in its plan, if they may be considered now.
+    mutating func unplacedCandidates(now: Timestamp) -> [PodMove] {
+        guard drain.isCurrent, now >= nextMoveAt else { return [] }
+        let placed: Set<String> = Set((drain.moves + running.map(\.move)).map(\.uid))
+        return unplaced.due(except: placed, now: now).filter { terms(of: $0).isWanted }
+    }
+
+    /// Whether a move without a target has to wait for others. Evictions go last, so that they take no room from surges.
+    func holdsBack(_ move: PodMove) -> Bool {
+        running.count >= Self.runningMax || !move.surges && running.contains { $0.move.surges && $0.obstacle == nil }
     }
 
     /// Takes the engine's verdicts on candidates, and returns the possible moves.
@@ -211,13 +230,14 @@ extension RebalanceProgress {
         var moves: [PodMove] = []
         for (var move, verdict) in verdicts {
             if case .rejected(let owner, let message) = verdict {
-                outcomes += reject(move, owner: owner, message, now: now)
+                outcomes += reject(move, owner: owner, message, .ofWay, now: now)
             }
             guard case .possible(let owner, let surges) = verdict else { continue }
             move.surges = surges
             moves.append(move)
             running.append(RunningMove(move: move, owner: owner, startedAt: now))
             if !surges { evictions += 1 }
+            if move.hasTarget { unplaced.noteComplete(owner) }
             note(.began, of: move, now: now)
         }
         return (outcomes, moves)
@@ -237,9 +257,14 @@ extension RebalanceProgress {
             move: move, replicas: replicas, readyMin: replicas - 1, probation: request.probation, now: now)
     }
 
-    /// Records that the eviction of a move was sent, and not rejected.
-    mutating func noteEviction(of move: PodMove) {
-        if let index = running.firstIndex(where: { $0.move == move }) { running[index].phase = .evicted }
+    /// Records that the eviction of a move was sent, and not rejected. Without a target, there is nothing to follow.
+    mutating func noteEviction(of move: PodMove, isCertain: Bool, now: Timestamp) -> [Outcome] {
+        guard let index = running.firstIndex(where: { $0.move == move }) else { return [] }
+        running[index].phase = .evicted
+        if isCertain { note(.tookEffect, of: move, now: now) }
+        guard !move.hasTarget else { return [] }
+        unplaced.noteEviction(of: move, owner: running.remove(at: index).owner, isCertain: isCertain, now: now)
+        return isCertain ? [.evicted(move)] : []
     }
 
     /// Lets some time pass before the next moves begin.
@@ -256,7 +281,7 @@ extension RebalanceProgress {
         delay(now: now)
         running.remove(at: index)
         if !move.surges { evictions -= 1 }
-        note(.postponed, of: move, now: now)
+        note(.postponed(message), of: move, now: now)
         block(move, message, now: now)
     }
 
@@ -264,29 +289,34 @@ extension RebalanceProgress {
     mutating func fail(_ move: PodMove, with error: APIError, now: Timestamp) -> [Outcome] {
         let message = "pod \(move.pod) cannot be evicted: \(error.message)"
         guard terms(of: move).waits(after: error) || error.isNotFound || error.isConflict else {
-            return abandon(move, message, now: now)
+            return abandon(move, message, .ofPod, now: now)
         }
         postpone(move, because: message, now: now)
         return []
     }
 
-    /// Takes back a move whose first request was rejected, and skips its workload.
-    mutating func abandon(_ move: PodMove, _ message: String, now: Timestamp) -> [Outcome] {
+    /// Takes back a move whose first request was rejected, and gives it up.
+    mutating func abandon(_ move: PodMove, _ message: String, _ setback: Setback, now: Timestamp) -> [Outcome] {
         let owner: String? = running.first { $0.move == move }?.owner
         postpone(move, because: message, now: now)
-        return reject(move, owner: owner, message, now: now)
+        return reject(move, owner: owner, message, setback, now: now)
     }
 
-    /// Gives up the plan because of a move that has done no harm, and skips its workload.
+    /// Gives up the plan because of a move that has done no harm, and skips its workload or rules out its way.
     ///
     /// - Parameter owner: nil if the pod is gone.
     mutating func reject(
-        _ move: PodMove, owner: String?, _ message: String, for duration: Duration = skipDuration, now: Timestamp
+        _ move: PodMove, owner: String?, _ message: String, _ setback: Setback, now: Timestamp
     ) -> [Outcome] {
         note(.leftPlan, of: move, now: now)
         guard let owner else { return [] }
-        let isPassing: Bool = duration < Self.skipDuration
-        failures.skip(owner, message, until: now + (isPassing ? duration : terms(of: move).skipDuration))
+        let terms: MoveTerms = terms(of: move)
+        if terms.triesOtherWays { unplaced.note(setback, of: move, owner: owner, message) }
+        if case .passing(let duration) = setback {
+            failures.skip(owner, message, until: now + duration)
+        } else if !terms.triesOtherWays {
+            failures.skip(owner, message, until: now + terms.skipDuration)
+        }
         return [.failed(move, message)]
     }
 
@@ -345,8 +375,29 @@ extension RebalanceProgress {
         lastSurges[record.move.pod.namespace] = now
     }
 
-    mutating func end(_ surge: Surge, with step: RunningMove.Step, now: Timestamp) -> [Outcome] {
-        guard let index = running.firstIndex(where: { $0.surge == surge }) else { return [] }
+    mutating func adopt(_ detachment: Detachment) {
+        let record: DetachmentRecord = detachment.record
+        guard !running.contains(where: { $0.move.uid == record.move.uid }) else { return }
+        running.append(
+            RunningMove(
+                move: record.move, owner: record.setUID, startedAt: detachment.startedAt, phase: .detached(detachment)))
+        note(.adopted, of: record.move, now: detachment.startedAt)
+    }
+
+    mutating func update(_ detachment: Detachment, now: Timestamp) {
+        let move: PodMove = detachment.record.move
+        guard let index = running.firstIndex(where: { $0.move == move }) else { return }
+        running[index].phase = .detached(detachment)
+        lastSurges[move.pod.namespace] = now
+    }
+
+    mutating func note(_ read: RunningMove.Read, of entry: RunningMove) {
+        if let index = running.firstIndex(of: entry) { running[index].lastRead = read }
+    }
+
+    /// Ends the surge that is in this phase.
+    mutating func end(_ phase: RunningMove.Phase, with step: RunningMove.Step, now: Timestamp) -> [Outcome] {
+        guard let index = running.firstIndex(where: { $0.phase == phase }) else { return [] }
         if case .complete = step { evictions += 1 }
         return end(running.remove(at: index), with: step, now: now)
     }
@@ -393,10 +444,9 @@ extension RebalanceProgress {
             else { return [outcome] }
             consolidation.noteFree(move.from, now: now)
             return [outcome, .freed(node: move.from)]
-        case .giveUp(let message, let duration):
-            return reject(move, owner: entry.owner, message, for: duration, now: now)
-        case .fail(_, let message) where move.surges && !terms.pausesAfterFailedSurge:
-            return reject(move, owner: entry.owner, message, now: now)
+        case .giveUp(let message, let setback): return reject(move, owner: entry.owner, message, setback, now: now)
+        case .fail(_, let message) where terms.triesOtherWays || move.surges && !terms.pausesAfterFailedSurge:
+            return reject(move, owner: entry.owner, message, .ofReplacements, now: now)
         case .fail(let cause, let message):
             failures.fail(entry.owner, cause, message, now: now)
             consolidation.drop()

@@ -30,8 +30,10 @@ protocol RebalancedCluster {
         _ limits: ConsolidationLimits, for request: RebalanceRequest
     ) async throws(APIError) -> MartletSchedulingV1.SchedulingSimulationStatus
 
-    /// Creates a pod's replacement as a dry run, and returns it as admission has changed it.
-    func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription
+    func describe(_ pod: CoreV1.Pod) -> PodDescription
+
+    /// Adds the remedy to the error of a pod's creation.
+    func explain(_ error: APIError, ofCreationIn namespace: String) async -> APIError
 
     /// Reads the generation of a pod's controller from the API server; nil for a kind that ``owners`` lacks.
     func ownerGeneration(of pod: PodName) async throws(APIError) -> Int?
@@ -53,6 +55,7 @@ protocol RebalancedCluster {
 
 extension RebalancedCluster {
     func timeUnchanged(_ pod: CoreV1.Pod) -> Duration { .zero }
+    func explain(_ error: APIError, ofCreationIn namespace: String) async -> APIError { error }
 }
 
 extension CoreV1.Node {

@@ -13,8 +13,6 @@ import Wire
 struct Rebalancer<Cluster: RebalancedCluster> {
     let cluster: Cluster
     var progress = RebalanceProgress()
-    var lastSurroundings: [SurgeSurroundings] = []
-    var nextSurgeReadAt = Timestamp.zero
     /// Whether an earlier process may have left surges that this one does not follow yet.
     private(set) var needsAdoption = false
     /// Why an eviction was last put off for a reason that is expected to end, and when.
@@ -97,6 +95,7 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         guard let owners = cluster.owners else { return nil }
         var conditions = MoveConditions(options: progress.request.options, owners: owners, nowSeconds: now.seconds)
         conditions.probation = progress.request.probation
+        conditions.departures = progress.unplaced.departures
         return await cluster.ask { [needed = progress.reservations, conditions] engine in
             engine.keepReservations(of: needed.uids, roomFor: needed.rooms)
             return body(&engine, conditions)
@@ -168,13 +167,15 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         if let basis = progress.dueDrain(of: nodes, changes: cluster.changes, now: now) {
             do throws(APIError) {
                 let status = try await cluster.plan(basis.limits, for: progress.request)
-                report(progress.drain.adopt(status, basis, began: began, now: now))
+                let running: [PodMove] = progress.running.map(\.move)
+                report(progress.drain.adopt(status, basis, began: began, running: running, now: now))
             } catch {
                 progress.drain.retry(after: now)
                 cluster.warn("no plan can be made for the cordoned nodes: \(error.message)")
             }
         }
         if let candidates = progress.drainCandidates(now: now) { await begin(candidates) }
+        await moveUnplacedPods()
     }
 
     private mutating func begin(_ candidates: MoveCandidates) async {
@@ -199,20 +200,23 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         var replacements: [String: PodDescription] = [:]
         for move in moves {
             do throws(MoveRejection) {
-                replacements[move.uid] = try await cluster.dryRun(move, progress.terms(of: move))
+                replacements[move.uid] = try await cluster.dryRun(move, progress.terms(of: move)).replacement
             } catch {
-                if move.surges, progress.awaitsQuota(move, after: error.cause, now: now) {
-                    progress.delay(now: now)
-                    continue
-                }
+                if awaitsQuota(move, after: error.cause) { continue }
                 guard let owner = await ask({ engine, _ in engine.owner(of: move) }) else { return nil }
-                // The pod may just have been deleted.
-                let duration: Duration = error.cause.isNotFound ? .seconds(10) : RebalanceProgress.skipDuration
-                report(progress.reject(move, owner: owner, error.message, for: duration, now: now))
+                report(progress.reject(move, owner: owner, error.message, error.setback, now: now))
                 return nil
             }
         }
         return replacements
+    }
+
+    /// Puts a surge off if other surges hold the quota that it needs.
+    mutating func awaitsQuota(_ move: PodMove, after error: APIError) -> Bool {
+        guard move.surges, progress.awaitsQuota(move, after: error, now: now) else { return false }
+        progress.delay(now: now)
+        awaitedTurn = ("pod \(move.pod) needs the quota that other moves hold", now)
+        return true
     }
 
     /// Writes the status with the new moves. They take effect only if that succeeds and the request is unchanged.
@@ -244,40 +248,16 @@ struct Rebalancer<Cluster: RebalancedCluster> {
         if let change = await ownerChange(of: move) {
             return progress.postpone(move, because: change, now: now)
         }
-        switch await evict(move, progress.turn(of: move, now: now)) {
-        case .evicted:
-            progress.noteEviction(of: move)
-            progress.note(.tookEffect, of: move, now: now)
-        case .unknown: progress.noteEviction(of: move)
+        await beginEviction(move, progress.turn(of: move, now: now))
+    }
+
+    mutating func beginEviction(_ move: PodMove, _ turn: EvictionTurn?) async {
+        switch await evict(move, turn) {
+        case .evicted: report(progress.noteEviction(of: move, isCertain: true, now: now))
+        case .unknown: report(progress.noteEviction(of: move, isCertain: false, now: now))
         case .notInTurn(let reason): progress.postpone(move, because: "pod \(move.pod) stays while \(reason)", now: now)
         case .rejected(let error): report(progress.fail(move, with: error, now: now))
         }
-    }
-}
-
-/// A dry run that has failed.
-struct MoveRejection: Error {
-    var cause: APIError
-    var message: String
-}
-
-extension RebalancedCluster {
-    /// Tries the creation of the replacement and the eviction. Returns the replacement as admission has changed it; nil
-    /// if only the eviction can make room for it in a quota.
-    func dryRun(_ move: PodMove, _ terms: MoveTerms) async throws(MoveRejection) -> PodDescription? {
-        var replacement: PodDescription?
-        do throws(APIError) { replacement = try await tryReplacement(for: move) } catch {
-            guard error.isOfQuota, terms.queue == .drain, !move.surges else {
-                throw MoveRejection(cause: error, message: "pod \(move.pod) cannot be replaced: \(error.message)")
-            }
-        }
-        do throws(APIError) { try await evict(move, isDryRun: true) } catch {
-            // That counts when it is the pod's turn.
-            guard terms.waits(after: error) else {
-                throw MoveRejection(cause: error, message: "pod \(move.pod) cannot be evicted: \(error.message)")
-            }
-        }
-        return replacement
     }
 }
 

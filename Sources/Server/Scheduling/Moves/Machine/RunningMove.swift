@@ -13,8 +13,8 @@ struct RunningMove: Equatable, Sendable {
     enum Step: Equatable {
         case wait
         case complete(replacement: String, node: String, isSourceFree: Bool)
-        /// The move ends, and its workload is skipped for this long.
-        case giveUp(String, Duration)
+        /// The move ends without having done harm.
+        case giveUp(String, Setback)
         case fail(MoveFailures.Cause, String)
         /// The move ends without consequences.
         case forget
@@ -25,6 +25,21 @@ struct RunningMove: Equatable, Sendable {
 
         static func cannotStart(_ move: PodMove, _ reason: String) -> Step {
             .fail(.notAvailable, "the replacement of pod \(move.pod) cannot start: \(reason)")
+        }
+
+        static func stays(_ move: PodMove, _ reason: String, _ setback: Setback) -> Step {
+            .giveUp("pod \(move.pod) stays, because \(reason)", setback)
+        }
+
+        /// - Parameter age: Of the move.
+        static func failure(of new: CoreV1.Pod, replacing old: CoreV1.Pod?, in move: PodMove, age: Duration) -> Step? {
+            // Admission may have changed since the dry run.
+            if let old, let loss = new.loss(since: old) {
+                let mayDependOnCreator: Bool = loss.isOnlyOfSecurity && move.hasTarget
+                return .stays(move, "its replacement lacks \(loss.text)", mayDependOnCreator ? .ofWay : .ofAdmission)
+            }
+            if new.hasRestarted { return .restarted(move) }
+            return age < responseDurationMax ? nil : new.startFailure.map { .cannotStart(move, $0) }
         }
 
         static func late(_ move: PodMove, after limit: Duration) -> Step {
@@ -40,6 +55,14 @@ struct RunningMove: Equatable, Sendable {
         case starting(replacement: String, failure: String?)
         /// The replacement has been requested, and the old pod leaves after it.
         case surging(Surge)
+        /// The old pod has left its ReplicaSet, and is evicted when that has replaced it.
+        case detached(Detachment)
+    }
+
+    /// When the pods of a surge were read, and what the engine knew then.
+    struct Read: Equatable, Sendable {
+        var surroundings: SurgeSurroundings
+        var at: Timestamp
     }
 
     var move: PodMove
@@ -47,13 +70,18 @@ struct RunningMove: Equatable, Sendable {
     var owner: String
     var startedAt: Timestamp
     var phase: Phase = .reserved
+    var lastRead: Read?
 
     var surge: Surge? { if case .surging(let surge) = phase { surge } else { nil } }
+    var detachment: Detachment? { if case .detached(let detachment) = phase { detachment } else { nil } }
+    var lease: SurgeLease? { surge?.lease ?? detachment?.lease }
+    /// What the old pod of a surge is waiting for, besides its replacement's start.
+    var obstacle: String? { surge?.obstacle ?? detachment?.obstacle }
 
     /// Its name, once it has a node.
     var replacement: String? {
         switch phase {
-        case .reserved, .evicted: nil
+        case .reserved, .evicted, .detached: nil
         case .starting(let name, _): name
         case .surging(let surge): surge.record.replacement
         }
@@ -69,13 +97,13 @@ struct RunningMove: Equatable, Sendable {
         case .complete(let replacement, let node, let isSourceFree):
             return .complete(replacement: replacement, node: node, isSourceFree: isSourceFree)
         case .requested where now - startedAt > Self.responseDurationMax:
-            return .giveUp("pod \(move.pod) could not be evicted", RebalanceProgress.skipDuration)
+            return .giveUp("pod \(move.pod) could not be evicted", .ofWay)
         case .starting(let name):
             if case .starting(_, let failure?) = phase { return .cannotStart(move, failure) }
             phase = .starting(replacement: name, failure: nil)
         case .restarted: return .restarted(move)
         case .abandoned:
-            return .giveUp("the move of pod \(move.pod) ended without a replacement", RebalanceProgress.skipDuration)
+            return .giveUp("the move of pod \(move.pod) ended without a replacement", .ofWay)
         case .requested, .awaitsReplacement: break
         }
         let workload: OwnerDescription = owner ?? OwnerDescription(replicas: 1)

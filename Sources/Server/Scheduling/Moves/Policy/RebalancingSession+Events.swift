@@ -24,6 +24,7 @@ extension RebalancingSession {
             if move.surges { reportRemoval(move) }
             guard node != move.to else { return }
             reportFailure(of: move, "the replacement \(replacement) runs on \(node), not on \(move.to) as planned")
+        case .evicted: break
         case .failed(let move, let message):
             link.metrics.record(.failed)
             reportFailure(of: move, message)

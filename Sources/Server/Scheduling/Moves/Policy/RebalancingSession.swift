@@ -70,13 +70,17 @@ struct RebalancingSession: RebalancedCluster, Sendable {
         try await link.plan(limits, with: request.strategy)
     }
 
-    func tryReplacement(for move: PodMove) async throws(APIError) -> PodDescription {
-        do { return link.describe(try await client.tryReplacement(for: move)) } catch {
-            // Quotas and Pod Security respond with 403 too.
-            let pods = ResourceAddress(CoreV1.Pod.messageType, namespace: move.pod.namespace)
-            guard error.code == 403, try await !client.isAllowed("create", pods) else { throw error }
-            throw .failure("the scheduler may not create pods; apply the manifest rebalancing.yaml")
-        }
+    func describe(_ pod: CoreV1.Pod) -> PodDescription { link.describe(pod) }
+
+    func explain(_ error: APIError, ofCreationIn namespace: String) async -> APIError {
+        // Quotas and Pod Security respond with 403 too.
+        guard error.code == 403 else { return error }
+        do throws(APIError) {
+            if try await client.isAllowed("create", ResourceAddress(CoreV1.Pod.messageType, namespace: namespace)) {
+                return error
+            }
+            return .failure("the scheduler may not create pods; apply the manifest rebalancing.yaml")
+        } catch { return error }
     }
 
     func ownerGeneration(of pod: PodName) async throws(APIError) -> Int? { try await client.ownerGeneration(of: pod) }

@@ -22,6 +22,7 @@ extension Rebalancer {
             record.move.isDrain = record.mover == .policy && cluster.markedNodes.leaving.contains(record.move.from)
             progress.adopt(Surge(record, startedAt: now))
         }
+        for record in pods.compactMap(DetachmentRecord.init(on:)) { progress.adopt(Detachment(record, startedAt: now)) }
         return true
     }
 
@@ -29,7 +30,7 @@ extension Rebalancer {
     /// needs a cluster without extra pods.
     func awaitsMoves(before settings: MoveSettings) -> Bool {
         needsAdoption
-            || progress.running.contains { settings.drain == nil || $0.surge?.lease.isInUseByOther(now: now) != true }
+            || progress.running.contains { settings.drain == nil || $0.lease?.isInUseByOther(now: now) != true }
     }
 
     /// Creates the replacement of a move that has just been reserved.
@@ -57,38 +58,65 @@ extension Rebalancer {
             if error.isAlreadyExists || error.code == 429 || progress.awaitsQuota(move, after: error, now: now) {
                 return progress.postpone(move, because: message, now: now)
             }
-            if error.isRejection { return report(progress.abandon(move, message, now: now)) }
+            if error.isRejection { return report(progress.abandon(move, message, .ofWay, now: now)) }
             cluster.warn("it is not known whether pod \(move.pod) has a replacement: \(error.message)")
             surge.isCreated = false
         }
         progress.update(surge, now: now)
     }
 
-    /// Reads the pods of each surge once a second, and when the engine has seen a change.
+    /// Reads the pods of each surge at intervals, and when the engine has seen a change.
     mutating func advanceSurges() async {
-        let records: [SurgeRecord] = progress.running.compactMap(\.surge?.record)
-        guard !records.isEmpty,
+        let entries: [RunningMove] = progress.running.filter(\.move.surges)
+        guard !entries.isEmpty,
             let found = await ask({ engine, conditions in
-                records.map {
-                    engine.surroundings(of: $0.move, owner: $0.setUID, replacement: $0.replacement, conditions)
+                entries.map {
+                    engine.surroundings(of: $0.move, owner: $0.owner, replacement: $0.replacement ?? "", conditions)
                 }
             })
         else { return }
-        guard found != lastSurroundings || now >= nextSurgeReadAt else { return }
-        lastSurroundings = found
-        nextSurgeReadAt = now + .seconds(1)
-        for (record, surroundings) in zip(records, found) {
-            guard var surge = progress.running.first(where: { $0.surge?.record == record })?.surge else { continue }
-            var end: RunningMove.Step?
-            do throws(APIError) { end = try await advance(&surge, surroundings) } catch {
-                // A pod has changed since it was read, so the next step decides again.
-                if !error.isConflict, !error.isNotFound {
-                    cluster.warn("the move of pod \(record.move.pod) is delayed: \(error.message)")
+        let interval: Duration = .seconds(1 + entries.count / Self.surgeReadsPerSecond)
+        for (entry, surroundings) in zip(entries, found) {
+            if let last = entry.lastRead, last.surroundings == surroundings, now - last.at < interval { continue }
+            progress.note(RunningMove.Read(surroundings: surroundings, at: now), of: entry)
+            if var surge = entry.surge {
+                let end: RunningMove.Step? = await delaying(entry.move) { this throws(APIError) in
+                    try await this.advance(&surge, surroundings)
                 }
+                progress.update(surge, now: now)
+                if let end { report(progress.end(.surging(surge), with: end, now: now)) }
+            } else if var detachment = entry.detachment {
+                let end: RunningMove.Step? = await delaying(entry.move) { this throws(APIError) in
+                    try await this.advance(&detachment, surroundings)
+                }
+                progress.update(detachment, now: now)
+                if let end { report(progress.end(.detached(detachment), with: end, now: now)) }
             }
-            progress.update(surge, now: now)
-            if let end { report(progress.end(surge, with: end, now: now)) }
         }
+    }
+
+    private static var surgeReadsPerSecond: Int { 32 }
+
+    /// After an error, the next step decides again.
+    private mutating func delaying(
+        _ move: PodMove, _ body: (inout Self) async throws(APIError) -> RunningMove.Step?
+    ) async -> RunningMove.Step? {
+        do throws(APIError) { return try await body(&self) } catch {
+            // These only mean that a pod has changed since it was read.
+            if !error.isConflict, !error.isNotFound {
+                cluster.warn("the move of pod \(move.pod) is delayed: \(error.message)")
+            }
+            return nil
+        }
+    }
+
+    /// Why the old pod of a surge is still needed, given the labels that its replacement really has.
+    func outageObstacle(to move: PodMove, replacedBy new: CoreV1.Pod) async -> String? {
+        let labels: Labels = cluster.describe(new).labels
+        guard let lost = await ask({ $0.unacceptedOutage(by: move, replacement: labels, $1) }) else {
+            return "the scheduler is stopping"
+        }
+        return lost.map { "its removal would cause downtime of \($0)" }
     }
 
     /// Returns the result if the surge is over.
@@ -126,27 +154,28 @@ extension Rebalancer {
         } catch {
             guard error.isRejection, ![404, 409, 429].contains(error.code) else { throw error }
             let reason: String = "its replacement cannot be changed: \(error.message)"
-            surge.ending = .giveUp(
-                "pod \(surge.record.move.pod) stays, because \(reason)", RebalanceProgress.skipDuration)
+            surge.ending = .stays(surge.record.move, reason, .ofWay)
         }
     }
 
     /// The ReplicaSet deletes the old pod, so a dry run of its eviction asks budgets and webhooks.
     private func retire(_ old: CoreV1.Pod, for new: CoreV1.Pod, _ surge: inout Surge) async throws(APIError) {
-        var refused: String = "it cannot be evicted"
+        let move: PodMove = surge.record.move
+        surge.isToldToWait = false
+        surge.obstacle = await outageObstacle(to: move, replacedBy: new)
+        guard surge.obstacle == nil else { return }
+        var refused: (text: String, setback: Setback) = ("it cannot be evicted", .ofPod)
         do throws(APIError) {
-            try await cluster.evict(surge.record.move, isDryRun: true)
-            surge.obstacle = nil
-            refused = "it or its replacement cannot be changed"
+            try await cluster.evict(move, isDryRun: true)
+            refused = ("it or its replacement cannot be changed", .ofWay)
             try await handOver(new, marking: old, surge.record)
         } catch {
             if error.isConflict || error.isNotFound { return }
-            let reason = "\(refused): \(error.message)"
+            let reason = "\(refused.text): \(error.message)"
             surge.obstacle = reason
             guard error.isRejection else { throw error }
-            if error.code != 429 {
-                surge.ending = .giveUp("pod \(old.name) stays, because \(reason)", RebalanceProgress.skipDuration)
-            }
+            surge.isToldToWait = error.code == 429 && progress.terms(of: move).waitsForWebhooks
+            if error.code != 429 { surge.ending = .stays(move, reason, refused.setback) }
         }
     }
 
@@ -158,11 +187,11 @@ extension Rebalancer {
         }
     }
 
-    private func patch(_ pod: CoreV1.Pod, _ patch: Patch) async throws(APIError) {
+    func patch(_ pod: CoreV1.Pod, _ patch: Patch) async throws(APIError) {
         _ = try await cluster.client.patch(ResourceAddress(of: pod.tree), patch, WriteOptions())
     }
 
-    private func delete(_ pod: CoreV1.Pod) async throws(APIError) {
+    func delete(_ pod: CoreV1.Pod) async throws(APIError) {
         let options = DeleteOptions(
             uid: pod.metadata.uid, resourceVersion: ResourceVersion(pod.metadata.resourceVersion))
         _ = try await cluster.client.delete(ResourceAddress(of: pod.tree), options)

@@ -45,6 +45,8 @@ struct Surge: Equatable, Sendable {
     var ending: RunningMove.Step?
     /// Why the old pod may not be evicted now.
     var obstacle: String?
+    /// Whether that is a 429 for which the move waits without a limit.
+    var isToldToWait: Bool = false
     private(set) var handedOverAt: Timestamp?
     /// Whether the replacement is known to have been created.
     var isCreated = true
@@ -113,10 +115,10 @@ struct Surge: Equatable, Sendable {
             // Otherwise, the ReplicaSet would delete an unready pod instead of the old one.
             let isComplete: Bool = !isOldServing || others >= wanted - 1
             if !isComplete { obstacle = "its workload is not fully ready" }
-            guard waited > Self.blockedMax, let obstacle else {
+            guard waited > Self.blockedMax, let obstacle, !isComplete || !isToldToWait else {
                 return isComplete ? .retire(old: old, new: new) : .wait
             }
-            ending = .giveUp("pod \(move.pod) stays, because \(obstacle)", RebalanceProgress.skipDuration)
+            ending = .stays(move, obstacle, .ofWay)
         }
         let isNewServing: Bool = readySince != nil
         let isNeeded: Bool =
@@ -151,16 +153,11 @@ struct Surge: Equatable, Sendable {
         if new.hasEnded {
             // Typically, another pod has taken the room, and the kubelet has rejected this one.
             let message = "the replacement of pod \(move.pod) has ended on \(move.to): \(new.status.reason)"
-            return .giveUp(message, RebalanceProgress.skipDuration)
+            return .giveUp(message, .ofWay)
         }
-        // Admission may have changed since the dry run.
-        if handedOverAt == nil, let old = seen.old, let loss = new.loss(since: old, comparesSecurity: true) {
-            return .giveUp(
-                "pod \(move.pod) stays, because its replacement lacks \(loss)", RebalanceProgress.skipDuration)
-        }
-        if new.hasRestarted { return .restarted(move) }
-        if now - startedAt >= RunningMove.responseDurationMax, let reason = new.startFailure {
-            return .cannotStart(move, reason)
+        let old: CoreV1.Pod? = handedOverAt == nil ? seen.old : nil
+        if let failure = RunningMove.Step.failure(of: new, replacing: old, in: move, age: now - startedAt) {
+            return failure
         }
         let limit = Duration.seconds(seen.owner?.startSecondsMax ?? 0)
         guard seen.owner != nil, now - startedAt > limit + probation(seen), provenFor(seen, now: now) == nil else {
@@ -175,12 +172,13 @@ struct Surge: Equatable, Sendable {
         replicas = replicas ?? owner.replicas
         // Without the old pod, the replacement is worth waiting for whatever has changed.
         guard isOldServing else { return nil }
+        // An autoscaler may have added a replica because of the extra pod, and would do so at each attempt.
+        if move.isDrain { replicas = max(replicas ?? 0, owner.replicas) }
         if owner.isSuperseded || owner.replicas != replicas { return cancelled("its workload has changed") }
         return seen.surroundings.isAllowed ? nil : cancelled("the pod or one of the nodes has changed")
     }
 
     private func cancelled(_ reason: String) -> RunningMove.Step {
-        .giveUp(
-            "pod \(move.pod) stays, because \(reason)", .seconds(move.isDrain || record.mover == .command ? 10 : 60))
+        .stays(move, reason, .passing(.seconds(move.isDrain || record.mover == .command ? 10 : 60)))
     }
 }

@@ -19,7 +19,7 @@ struct SurgeRecord: Equatable, Sendable {
 
     static let moverLabel = "scheduling.martlet.dev/mover"
     private static let moveAnnotation = "scheduling.martlet.dev/move"
-    private static let costAnnotation = "controller.kubernetes.io/pod-deletion-cost"
+    private static let costAnnotation = CoreV1.Pod.deletionCostAnnotation
     /// The old pod's own deletion cost; empty if it had none.
     private static let savedCostAnnotation = "scheduling.martlet.dev/saved-deletion-cost"
 
@@ -70,17 +70,14 @@ struct SurgeRecord: Equatable, Sendable {
         pod.metadata.annotations[Self.moveAnnotation] = text
         if mover == .command { pod.metadata.annotations[SurgeLease.annotation] = lease }
         pod.metadata.finalizers = template.metadata.finalizers
-        pod.metadata.ownerReferences = set.metadata.ownerReferences.filter { $0.controller == true }
-        for index in pod.metadata.ownerReferences.indices {
-            pod.metadata.ownerReferences[index].blockOwnerDeletion = nil
-        }
+        pod.metadata.ownerReferences = set.deploymentReference.map { [$0] } ?? []
         pod.spec = template.spec
         pod.spec.nodeName = move.to
         return pod
     }
 
     func renewal(of new: CoreV1.Pod, lease: String) -> Patch {
-        Self.patch(of: new, mover: mover, [SurgeLease.annotation: lease])
+        new.patch(mover: mover, [SurgeLease.annotation: lease])
     }
 
     /// Makes the old pod the first ready pod that its ReplicaSet deletes.
@@ -90,23 +87,15 @@ struct SurgeRecord: Equatable, Sendable {
         let annotations: [String: String?] = [
             Self.moveAnnotation: text, Self.costAnnotation: "\(Int32.min)", Self.savedCostAnnotation: own ?? "",
         ]
-        return Self.patch(of: old, mover: mover, annotations)
+        return old.patch(mover: mover, annotations)
     }
 
     /// Makes the ReplicaSet the replacement's controller. It then deletes its surplus pod: an unready one, or else the
     /// marked one.
-    ///
-    /// - Parameter blocksOwnerDeletion: As for the set's other pods. Some clusters require a further permission for it.
     func handover(of new: CoreV1.Pod, blocksOwnerDeletion: Bool) -> Patch {
-        var owner = MetaV1.OwnerReference()
-        owner.apiVersion = "apps/v1"
-        owner.kind = "ReplicaSet"
-        owner.name = setName
-        owner.uid = setUID
-        owner.controller = true
-        owner.blockOwnerDeletion = blocksOwnerDeletion
-        let owners: [MetaV1.OwnerReference] = new.metadata.ownerReferences.filter { $0.controller != true } + [owner]
-        return Self.patch(of: new, mover: nil, [Self.moveAnnotation: nil, SurgeLease.annotation: nil], owners: owners)
+        new.patch(
+            mover: nil, [Self.moveAnnotation: nil, SurgeLease.annotation: nil],
+            controller: .replicaSet(setName, uid: setUID, blocksOwnerDeletion: blocksOwnerDeletion))
     }
 
     /// Removes the record from a pod that stays, and restores its deletion cost.
@@ -117,24 +106,7 @@ struct SurgeRecord: Equatable, Sendable {
         if let cost = pod.metadata.annotation(savedCostAnnotation) {
             annotations.updateValue(cost.isEmpty ? nil : cost, forKey: costAnnotation)
         }
-        return patch(of: pod, mover: nil, annotations)
-    }
-
-    /// The patch fails if the pod has changed. nil removes a key.
-    private static func patch(
-        of pod: CoreV1.Pod, mover: Mover?, _ annotations: [String: String?], owners: [MetaV1.OwnerReference]? = nil
-    ) -> Patch {
-        func json(_ value: Value) -> String { String(decoding: value.json, as: UTF8.self) }
-        func object(_ entries: [String: String?]) -> String {
-            let members: [String] = entries.map { "\(json(.string($0))):\($1.map { json(.string($0)) } ?? "null")" }
-            return "{\(members.sorted().joined(separator: ","))}"
-        }
-        var fields: [String] = [
-            #""resourceVersion":\#(json(.string(pod.metadata.resourceVersion)))"#,
-            #""labels":\#(object([moverLabel: mover?.rawValue]))"#, #""annotations":\#(object(annotations))"#,
-        ]
-        if let owners { fields.append(#""ownerReferences":\#(json(.list(owners.map { .message($0.tree) })))"#) }
-        return Patch(.merge, json: #"{"metadata":{\#(fields.joined(separator: ","))}}"#)
+        return pod.patch(mover: nil, annotations)
     }
 }
 
@@ -158,5 +130,6 @@ extension CoreV1.Pod {
     /// The pod that `martlet drain` or `martlet rebalance` is replacing, if this pod is part of that move.
     package var podMovedByCommand: PodName? {
         SurgeRecord(on: self).flatMap { $0.mover == .command ? $0.move.pod : nil }
+            ?? DetachmentRecord(on: self)?.move.pod
     }
 }

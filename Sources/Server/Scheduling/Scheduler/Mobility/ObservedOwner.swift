@@ -9,8 +9,6 @@ struct ObservedOwner: Sendable {
     private var description: OwnerDescription
     /// The time that the probes of a new pod allow for its start.
     private var probeSeconds = 0
-    /// Whether a new pod can run without a scheduler, as far as its template shows.
-    private var mayNameNode = true
 
     init(_ set: AppsV1.ReplicaSet) {
         let status: AppsV1.ReplicaSetStatus = set.status
@@ -53,7 +51,9 @@ struct ObservedOwner: Sendable {
         description.templateDemand?.nodeName = spec.nodeName.isEmpty ? nil : spec.nodeName
         probeSeconds = (spec.initContainers + spec.containers).map(Self.startSeconds).max() ?? 0
         description.startSecondsMax = max(description.startSecondsMax, probeSeconds)
-        mayNameNode = spec.schedulingGates.isEmpty
+        description.hasGates = !spec.schedulingGates.isEmpty
+        description.templateLabels = template.map { Labels(of: $0.metadata) }
+        description.templateVolumes = Set(spec.volumes.map(\.name))
     }
 
     private static func startSeconds(of container: CoreV1.Container) -> Int {
@@ -101,7 +101,7 @@ struct ObservedOwner: Sendable {
             // This also detects the rollouts of other controllers, such as Argo Rollouts.
             if let parent = owner.parent, activeSets[parent, default: 0] > 1 { owner.isSuperseded = true }
             if let rollout = owner.parent.flatMap({ deployments[$0] }) {
-                owner.canSurge = rollout.allowsSurge && set.mayNameNode
+                owner.canSurge = rollout.allowsSurge
                 owner.startSecondsMax = max(rollout.progressDeadlineSeconds, set.probeSeconds)
                 owner.autoscalesUntilSeconds =
                     byTarget[rollout.name]?.map { $0.endOfRisk(replicas: rollout.replicas) }.max() ?? .min

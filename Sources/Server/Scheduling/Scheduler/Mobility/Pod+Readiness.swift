@@ -14,4 +14,6 @@ extension CoreV1.Pod {
 package enum MoveAnnotation {
     /// Stays on the replacement of a surge, and has the UID of the old pod.
     package static let replaces: String = "scheduling.martlet.dev/replaces"
+    /// On a pod that has left its ReplicaSet, so that the ReplicaSet replaces it.
+    package static let detached: String = "scheduling.martlet.dev/detached"
 }

@@ -19,6 +19,7 @@ extension PodMobility {
         hasRestarted = described.nodeName != nil && pod.hasRestarted
         hasEphemeralClaim = volumes.contains { $0.volumeSource.ephemeral != nil }
         let annotations: [String: String] = pod.metadata.annotations
+        isDetached = ownerKind == "Deployment" && annotations[MoveAnnotation.detached] != nil
         isSafeToEvict = annotations[NodeTenancy.safeToEvictAnnotation] == "true"
         if let value = annotations[NodeTenancy.doNotDisruptAnnotation], value != "false" {
             protectedUntilSeconds = Self.endOfProtection(value, startSeconds: described.startedAtSeconds)

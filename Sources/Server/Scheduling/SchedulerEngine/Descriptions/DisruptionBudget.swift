@@ -27,6 +27,8 @@ public struct DisruptionBudget: Hashable, Sendable {
         pod.name.namespace == namespace && selector?.accepts(pod.labels) == true
     }
 
+    func selects(_ labels: Labels?) -> Bool { labels.flatMap { selector?.accepts($0) } ?? false }
+
     func covers(_ pod: PodDescription) -> Bool {
         guard let selector, !selector.requirements.isEmpty, pod.name.namespace == namespace else { return false }
         return selector.accepts(pod.labels) && !disruptedPods.contains(pod.name.name)

@@ -8,6 +8,12 @@ public struct OwnerDescription: Equatable, Sendable {
     public var isSettled: Bool
     /// Its Deployment allows an extra pod.
     public var canSurge: Bool
+    /// Whether a new pod has scheduling gates, and so cannot name its node.
+    public var hasGates = false
+    /// The labels of a new pod before admission.
+    public var templateLabels: Labels?
+    /// The names of a new pod's volumes before admission.
+    public var templateVolumes: Set<String>?
     /// The requests of a new pod before admission.
     public var templateRequests: PodRequests?
     /// The node selector, required node affinity and node name of a new pod before admission.

@@ -26,6 +26,8 @@ public struct PodMobility: Hashable, Sendable {
     /// Kind and name of its controller; empty without one.
     public var ownerKind = ""
     public var ownerName = ""
+    /// Whether a drain has taken it from its ReplicaSet, and has made the Deployment its controller.
+    public var isDetached = false
     /// Names of its `emptyDir` volumes on disk, unless an annotation declares them safe.
     public var emptyDirs: [String] = []
     /// Names of its other volumes whose data does not follow it.
@@ -72,20 +74,35 @@ extension PodDescription {
             && interPodRules.antiAffinity.allSatisfy { $0.topologyKey == NodeDescription.hostnameLabel }
     }
 
-    /// Whether it is the replacement of a surge that its ReplicaSet does not control yet.
-    var isExtra: Bool { replaces != nil && mobility.ownerKind == "Deployment" }
+    /// Whether it is the pod of a surge that its ReplicaSet does not control.
+    var isExtra: Bool { mobility.isDetached || replaces != nil && mobility.ownerKind == "Deployment" }
 
-    /// Why its replacement cannot start first, as a clause about the pod; nil if it can.
-    ///
-    /// Such a replacement names its node, so no scheduler binds volumes or allocates devices for it.
-    func surgeObstacle(_ owner: OwnerDescription?, nowSeconds: Int64) -> String? {
-        guard let owner, owner.canSurge else { return "it does not belong to a Deployment that allows an extra pod" }
+    /// Why no replacement can run beside it, as a clause about the pod; nil if one can.
+    public func extraPodObstacle(_ owner: OwnerDescription?) -> String? {
+        guard owner?.canSurge == true else { return "it does not belong to a Deployment that allows an extra pod" }
         if !canRunTwice { return "its volumes or its anti-affinity exclude a second pod" }
+        return mobility.isReady ? nil : "it is not ready"
+    }
+
+    /// Why a replacement that names its node cannot start first. No scheduler binds volumes or allocates devices for it.
+    ///
+    /// - Parameter isDrain: A drain accepts that an autoscaler adds a spare replica.
+    func surgeObstacle(_ owner: OwnerDescription?, isDrain: Bool, nowSeconds: Int64) -> String? {
+        if let obstacle = extraPodObstacle(owner) { return obstacle }
+        if owner?.hasGates == true { return "its scheduling gates need the scheduler" }
         if mobility.hasEphemeralClaim || deviceClaims != nil || devices != nil {
             return "it needs the scheduler for its volumes or devices"
         }
-        if !mobility.isReady { return "it is not ready" }
-        return owner.autoscalesUntilSeconds > nowSeconds ? "an extra pod could make its autoscaler add a replica" : nil
+        let autoscales: Bool = !isDrain && owner?.autoscalesUntilSeconds ?? .min > nowSeconds
+        return autoscales ? "an extra pod could make its autoscaler add a replica" : nil
+    }
+
+    /// The labels that its replacement is expected to have. An operator may have given this pod further ones.
+    public func replacementLabels(_ owner: OwnerDescription?) -> Labels { owner?.templateLabels ?? labels }
+
+    /// Those of ``PodMobility/emptyDirs`` that are in its template. Admission adds others as scratch space of sidecars.
+    func ownEmptyDirs(_ owner: OwnerDescription?) -> [String] {
+        mobility.emptyDirs.filter { owner?.templateVolumes?.contains($0) != false }
     }
 
     /// Whether it has the priority of `system-cluster-critical` or `system-node-critical`.

@@ -9,6 +9,8 @@ public struct MoveConditions: Sendable {
     public var nowSeconds: Int64
     /// How long the replacement of a long-running pod must stay ready.
     public var probation = Duration.zero
+    /// Those that have no reservation.
+    public var departures: Departures = [:]
 
     public init(options: PlanOptions, owners: [String: OwnerDescription], nowSeconds: Int64) {
         self.options = options
@@ -48,11 +50,16 @@ extension SchedulerEngine {
         else { return .outdated }
         let pod: PodDescription = entry.description
         let owner: OwnerDescription? = conditions.owners[uid]
-        let surges: Bool = pod.surgeObstacle(owner, nowSeconds: conditions.nowSeconds) == nil
+        let surges: Bool = pod.surgeObstacle(owner, isDrain: move.isDrain, nowSeconds: conditions.nowSeconds) == nil
         guard reservations.places[uid] == nil, !hasOpenSurge(pod, owner) else { return .workloadBusy }
         guard surges || !move.surges else { return .outdated }
         if let verdict = verdict(onOwnerOf: pod, uid, surges: surges, conditions) { return verdict }
-        if !surges, let message = budgetObstacle(to: pod) { return .blocked(message) }
+        let labels: Labels? = surges ? pod.replacementLabels(owner) : nil
+        if unacceptedOutage(by: move, replacement: labels, conditions) != nil {
+            let isLasting: Bool = unacceptedOutage(byRemoving: pod, replacement: labels, after: [:], conditions) != nil
+            return isLasting ? .outdated : .workloadBusy
+        }
+        if let message = budgetObstacle(to: pod, replacement: labels) { return .blocked(message) }
         guard let target = table.indexByName[move.to] else { return .outdated }
         guard fits(successor(of: entry, like: nil), on: target, without: entry) else {
             return .blocked("pod \(move.pod) does not fit on \(move.to) now")
@@ -74,8 +81,9 @@ extension SchedulerEngine {
 
     /// Whether the pod may leave its node, and the target accepts it.
     func isAllowed(_ move: PodMove, _ pod: PodDescription, _ conditions: MoveConditions) -> Bool {
+        let owner: OwnerDescription? = pod.owner.flatMap { conditions.owners[$0] }
         guard pod.nodeName == move.from,
-            anchor(of: pod, options: conditions.options, nowSeconds: conditions.nowSeconds) == nil,
+            anchors(of: pod, owner, options: conditions.options, nowSeconds: conditions.nowSeconds).isEmpty,
             let source = node(named: move.from)
         else { return false }
         let options: PlanOptions = conditions.options
@@ -119,8 +127,12 @@ extension SchedulerEngine {
     /// Why a disruption budget forbids an eviction now.
     ///
     /// The Eviction API reads a budget's status, which lags behind the pods, and they lag behind a failed node.
-    func budgetObstacle(to pod: PodDescription) -> String? {
-        let local: [PodName: DisruptionBudget] = budgets.filter { $0.value.selects(pod) }
+    ///
+    /// - Parameter replacement: The labels of one that is ready by then.
+    func budgetObstacle(to pod: PodDescription, replacement: Labels?) -> String? {
+        let local: [PodName: DisruptionBudget] = budgets.filter {
+            $0.value.selects(pod) && !$0.value.selects(replacement)
+        }
         var statuses = EvictionBudgets(local)
         if let obstacle = statuses.obstacle(to: pod) { return obstacle.message }
         guard pod.mobility.isReady, let (name, budget) = local.first else { return nil }

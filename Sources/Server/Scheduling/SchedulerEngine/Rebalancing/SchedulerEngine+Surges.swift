@@ -51,15 +51,28 @@ extension SchedulerEngine {
         return pod.isExtra || extra.contains { $0.description.isExtra && !$0.description.isTerminating }
     }
 
-    /// Why a pod cannot surge; nil if it can.
-    public func surgeObstacle(to pod: PodDescription, _ conditions: MoveConditions) -> String? {
-        pod.surgeObstacle(pod.owner.flatMap { conditions.owners[$0] }, nowSeconds: conditions.nowSeconds)
+    /// Why the pod of a move cannot surge to a target; nil if it can.
+    public func surgeObstacle(to move: PodMove, _ conditions: MoveConditions) -> String? {
+        guard let pod = activePod(of: move)?.description else { return nil }
+        return pod.surgeObstacle(
+            pod.owner.flatMap { conditions.owners[$0] }, isDrain: move.isDrain, nowSeconds: conditions.nowSeconds)
     }
 
-    /// Whether a pod could surge, given room, a settled workload and an autoscaler that tolerates it.
-    public func couldSurge(_ pod: PodDescription, _ conditions: MoveConditions) -> Bool {
-        let owner: OwnerDescription? = pod.owner.flatMap { conditions.owners[$0] }
-        return pod.keepsNodeInUse && pod.surgeObstacle(owner, nowSeconds: .max) == nil
-            && anchor(of: pod, options: conditions.options, nowSeconds: conditions.nowSeconds) == nil
+    /// Whether a new pod of one of these controllers may still become ready.
+    ///
+    /// - Parameters:
+    ///   - pendingSeconds: How long it may wait for a node.
+    ///   - startSeconds: How long it may take altogether.
+    public func hasStartingPod(of owners: Set<String>, pendingSeconds: Int64, startSeconds: Int64, nowSeconds: Int64)
+        -> Bool
+    {
+        pods.values.contains { entry in
+            let pod: PodDescription = entry.description
+            guard !pod.mobility.isReady, !pod.mobility.hasRestarted, !pod.isTerminating,
+                pod.owner.map(owners.contains) == true
+            else { return false }
+            return pod.createdAtSeconds.addingSaturating(pod.nodeName == nil ? pendingSeconds : startSeconds)
+                > nowSeconds
+        }
     }
 }

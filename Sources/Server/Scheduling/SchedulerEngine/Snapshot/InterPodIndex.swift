@@ -107,8 +107,8 @@ struct TermIndex {
 struct InterPodIndex {
     var topologies = Topologies()
     private var labelsOfNamespace: [String: Labels] = [:]
-    private var services: [String: [String: Labels]] = [:]
-    private var budgets: [String: [String: LabelSelector]] = [:]
+    private(set) var services: [String: [String: Labels]] = [:]
+    private(set) var budgets: [String: [String: LabelSelector]] = [:]
     /// Required anti-affinity terms.
     private var antiAffinity = TermIndex()
     /// Terms that attract or repel pods in scores.

@@ -7,6 +7,7 @@ struct Anchors {
     /// The pods that are not terminating, by the UID of their controller.
     private var replicas: [String: (all: Int, ready: Int)] = [:]
     private var budgets: EvictionBudgets
+    private var outages: Outages = Outages()
     private let limits: ConsolidationLimits
     private let facts: PlanFacts
 
@@ -72,7 +73,8 @@ struct Anchors {
             facts.surges(pod) || limits.evictablePods?.contains(pod.uid) != false
         else { return [.init(.outOfScope, pod: pod.name, "cannot move in the way that was confirmed")] }
         guard isInScope(pod) else { return [.init(.outOfScope, pod: pod.name, "does not match the selectors")] }
-        var causes: [KeptNode.Cause] = engine.anchors(of: pod, options: limits.options, nowSeconds: facts.nowSeconds)
+        var causes: [KeptNode.Cause] = engine.anchors(
+            of: pod, facts.owner(of: pod), options: limits.options, nowSeconds: facts.nowSeconds)
         if let owner = pod.owner, limits.sparedOwners.contains(owner) {
             causes.append(
                 .init(.recentFailure, pod: pod.name, "belongs to a workload that could not be moved recently"))
@@ -83,8 +85,15 @@ struct Anchors {
         if !limits.drainedNodes.isEmpty, !limits.options.isExplicitDrain {
             causes += causesOnLeavingNode(of: pod, engine)
         }
-        if let cause = budgets.obstacle(to: pod, surges: facts.surges(pod)) { causes.append(cause) }
-        return budgets.releases(unready: pod) ? causes : causes + risksToAvailability(of: pod)
+        let replacement: Labels? = facts.labelsOfSurge(for: pod)
+        if let cause = budgets.obstacle(to: pod, replacement: replacement) { causes.append(cause) }
+        if budgets.releases(unready: pod) { return causes }
+        let risks: [KeptNode.Cause] = risksToAvailability(of: pod)
+        guard risks.isEmpty, causes.allSatisfy({ $0.remedy != nil }),
+            let lost = limits.options.unaccepted(
+                of: outages.caused(byRemoving: pod, replacement: replacement, in: engine), isSingle: isSingle(pod))
+        else { return causes + risks }
+        return causes + [.init(.lastEndpoint, pod: pod.name, "is the only ready pod of \(lost)")]
     }
 
     /// A cordon alone moves only the pods that do not tolerate it, and evicts none before its replacement is ready.

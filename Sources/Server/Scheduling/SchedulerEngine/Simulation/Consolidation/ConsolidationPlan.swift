@@ -5,6 +5,7 @@ public struct PodMove: Equatable, Sendable {
     public var pod: PodName
     public var uid: String
     public var from: String
+    /// Empty if the move leaves the choice to the cluster's scheduler.
     public var to: String
     /// The waiting pod that gets the room on ``from``; nil if the move helps to free that node.
     public var makesRoomFor: PodName?
@@ -14,6 +15,8 @@ public struct PodMove: Equatable, Sendable {
     public var opensNode = false
     /// Whether the pod leaves a node that is being drained.
     public var isDrain = false
+
+    public var hasTarget: Bool { !to.isEmpty }
 
     public init(pod: PodName, uid: String, from: String, to: String, makesRoomFor: PodName? = nil) {
         self.pod = pod
@@ -86,6 +89,7 @@ public struct KeptNode: Equatable, Sendable {
         case job = "Job"
         case criticalPod = "CriticalPod"
         case singleReplica = "SingleReplica"
+        case lastEndpoint = "LastEndpoint"
         case workloadNotReady = "WorkloadNotReady"
         case sharedVolume = "SharedVolume"
         case softRule = "SoftRule"

@@ -54,6 +54,8 @@ struct ConsolidationPlanner: ~Copyable {
         _ engine: consuming SchedulerEngine, limits: ConsolidationLimits, prices: [String: Double],
         facts: PlanFacts, successor: @escaping (PodDescription) -> PodDescription
     ) {
+        var facts: PlanFacts = facts
+        facts.isDrain = !limits.drainedNodes.isEmpty
         if limits.options.assumesRemedies { engine.dropSpreadOverNodes() }
         let nodes: [NodeTable.NodeInfo?] = engine.table.nodes
         wasInUse = nodes.map { $0?.pods.contains { $0.description.keepsNodeInUse } ?? false }

@@ -3,13 +3,10 @@
 import ByteText
 
 extension SchedulerEngine {
-    /// Why a running pod must not be evicted; nil if it may be. Considers neither its workload nor disruption budgets.
-    func anchor(of pod: PodDescription, options: PlanOptions, nowSeconds: Int64) -> KeptNode.Cause? {
-        anchors(of: pod, options: options, nowSeconds: nowSeconds).first
-    }
-
-    /// All such causes.
-    func anchors(of pod: PodDescription, options: PlanOptions, nowSeconds: Int64) -> [KeptNode.Cause] {
+    /// Why a running pod must not be evicted. Considers neither the other pods of its workload nor disruption budgets.
+    func anchors(
+        of pod: PodDescription, _ owner: OwnerDescription?, options: PlanOptions, nowSeconds: Int64
+    ) -> [KeptNode.Cause] {
         var causes: [KeptNode.Cause] = []
         func add(
             _ reason: KeptNode.Reason, _ text: String, _ remedy: String?, or permission: PlanOptions.Permission? = nil
@@ -39,7 +36,7 @@ extension SchedulerEngine {
         case .pinned, .daemonSet, .staticPod: add(.pinned, "is tied to its node", nil)
         case .optedOut, nil: break
         }
-        for (volumes, isEmptyDir) in [(mobility.localVolumes, false), (mobility.emptyDirs, true)]
+        for (volumes, isEmptyDir) in [(mobility.localVolumes, false), (pod.ownEmptyDirs(owner), true)]
         where !volumes.isEmpty && !options.isExplicitDrain {
             let names: String = volumes.joined(separator: ",")
             add(
@@ -138,8 +135,9 @@ struct EvictionBudgets {
 
     /// Returns nil if the pod may be evicted.
     ///
-    /// - Parameter surges: Whether its replacement is ready by then, which allows one more disruption.
-    mutating func obstacle(to pod: PodDescription, surges: Bool = false) -> KeptNode.Cause? {
+    /// - Parameter replacement: The labels of one that is ready by then. It allows the budget that selects it one more
+    ///   disruption.
+    mutating func obstacle(to pod: PodDescription, replacement: Labels? = nil) -> KeptNode.Cause? {
         let budgets = budgets(of: pod)
         guard let (name, budget) = budgets.first else { return nil }
         if budgets.count > 1 {
@@ -147,7 +145,7 @@ struct EvictionBudgets {
                 .disruptionBudget, pod: pod.name, "has more than one PodDisruptionBudget, so it cannot be evicted",
                 remedy: "keep one of the budgets \(budgets.map(\.key.name).joined(separator: ", "))")
         }
-        if surges || budget.disruptionsAllowed > 0 || releases(unready: pod) { return nil }
+        if budget.selects(replacement) || budget.disruptionsAllowed > 0 || releases(unready: pod) { return nil }
         return .init(
             .disruptionBudget, pod: pod.name, "has the PodDisruptionBudget \(name.name), which allows no disruption",
             remedy: "add a replica, or relax the budget")

@@ -23,12 +23,20 @@ public struct PlanOptions: Equatable, Sendable {
     /// An operator has named the nodes to drain. As with `kubectl drain`, annotations and local data keep no pod, and
     /// pods that cannot surge are evicted.
     public var isExplicitDrain = false
+    /// The ``Outages`` that the user of a drain has accepted; nil for any, as in the plan that is shown.
+    public var acceptedOutages: Set<String>? = []
     /// Ignores every obstacle that has a remedy. Such a plan is an estimate, and must not be executed.
     public var assumesRemedies = false
 
     public init() {}
 
     public func allows(_ permission: Permission) -> Bool { assumesRemedies || permissions.contains(permission) }
+
+    /// - Parameter isSingle: Whether the pod that causes them is the only replica of its workload.
+    public func unaccepted(of outages: @autoclosure () -> [String], isSingle: Bool) -> String? {
+        guard let acceptedOutages, isExplicitDrain || !isSingle || !allows(.singleReplicas) else { return nil }
+        return outages().first { !acceptedOutages.contains($0) }
+    }
 }
 
 /// What plans know about a cluster, and the scheduler does not.
@@ -37,6 +45,7 @@ struct PlanFacts {
     let namespaces: [String: Labels]
     let usage: [PodName: ResourceAmounts]
     let nowSeconds: Int64
+    var isDrain = false
 
     init(_ cluster: ClusterContents) {
         owners = cluster.owners
@@ -47,8 +56,13 @@ struct PlanFacts {
 
     func owner(of pod: PodDescription) -> OwnerDescription? { pod.owner.flatMap { owners[$0] } }
 
-    func surgeObstacle(to pod: PodDescription) -> String? { pod.surgeObstacle(owner(of: pod), nowSeconds: nowSeconds) }
+    func surgeObstacle(to pod: PodDescription) -> String? {
+        pod.surgeObstacle(owner(of: pod), isDrain: isDrain, nowSeconds: nowSeconds)
+    }
 
     /// Whether the pod's replacement starts before the pod is removed.
     func surges(_ pod: PodDescription) -> Bool { surgeObstacle(to: pod) == nil }
+
+    /// The labels of the replacement that starts first; nil if none does.
+    func labelsOfSurge(for pod: PodDescription) -> Labels? { surges(pod) ? pod.replacementLabels(owner(of: pod)) : nil }
 }

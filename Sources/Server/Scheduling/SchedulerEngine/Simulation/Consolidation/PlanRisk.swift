@@ -54,9 +54,8 @@ extension ConsolidationPlanner {
         } else if !surges {
             add(.reducedCapacity, "it has one pod fewer during each move")
         }
-        if !pod.mobility.emptyDirs.isEmpty {
-            add(.dataLoss, "the data in emptyDir \(pod.mobility.emptyDirs.joined(separator: ",")) is lost")
-        }
+        let emptyDirs: [String] = pod.ownEmptyDirs(facts.owner(of: pod))
+        if !emptyDirs.isEmpty { add(.dataLoss, "the data in emptyDir \(emptyDirs.joined(separator: ",")) is lost") }
         if pod.isCritical { add(.criticalPod, "a system-critical pod moves") }
         if limits.options.allows(.softRules),
             !engine.softRuleScores(entry.podClass, engine.evaluate(entry.podClass)).isEmpty

@@ -13,7 +13,11 @@ struct DrainPlan {
     var moves: [PodMove] = []
     /// One element for each pod that stays.
     private(set) var kept: [MartletSchedulingV1.KeptNode] = []
+    /// Whether nothing has happened to a move since the plan was made that would change it.
+    private(set) var isCurrent: Bool = true
     private var basis: RebalanceProgress.Basis?
+    /// Also those of the pods whose workloads are moving, by the name of the pod.
+    private var causes: [String: MartletSchedulingV1.KeptNode] = [:]
     private var madeAt = Timestamp.zero
     private var nextAt = Timestamp.zero
 
@@ -25,16 +29,20 @@ struct DrainPlan {
 
     /// Returns the reasons that are news.
     ///
-    /// - Parameter began: When planning began. It takes at most a tenth of the time.
+    /// - Parameters:
+    ///   - began: When planning began. It takes at most a tenth of the time.
+    ///   - running: The plan may not have seen their effects yet.
     mutating func adopt(
         _ status: MartletSchedulingV1.SchedulingSimulationStatus, _ basis: RebalanceProgress.Basis, began: Timestamp,
-        now: Timestamp
+        running: [PodMove], now: Timestamp
     ) -> [RebalanceProgress.Outcome] {
         let known = Set(kept.map(\.message))
         self.basis = basis
+        isCurrent = true
         madeAt = began
-        moves = status.moves.map { PodMove(draining: $0) }
+        moves = status.moves.map { PodMove(draining: $0) }.filter { move in !running.contains { $0.uid == move.uid } }
         kept = status.keptNodes.filter { $0.reason != KeptNode.Reason.moving.rawValue }
+        causes = Dictionary(status.keptNodes.map { ($0.pod, $0) }) { first, _ in first }
         let isAtRest: Bool = moves.isEmpty && kept.count == status.keptNodes.count
         nextAt = now + max(isAtRest ? RebalanceProgress.planInterval : Self.interval, (now - began) * 9)
         let reported: [String] = [KeptNode.Reason.recentFailure, .workloadNotReady].map(\.rawValue)
@@ -42,20 +50,27 @@ struct DrainPlan {
             .map { .stays(node: $0.name, $0.message) }
     }
 
+    func cause(of pod: PodName) -> MartletSchedulingV1.KeptNode? { causes["\(pod)"] }
+
     mutating func retry(after now: Timestamp) {
         basis = nil
+        isCurrent = false
         nextAt = now + RebalanceProgress.planInterval
     }
 
     mutating func note(_ event: MoveEvent, of move: PodMove) {
         switch event {
         case .began, .adopted: moves.removeAll { $0.uid == move.uid }
-        case .postponed: moves.insert(move, at: 0)
+        case .postponed: if move.hasTarget { moves.insert(move, at: 0) }
         // The other moves do not depend on it.
         case .leftPlan:
             moves.removeAll { $0.uid == move.uid }
             basis = nil
-        case .blocked, .tookEffect, .completed: break
+            isCurrent = false
+        case .completed:
+            basis = nil
+            isCurrent = false
+        case .blocked, .tookEffect: break
         }
     }
 }

@@ -1,0 +1,147 @@
+import APIClient
+import APIErrors
+import ByteText
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+// The plan that a command shows. It takes the decisions of a run in advance, and sends its requests as dry runs.
+
+extension CommandRun {
+    /// Makes the plan, without the moves whose dry runs fail. Changes nothing.
+    mutating func prepare() async throws(APIError) {
+        rebalancer.progress.follow(cluster.request, owners: cluster.owners, now: now)
+        if let drain = settings.drain { try await cordon(drain.nodes, isDryRun: true) }
+        var trials: [String: MoveTrial] = [:]
+        var spared: Set<String>?
+        while spared != rebalancer.progress.limits.sparedOwners {
+            spared = rebalancer.progress.limits.sparedOwners
+            report.plan = try await cluster.plan(rebalancer.progress.limits, for: cluster.request)
+            for move in plannedMoves where trials[move.uid] == nil {
+                trials[move.uid] = await tryMove(move) ?? MoveTrial()
+            }
+        }
+        var departures: Departures = [:]
+        for move in plannedMoves where rebalancer.progress.unplaced.refusals[move.uid] == nil {
+            guard let entry = await entry(for: move, trials[move.uid], &departures) else { continue }
+            report.pods.append(entry)
+        }
+        for (index, node) in report.plan.keptNodes.enumerated()
+        where node.reason == KeptNode.Reason.recentFailure.rawValue {
+            let parts: [String] = node.pod.split(separator: "/").map(String.init)
+            guard
+                case let owner?? = await rebalancer.ask({ engine, _ in
+                    engine.pod(named: PodName(parts[0], parts[1]))?.owner
+                })
+            else { continue }
+            report.plan.keptNodes[index].message =
+                skip(of: owner)?.message ?? rebalancer.progress.unplaced.reason(of: owner) ?? node.message
+        }
+        if let drain = settings.drain { try await addRest(of: drain, after: departures) }
+    }
+
+    private var plannedMoves: [PodMove] {
+        report.plan.moves.map { settings.drain == nil ? PodMove($0) : PodMove(draining: $0) }
+    }
+
+    /// Returns nil if the move is rejected.
+    ///
+    /// - Parameter owner: nil to look it up.
+    private mutating func tryMove(_ move: PodMove, of owner: String? = nil) async -> MoveTrial? {
+        do throws(MoveRejection) { return try await cluster.dryRun(move, rebalancer.progress.terms(of: move)) } catch {
+            let known: String?? = await rebalancer.ask { engine, _ in owner ?? engine.owner(of: move) }
+            _ = rebalancer.progress.reject(move, owner: known ?? nil, error.message, error.setback, now: now)
+            return nil
+        }
+    }
+
+    /// Returns nil if the pod has ended or is gone.
+    ///
+    /// - Parameters:
+    ///   - isReplaced: Whether its replacement is expected to become ready.
+    ///   - departures: Gets the pod.
+    private func entry(
+        for move: PodMove, _ trial: MoveTrial?, isReplaced: Bool = true, _ departures: inout Departures
+    ) async -> MoveReport.Pod? {
+        let found: (entry: MoveReport.Pod, labels: Labels)?? = await rebalancer.ask { [departures] engine, conditions in
+            guard let pod = engine.pod(named: move.pod) else { return nil }
+            let labels: Labels =
+                (move.surges ? trial?.replacement?.labels : nil)
+                ?? pod.replacementLabels(pod.owner.flatMap { conditions.owners[$0] })
+            var entry = MoveReport.Pod(
+                name: move.pod, from: move.from, to: move.to, way: move.surges ? .surge : .eviction,
+                workload: pod.workloadTitle, uid: move.uid, owner: pod.owner)
+            entry.reason = trial?.doubt ?? (move.hasTarget ? engine.surgeObstacle(to: move, conditions) : nil) ?? ""
+            entry.outages = engine.outages(byRemoving: pod, replacement: move.surges ? labels : nil, after: departures)
+            if pod.owner == nil, !entry.outages.contains(entry.workload) { entry.outages.append(entry.workload) }
+            return (entry, labels)
+        }
+        guard case let (entry, labels)?? = found else { return nil }
+        departures.updateValue(isReplaced ? labels : nil, forKey: move.uid)
+        return entry
+    }
+
+    /// Adds the pods that have no target, and checks the flags that `kubectl drain` asks for.
+    private mutating func addRest(of drain: MoveSettings.Drain, after first: Departures) async throws(APIError) {
+        var departures: Departures = first
+        let planned: Set<String> = Set(report.pods.map(\.uid))
+        for pod in try await pods(of: drain) {
+            let uid: String = pod.metadata.uid
+            if let problem = drain.missingFlag(for: pod) {
+                report.lacksConsent = true
+                report.pods.removeAll { $0.uid == uid }
+                report.pods.append(MoveReport.Pod(pod, .stay, problem))
+            } else if pod.isTerminating {
+                if !planned.contains(uid) {
+                    report.pods.append(MoveReport.Pod(pod, .eviction, "it is terminating already"))
+                }
+            } else if !planned.contains(uid) {
+                let entry: MoveReport.Pod = await entry(forUnplaced: pod, &departures)
+                report.pods.append(entry)
+            }
+        }
+    }
+
+    private mutating func entry(forUnplaced object: CoreV1.Pod, _ departures: inout Departures) async -> MoveReport.Pod
+    {
+        var move: PodMove = PodMove(leaving: object)
+        let cause: MartletSchedulingV1.KeptNode? = report.plan.keptNodes.first { $0.pod == "\(object.name)" }
+        let reason: KeptNode.Reason? = cause.flatMap { KeptNode.Reason(rawValue: $0.reason) }
+        guard reason != .moving else { return MoveReport.Pod(object, .surge, "another move of its workload is open") }
+        guard let pod = await rebalancer.ask({ [move, departures] in LeavingPod(move, after: departures, in: $0, $1) })
+        else { return MoveReport.Pod(object, .stay, "the command is stopping") }
+        // Each failed dry run brings the workload closer to its next way.
+        while true {
+            switch rebalancer.progress.unplaced.way(of: pod, cause?.explanation, accepted: nil) {
+            case .needed(let message), .refused(let message):
+                var entry = MoveReport.Pod(object, .stay, message)
+                entry.workload = pod.workload ?? entry.workload
+                return entry
+            case let way: move.surges = way == .surge
+            }
+            guard let trial = await tryMove(move, of: pod.owner) else {
+                if await rebalancer.ask({ [move] engine, _ in engine.pod(named: move.pod)?.uid != move.uid }) == true {
+                    return MoveReport.Pod(object, .eviction, "it has ended")
+                }
+                continue
+            }
+            let lacksPlace: Bool = [.noRoom, .topologySpread, .localData, .pinned, .noController].contains(reason)
+            guard var entry = await entry(for: move, trial, isReplaced: move.surges || !lacksPlace, &departures) else {
+                return MoveReport.Pod(object, .eviction, "it has ended")
+            }
+            let why: String = rebalancer.progress.unplaced.reason(of: pod.owner) ?? cause?.explanation ?? ""
+            let risk: String =
+                move.surges && lacksPlace ? "its replacement needs a new node, or preempts other pods" : ""
+            entry.reason = [why, risk, entry.reason].filter { !$0.isEmpty }.joined(separator: "; ")
+            return entry
+        }
+    }
+}
+
+extension PodMove {
+    init(leaving pod: CoreV1.Pod) {
+        self.init(pod: pod.name, uid: pod.metadata.uid, from: pod.spec.nodeName, to: "")
+        isDrain = true
+    }
+}

@@ -1,0 +1,54 @@
+import ByteText
+import SchedulerEngine
+
+/// What the engine knows about a pod that has to leave its node, and about its workload.
+struct LeavingPod: Sendable {
+    let move: PodMove
+    /// UID of its controller, or its own.
+    private(set) var owner: String
+    /// nil if the pod has ended.
+    private(set) var workload: String?
+    /// Whether the engine knows it, and it is not terminating.
+    private(set) var isActive: Bool = false
+    /// Whether it is a ready pod of a long-running workload. The numbers are only about such pods.
+    private(set) var isServing: Bool = false
+    /// Including itself.
+    private(set) var serving: Int = 0
+    private(set) var servingElsewhere: Int = 0
+    /// nil for a controller that is not watched.
+    private(set) var replicas: Int?
+    private(set) var isSettled: Bool = true
+    private(set) var needsMajority: Bool = false
+    private(set) var hasOpenSurge: Bool = false
+    /// Whether its ReplicaSet can start a replacement elsewhere while it runs.
+    private(set) var canSurge: Bool = false
+    /// What its eviction would leave without a ready pod.
+    private(set) var outages: [String] = []
+
+    /// - Parameter departures: The pods that leave before it.
+    init(
+        _ move: PodMove, after departures: Departures, in engine: borrowing SchedulerEngine,
+        _ conditions: MoveConditions
+    ) {
+        self.move = move
+        owner = move.uid
+        guard let pod = engine.pod(named: move.pod), pod.uid == move.uid else { return }
+        workload = pod.workloadTitle
+        isActive = !pod.isTerminating
+        outages = engine.outages(byRemoving: pod, replacement: nil, after: departures)
+        guard let uid = pod.owner else { return }
+        let controller: OwnerDescription? = conditions.owners[uid]
+        let ready: [PodDescription] = engine.servingPods(ofOwner: uid).filter { departures[$0.uid] != .some(nil) }
+        owner = uid
+        hasOpenSurge = engine.hasOpenSurge(pod, controller)
+        isServing = pod.isLongRunning && ready.contains { $0.uid == pod.uid }
+        serving = ready.count
+        servingElsewhere = ready.count { $0.nodeName != move.from }
+        replicas = controller?.replicas
+        isSettled = controller?.isSettled ?? true
+        needsMajority = pod.needsMajority
+        let isFree: Bool =
+            [nil, .optedOut].contains(pod.mobility.anchor) && controller?.templateDemand?.nodeName == nil
+        canSurge = isServing && isFree && pod.keepsNodeInUse && pod.extraPodObstacle(controller) == nil
+    }
+}

@@ -1,0 +1,92 @@
+import ByteText
+import Kubernetes
+import SchedulerEngine
+
+// Begins the moves that ``UnplacedPods`` decides on. They need no reservation.
+
+extension Rebalancer {
+    mutating func moveUnplacedPods() async {
+        // The controllers whose other pods need not ask for their turns, and the namespaces whose quota has just changed.
+        var tried: Set<String> = []
+        var surged: Set<String> = []
+        for var move in progress.unplacedCandidates(now: now) {
+            guard let pod = await ask({ [move] in LeavingPod(move, after: $0.departures($1), in: $0, $1) }) else {
+                return
+            }
+            guard pod.isActive || progress.unplaced.ended.contains(move.uid) else { continue }
+            let cause: MartletSchedulingV1.KeptNode? = progress.drain.cause(of: move.pod)
+            let isBusy: Bool = progress.running.contains { $0.owner == pod.owner } || tried.contains(pod.owner)
+            guard !isBusy, let way = await way(of: pod, cause) else { continue }
+            move.surges = way == .surge
+            guard !progress.holdsBack(move), !move.surges || surged.insert(move.pod.namespace).inserted else {
+                continue
+            }
+            if pod.isServing {
+                tried.insert(pod.owner)
+                guard await passesDryRun(move, of: pod.owner) else { continue }
+            }
+            _ = progress.begin([(move, .possible(owner: pod.owner, surges: move.surges))], now: now)
+            guard case .eviction(let readyMin) = way else {
+                await detach(move)
+                continue
+            }
+            let turn: EvictionTurn = EvictionTurn(
+                move: move, replicas: progress.unplaced.replicas(of: pod), readyMin: readyMin,
+                probation: progress.request.probation, now: now)
+            await beginEviction(move, pod.isServing ? turn : nil)
+        }
+    }
+
+    /// Returns nil if the pod cannot leave now.
+    private mutating func way(of pod: LeavingPod, _ cause: MartletSchedulingV1.KeptNode?) async -> UnplacedPods.Way? {
+        let reason: KeptNode.Reason? = cause.flatMap { KeptNode.Reason(rawValue: $0.reason) }
+        let isMoving: Bool = pod.hasOpenSurge || reason == .moving
+        guard !isMoving, !progress.failures.skippedOwners.contains(pod.owner) else { return nil }
+        let way: UnplacedPods.Way = progress.unplaced.way(
+            of: pod, cause?.explanation, accepted: progress.request.options.acceptedOutages)
+        if case .refused(let message) = way {
+            progress.unplaced.note(delay: message, isLasting: true, of: pod.move)
+            return nil
+        }
+        var isAwaited: Bool = progress.unplaced.holds(pod, wasComplete: reason != .workloadNotReady, now: now)
+        var message: String = "pod \(pod.move.pod) moves when \(pod.workload ?? "its workload") is fully ready"
+        if case .needed(let reason) = way {
+            message = reason
+            if !isAwaited { isAwaited = await awaitsReplacement(beside: pod) }
+        } else if !isAwaited {
+            return way
+        }
+        progress.unplaced.note(delay: message, isLasting: !isAwaited, of: pod.move)
+        if isAwaited { awaitedTurn = ("\(pod.workload ?? "a workload") lacks a ready pod", now) }
+        return nil
+    }
+
+    private func awaitsReplacement(beside pod: LeavingPod) async -> Bool {
+        let owners: Set<String> = progress.unplaced.disrupted.union([pod.owner]).filter(
+            progress.unplaced.getsReplacements)
+        return await ask { engine, conditions in
+            engine.hasStartingPod(
+                of: owners, pendingSeconds: Detachment.placementMax.components.seconds,
+                startSeconds: EvictionTurn.startMax.components.seconds, nowSeconds: conditions.nowSeconds)
+        } == true
+    }
+
+    private mutating func passesDryRun(_ move: PodMove, of owner: String) async -> Bool {
+        do throws(MoveRejection) {
+            _ = try await cluster.dryRun(move, progress.terms(of: move))
+            return true
+        } catch {
+            if !awaitsQuota(move, after: error.cause) {
+                report(progress.reject(move, owner: owner, error.message, error.setback, now: now))
+            }
+            return false
+        }
+    }
+}
+
+extension MartletSchedulingV1.KeptNode {
+    /// nil if the plan only repeats what the command has told it.
+    var explanation: String? {
+        [KeptNode.Reason.recentFailure, .outOfScope].map(\.rawValue).contains(reason) ? nil : message
+    }
+}

@@ -1,0 +1,170 @@
+import ByteText
+import Kubernetes
+import SchedulerEngine
+import Wire
+
+/// Decides how the pods of `martlet drain` leave that have no target. Its plan and its run ask the same ``way(of:_:accepted:)``.
+///
+/// A workload's pods move to a target, or else surge as a ``Detachment``, or else are evicted. A ``Setback`` rules out
+/// one of these ways for good.
+struct UnplacedPods {
+    /// How long an incomplete workload has to recover, and a controller to replace an evicted pod.
+    private static let recoveryMax: Duration = .seconds(30)
+    private static let reactionMax: Duration = .seconds(10)
+    /// With this many passing setbacks, a way is given up.
+    private static let attemptsMax: Int = 3
+
+    enum Way: Equatable {
+        case surge
+        /// - Parameter readyMin: How many other pods of the workload must be ready.
+        case eviction(readyMin: Int)
+        /// Unless further pods become ready, its eviction would cause downtime.
+        case needed(String)
+        case refused(String)
+    }
+
+    private struct Workload {
+        var hasTargets: Bool = true
+        var surges: Bool = true
+        var getsReplacements: Bool = true
+        var attempts: Int = 0
+        /// The last setback that has ruled out a way.
+        var reason: String?
+        /// Why none of its pods may leave.
+        var refusal: String?
+        /// The size of a workload whose controller is not watched.
+        var servingMax: Int = 0
+        var holdsUntil: Timestamp?
+    }
+
+    /// The confirmed pods that are still on their nodes, and are not terminating.
+    var leaving: [PodMove] = []
+    /// The UIDs of those that have ended, and that the engine therefore does not know.
+    var ended: Set<String> = []
+    /// By UID: why pods may not be evicted.
+    private(set) var refusals: [String: String] = [:]
+    /// The evicted pods, which the engine may not have heard of yet.
+    private(set) var departures: Departures = [:]
+    /// The controllers of those pods.
+    private(set) var disrupted: Set<String> = []
+    /// By UID: why a pod has not left when it was last considered, and whether that is expected to last.
+    private(set) var delays: [String: (message: String, isLasting: Bool)] = [:]
+    private var workloads: [String: Workload] = [:]
+    private var postponedAt: [String: Timestamp] = [:]
+    private var nextAt: Timestamp = .zero
+
+    var ownersWithoutTargets: Set<String> { Set(workloads.filter { !$0.value.hasTargets }.keys) }
+
+    /// Why a workload does not move in the best way.
+    func reason(of owner: String) -> String? { workloads[owner]?.reason }
+
+    /// A budget or a webhook may let another pod of the workload go, so a pod that had to wait goes last.
+    func ordered(_ moves: [PodMove]) -> [PodMove] {
+        postponedAt.isEmpty ? moves : moves.sorted { postponedAt[$0.uid] ?? .zero < postponedAt[$1.uid] ?? .zero }
+    }
+
+    /// The pods to consider, once a second.
+    mutating func due(except placed: Set<String>, now: Timestamp) -> [PodMove] {
+        guard now >= nextAt else { return [] }
+        nextAt = now + .seconds(1)
+        return ordered(leaving.filter { !placed.contains($0.uid) && departures[$0.uid] == nil })
+    }
+
+    // MARK: Decisions
+
+    func replicas(of pod: LeavingPod) -> Int { pod.replicas ?? max(pod.serving, workloads[pod.owner]?.servingMax ?? 0) }
+
+    /// - Parameters:
+    ///   - cause: Why the plan has no target for it.
+    ///   - accepted: The outages that may happen; nil for any.
+    mutating func way(of pod: LeavingPod, _ cause: String?, accepted: Set<String>?) -> Way {
+        var workload: Workload = workloads[pod.owner] ?? Workload()
+        workload.servingMax = max(workload.servingMax, pod.serving)
+        workloads[pod.owner] = workload
+        if let refusal = refusals[pod.move.uid] ?? workload.refusal { return .refused(refusal) }
+        if pod.canSurge, workload.surges { return .surge }
+        let lead: String = (workload.reason ?? cause).map { "\($0), and " } ?? ""
+        let mayGoDown: Bool = !pod.canSurge && pod.workload.flatMap { accepted?.contains($0) } != false
+        if pod.isServing, !mayGoDown, pod.serving == 1 || !workload.getsReplacements && pod.servingElsewhere == 0 {
+            return .needed("\(lead)emptying the node would cause downtime")
+        }
+        if let lost = pod.outages.first(where: { accepted?.contains($0) == false }) {
+            return .needed("\(lead)an eviction would cause downtime of \(lost)")
+        }
+        guard pod.isServing else { return .eviction(readyMin: 0) }
+        let replicas: Int = replicas(of: pod)
+        let majority: Int = replicas / 2 + 1
+        if pod.needsMajority, replicas > 2, workload.servingMax >= majority {
+            let text: String =
+                "an eviction would leave \(pod.serving - 1) of \(replicas) pods ready, which may cause downtime"
+            guard pod.serving > majority else { return .needed(lead + text) }
+            return .eviction(readyMin: pod.serving >= replicas ? replicas - 1 : majority)
+        }
+        return .eviction(readyMin: pod.serving >= replicas ? max(0, replicas - 1) : mayGoDown ? 0 : 1)
+    }
+
+    /// Whether the pod waits for its workload, which may be about to replace another pod.
+    ///
+    /// - Parameter wasComplete: Whether the plan has found the workload complete.
+    mutating func holds(_ pod: LeavingPod, wasComplete: Bool, now: Timestamp) -> Bool {
+        guard pod.isServing else { return false }
+        guard !wasComplete || !pod.isSettled || pod.serving < replicas(of: pod) else {
+            noteComplete(pod.owner)
+            return false
+        }
+        let end: Timestamp = workloads[pod.owner]?.holdsUntil ?? now + Self.recoveryMax
+        workloads[pod.owner, default: Workload()].holdsUntil = end
+        return now < end
+    }
+
+    /// Whether a further wait for a replacement is worthwhile.
+    func getsReplacements(_ owner: String) -> Bool { workloads[owner]?.getsReplacements != false }
+
+    // MARK: Events
+
+    mutating func noteComplete(_ owner: String) { workloads[owner]?.holdsUntil = nil }
+
+    mutating func note(delay message: String, isLasting: Bool, of move: PodMove) {
+        delays[move.uid] = (message, isLasting)
+    }
+
+    mutating func note(_ event: MoveEvent, of move: PodMove, now: Timestamp) {
+        switch event {
+        case .postponed(let message):
+            postponedAt[move.uid] = now
+            note(delay: message, isLasting: false, of: move)
+        case .began, .adopted: delays[move.uid] = nil
+        case .completed: departures.updateValue(nil, forKey: move.uid)
+        case .blocked, .tookEffect, .leftPlan: break
+        }
+    }
+
+    mutating func noteEviction(of move: PodMove, owner: String, isCertain: Bool, now: Timestamp) {
+        disrupted.insert(owner)
+        workloads[owner, default: Workload()].holdsUntil = now + Self.reactionMax
+        guard isCertain else {
+            return note(Setback.passing(.zero), of: move, owner: owner, "its eviction gets no response")
+        }
+        departures.updateValue(nil, forKey: move.uid)
+    }
+
+    mutating func note(_ setback: Setback, of move: PodMove, owner: String, _ message: String) {
+        var workload: Workload = workloads[owner] ?? Workload()
+        defer { workloads[owner] = workload }
+        if case .passing = setback {
+            workload.attempts += 1
+            note(delay: message, isLasting: false, of: move)
+            guard workload.attempts >= Self.attemptsMax else { return }
+        }
+        workload.attempts = 0
+        guard setback != .ofPod, setback == .ofAdmission || move.hasTarget || move.surges else {
+            refusals[move.uid] = message
+            return note(delay: message, isLasting: true, of: move)
+        }
+        workload.reason = message
+        workload.hasTargets = false
+        if !move.hasTarget || setback == .ofReplacements { workload.surges = false }
+        if setback == .ofReplacements { workload.getsReplacements = false }
+        if setback == .ofAdmission { workload.refusal = message }
+    }
+}

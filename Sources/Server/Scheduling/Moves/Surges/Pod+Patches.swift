@@ -1,0 +1,52 @@
+import APIClient
+import Kubernetes
+import Wire
+
+extension CoreV1.Pod {
+    static let deletionCostAnnotation: String = "controller.kubernetes.io/pod-deletion-cost"
+
+    /// The patch fails if the pod has changed. nil removes a key.
+    func patch(mover: SurgeRecord.Mover?, _ annotations: [String: String?], controller: MetaV1.OwnerReference? = nil)
+        -> Patch
+    {
+        func json(_ value: Value) -> String { String(decoding: value.json, as: UTF8.self) }
+        func object(_ entries: [String: String?]) -> String {
+            let members: [String] = entries.map { "\(json(.string($0))):\($1.map { json(.string($0)) } ?? "null")" }
+            return "{\(members.sorted().joined(separator: ","))}"
+        }
+        var fields: [String] = [
+            #""resourceVersion":\#(json(.string(metadata.resourceVersion)))"#,
+            #""labels":\#(object([SurgeRecord.moverLabel: mover?.rawValue]))"#,
+            #""annotations":\#(object(annotations))"#,
+        ]
+        if let controller {
+            let owners: [MetaV1.OwnerReference] =
+                metadata.ownerReferences.filter { $0.controller != true } + [controller]
+            fields.append(#""ownerReferences":\#(json(.list(owners.map { .message($0.tree) })))"#)
+        }
+        return Patch(.merge, json: #"{"metadata":{\#(fields.joined(separator: ","))}}"#)
+    }
+}
+
+extension MetaV1.OwnerReference {
+    /// - Parameter blocksOwnerDeletion: As for the set's other pods. Some clusters require a further permission for it.
+    static func replicaSet(_ name: String, uid: String, blocksOwnerDeletion: Bool) -> MetaV1.OwnerReference {
+        MetaV1.OwnerReference {
+            $0.apiVersion = "apps/v1"
+            $0.kind = "ReplicaSet"
+            $0.name = name
+            $0.uid = uid
+            $0.controller = true
+            $0.blockOwnerDeletion = blocksOwnerDeletion
+        }
+    }
+}
+
+extension AppsV1.ReplicaSet {
+    /// The controller of a pod that this set is to ignore. Blocking its deletion would need a further permission.
+    var deploymentReference: MetaV1.OwnerReference? {
+        var reference: MetaV1.OwnerReference? = metadata.ownerReferences.first { $0.controller == true }
+        reference?.blockOwnerDeletion = nil
+        return reference
+    }
+}

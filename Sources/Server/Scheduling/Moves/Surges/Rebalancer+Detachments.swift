@@ -1,0 +1,100 @@
+import APIClient
+import APIErrors
+import ByteText
+import Kubernetes
+import Scheduler
+import SchedulerEngine
+import Wire
+
+// Executes what ``Detachment`` decides. As for a ``Surge``, every patch names the version that the decision saw.
+
+extension Rebalancer {
+    /// Takes the pod of a move that has just begun from its ReplicaSet.
+    mutating func detach(_ move: PodMove) async {
+        var detachment: Detachment?
+        do throws(APIError) {
+            guard let old = try await cluster.client.pod(named: move.pod), old.metadata.uid == move.uid,
+                let set = try await cluster.client.replicaSet(of: old)
+            else { return progress.postpone(move, because: "pod \(move.pod) has changed", now: now) }
+            let pods: [CoreV1.Pod] = try await cluster.client.pods(of: set)
+            let new: Detachment = Detachment(DetachmentRecord(move, of: set, pods: pods), startedAt: now)
+            detachment = new
+            try await patch(old, new.record.detaching(old, from: set, lease: new.lease.renewal(now: now)))
+        } catch {
+            let message: String = "pod \(move.pod) cannot be detached from its ReplicaSet: \(error.message)"
+            if error.isNotFound || error.isConflict {
+                return progress.postpone(move, because: message, now: now)
+            }
+            if detachment == nil || error.isRejection {
+                let setback: Setback = error.isRejection && error.code != 429 ? .ofWay : .passing(.seconds(10))
+                return report(progress.abandon(move, message, setback, now: now))
+            }
+            cluster.warn("it is not known whether pod \(move.pod) was detached: \(error.message)")
+            detachment?.isDetached = false
+        }
+        if let detachment { progress.update(detachment, now: now) }
+    }
+
+    /// Returns the result if the move is over.
+    mutating func advance(
+        _ detachment: inout Detachment, _ surroundings: SurgeSurroundings
+    ) async throws(APIError) -> RunningMove.Step? {
+        let record: DetachmentRecord = detachment.record
+        let move: PodMove = record.move
+        var pods: [CoreV1.Pod]?
+        do throws(APIError) {
+            let set = try await cluster.client.get(
+                AppsV1.ReplicaSet.self, namespace: move.pod.namespace, name: record.setName)
+            if set.metadata.uid == record.setUID { pods = try await cluster.client.pods(of: set) }
+        } catch { guard error.isNotFound else { throw error } }
+        let old: CoreV1.Pod? = try await cluster.client.pod(named: move.pod)
+        guard let serving = await ask({ engine, _ in Set(engine.servingPods(ofOwner: record.setUID).map(\.uid)) })
+        else { return nil }
+        let observation: Detachment.Observation = Detachment.Observation(
+            old: old, pods: pods ?? [], serving: serving, owner: cluster.owners?[record.setUID],
+            isSourceHealthy: surroundings.isSourceHealthy, isWanted: progress.terms(of: move).isWanted,
+            probation: progress.request.probation)
+        switch detachment.step(observation, now: now) {
+        case .wait: break
+        case .end(let step): return step
+        case .evict(let new): await evict(for: new, &detachment)
+        case .renew(let old): try await patch(old, record.renewal(of: old, lease: detachment.lease.renewal(now: now)))
+        // The ReplicaSet would have taken the pod with it.
+        case .giveBack(let old, _) where pods == nil: try await delete(old)
+        case .giveBack(let old, let replacements): try await giveBack(old, discarding: replacements, record)
+        }
+        return nil
+    }
+
+    private mutating func evict(for new: CoreV1.Pod, _ detachment: inout Detachment) async {
+        let move: PodMove = detachment.record.move
+        detachment.isToldToWait = false
+        detachment.obstacle = await outageObstacle(to: move, replacedBy: new)
+        guard detachment.obstacle == nil else { return }
+        switch await evict(move, nil) {
+        case .evicted, .notInTurn: break
+        case .unknown: detachment.obstacle = "its eviction gets no response"
+        case .rejected(let error):
+            if error.isNotFound || error.isConflict { return }
+            let reason: String = "it cannot be evicted: \(error.message)"
+            detachment.obstacle = reason
+            detachment.isToldToWait = error.code == 429
+            if error.code != 429 { detachment.ending = .stays(move, reason, .ofPod) }
+        }
+    }
+
+    private func giveBack(
+        _ old: CoreV1.Pod, discarding replacements: [CoreV1.Pod], _ record: DetachmentRecord
+    ) async throws(APIError) {
+        for new in replacements {
+            do throws(APIError) { try await patch(new, record.discarding(new)) } catch {
+                guard error.isRejection, ![409, 429].contains(error.code) else { throw error }
+                if !error.isNotFound { cluster.warn("the ReplicaSet may keep pod \(new.name): \(error.message)") }
+            }
+        }
+        do throws(APIError) { try await patch(old, record.returning(old, blocksOwnerDeletion: true)) } catch {
+            guard error.code == 403 else { throw error }
+            try await patch(old, record.returning(old, blocksOwnerDeletion: false))
+        }
+    }
+}

@@ -1,0 +1,111 @@
+import ByteText
+
+/// The pods that are leaving, by UID, each with the labels of the pod that serves in its place; nil if none does.
+public typealias Departures = [String: Labels?]
+
+/// Finds what has no ready pod without a certain one: its workload, Services and disruption budgets.
+struct Outages {
+    private struct Key: Hashable {
+        var namespace: String
+        var labels: Labels
+    }
+
+    private typealias Group = (title: String, selector: LabelSelector)
+
+    /// A Service that selects a member of a StatefulSet by name is down whenever that member restarts.
+    private static let memberLabels: [String] = ["statefulset.kubernetes.io/pod-name", "apps.kubernetes.io/pod-index"]
+
+    private var known: [Key: [Group]] = [:]
+
+    /// Returns titles such as `Service shop/db-primary`.
+    ///
+    /// - Parameter replacement: The labels of one that is ready before the pod leaves; nil if there is none.
+    mutating func caused(
+        byRemoving pod: PodDescription, replacement: Labels?, after departures: Departures = [:],
+        in engine: borrowing SchedulerEngine
+    ) -> [String] {
+        guard let entry = engine.pods[pod.name], engine.isServing(entry) else { return [] }
+        let siblings: [PodEntry] = pod.owner.flatMap { engine.table.podsByOwner[$0] } ?? []
+        var titles: [String] = []
+        if replacement == nil, pod.isLongRunning,
+            !Self.isServed(LabelSelector([]), by: siblings, except: entry, departures, engine)
+        {
+            titles.append(pod.workloadTitle)
+        }
+        for (title, selector) in groups(of: pod, in: engine) where replacement.map(selector.accepts) != true {
+            // A sibling usually spares the search through all pods.
+            if Self.isServed(selector, by: siblings, except: entry, departures, engine) { continue }
+            if !Self.isServed(selector, by: engine.pods.values, except: entry, departures, engine) {
+                titles.append(title)
+            }
+        }
+        return titles
+    }
+
+    private static func isServed(
+        _ selector: LabelSelector, by pods: some Sequence<PodEntry>, except leaving: PodEntry, _ departures: Departures,
+        _ engine: borrowing SchedulerEngine
+    ) -> Bool {
+        let namespace: String = leaving.description.name.namespace
+        for pod in pods where pod !== leaving && pod.description.name.namespace == namespace {
+            let labels: Labels? = departures[pod.description.uid] ?? .some(pod.description.labels)
+            if let labels, selector.accepts(labels), engine.isServing(pod) { return true }
+        }
+        return false
+    }
+
+    private mutating func groups(of pod: PodDescription, in engine: borrowing SchedulerEngine) -> [Group] {
+        let namespace: String = pod.name.namespace
+        let services: [String: Labels] = engine.interPod.services[namespace] ?? [:]
+        let budgets: [String: LabelSelector] = engine.interPod.budgets[namespace] ?? [:]
+        guard !services.isEmpty || !budgets.isEmpty else { return [] }
+        let key: Key = Key(namespace: namespace, labels: pod.labels)
+        if let groups = known[key] { return groups }
+        var groups: [Group] = []
+        for (name, selector) in services
+        where !selector.isEmpty && selector.sorted.allSatisfy({ pod.labels[$0.key] == $0.value }) {
+            groups.append(("Service \(namespace)/\(name)", LabelSelector(matching: selector)))
+        }
+        for (name, selector) in budgets where selector.accepts(pod.labels) {
+            groups.append(("PodDisruptionBudget \(namespace)/\(name)", selector))
+        }
+        groups.removeAll { $0.selector.requirements.contains { Self.memberLabels.contains($0.key) } }
+        groups.sort { $0.title > $1.title }
+        known[key] = groups
+        return groups
+    }
+}
+
+extension SchedulerEngine {
+    /// See ``Outages``.
+    public func outages(byRemoving pod: PodDescription, replacement: Labels?, after departures: Departures) -> [String]
+    {
+        var outages: Outages = Outages()
+        return outages.caused(byRemoving: pod, replacement: replacement, after: departures, in: self)
+    }
+
+    /// The first outage that a move would cause without the user's consent, after the moves that have begun.
+    public func unacceptedOutage(by move: PodMove, replacement: Labels?, _ conditions: MoveConditions) -> String? {
+        guard let pod = activePod(of: move)?.description else { return nil }
+        return unacceptedOutage(byRemoving: pod, replacement: replacement, after: departures(conditions), conditions)
+    }
+
+    func unacceptedOutage(
+        byRemoving pod: PodDescription, replacement: Labels?, after departures: Departures, _ conditions: MoveConditions
+    ) -> String? {
+        conditions.options.unaccepted(
+            of: outages(byRemoving: pod, replacement: replacement, after: departures),
+            isSingle: pod.owner.flatMap { table.podsByOwner[$0] }?.count { !$0.description.isTerminating } == 1)
+    }
+
+    /// The pods whose moves have begun, although they may still look ready.
+    public func departures(_ conditions: MoveConditions) -> Departures {
+        var departures: Departures = conditions.departures
+        for place in reservations.places.values {
+            guard let pod = activePod(of: place.move)?.description else { continue }
+            let labels: Labels? = place.move.surges ? pod.replacementLabels(conditions.owners[place.owner]) : nil
+            departures.updateValue(labels, forKey: pod.uid)
+        }
+        return departures
+    }
+}
